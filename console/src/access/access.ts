@@ -1,20 +1,10 @@
 /** The current user and their rights. The console uses them to hide controls; the server enforces them. */
+import type { Session } from "../api/schema.ts";
 import type { Permission, PermissionType } from "./permissions.ts";
 
 export const DEFAULT_TENANT = "<default>";
 
-/** `GET /console/api/session`. */
-export interface Session {
-  authentication: "none" | "basic" | "oidc";
-  providers: { id: string; name: string; loginUrl: string }[];
-  authorizations: boolean;
-  multiTenancy: boolean;
-  /** The server has no authentication and listens beyond loopback. */
-  exposed: boolean;
-  /** The server was started with `--virtual-time`, so its clock can be changed. */
-  virtualTime: boolean;
-  user: { id: string; isClient: boolean } | null;
-}
+export type { Session };
 
 type Ids = "*" | readonly string[];
 

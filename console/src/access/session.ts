@@ -1,6 +1,8 @@
 /** Requests that read, start and end the session. */
+
 import { BASE } from "../address.ts";
 import { call, Refusal } from "../api/client.ts";
+import type { Logout } from "../api/schema.ts";
 import type { Rights, Session } from "./access.ts";
 
 export const SESSION_QUERY = ["session"] as const;
@@ -32,7 +34,7 @@ export async function logIn(username: string, password: string): Promise<void> {
 
 /** Ends with a page load, which discards everything that the user has loaded. */
 export async function logOut(): Promise<void> {
-  const provider = await call<{ url: string } | undefined>("POST", "/logout", {
+  const provider = await call<Logout | undefined>("POST", "/logout", {
     isSessionRequest: true,
   });
   sessionStorage.clear();

@@ -1,8 +1,10 @@
 /** The audit log: who did what, when, from where, and with which result. */
+
 import { useAccess } from "../access/context.ts";
 import { TenantFilter, tenantColumns } from "../access/tenants.tsx";
 import { change, changed, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
+import type { AuditLog as Entry } from "../api/schema.ts";
 import { Empty } from "../cluster/health.tsx";
 import { fullMoment, words } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
@@ -14,22 +16,6 @@ import { Failed, Loading, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { AUDIT_FIELDS, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
-
-interface Entry {
-  auditLogKey: string;
-  timestamp: string;
-  actorId: string | null;
-  actorType: string | null;
-  category: string;
-  action: string;
-  count: number;
-  entityType: string | null;
-  entityKey: string | null;
-  result: "SUCCESS" | "FAIL";
-  tenantId: string | null;
-  sourceAddress: string | null;
-  reason: string | null;
-}
 
 const COLUMNS: readonly Column<Entry>[] = [
   {

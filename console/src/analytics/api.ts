@@ -1,51 +1,21 @@
 /** The analytics of process definitions, as the API returns them. */
+
 import { useQuery } from "@tanstack/preact-query";
 import { get } from "../api/client.ts";
+import type { ProcessAnalytics as Analytics, AnalyticsBucket } from "../api/schema.ts";
 import type { Definition } from "../api/types.ts";
 import { offsetAt } from "../zone.ts";
 import { type Range, rangeParameters } from "./range.ts";
 
-export interface Counts {
-  started: number;
-  completed: number;
-  canceled: number;
-  incidents: number;
-}
+export type {
+  AnalyticsBucket as Bucket,
+  Durations,
+  ElementMetrics,
+  ProcessMetrics as Metrics,
+} from "../api/schema.ts";
+export type { Analytics };
 
-export interface Durations {
-  count: number;
-  meanMs: number;
-  minMs: number;
-  p50Ms: number;
-  p75Ms: number;
-  p90Ms: number;
-  p95Ms: number;
-  p99Ms: number;
-  maxMs: number;
-}
-
-export interface Metrics extends Counts {
-  duration: Durations | null;
-}
-
-export interface Bucket extends Counts {
-  time: string;
-}
-
-export interface ElementMetrics extends Metrics {
-  elementId: string;
-}
-
-export interface Analytics {
-  from: string;
-  to: string;
-  resolutionMs: number;
-  historySince: string | null;
-  historyComplete: boolean;
-  total: Metrics;
-  series: Bucket[];
-  elements: ElementMetrics[];
-}
+export type Counts = Omit<AnalyticsBucket, "time">;
 
 /** A version with its analytics. */
 export interface Side extends Analytics {

@@ -6,14 +6,10 @@ import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, Refusal } from "../api/client.ts";
+import type { Topology } from "../api/schema.ts";
 import { Icon } from "../parts/icon.tsx";
 
 const POLL_MS = 3_000;
-
-interface Topology {
-  partitionsCount: number;
-  brokers: { partitions: { partitionId: number; role: string }[] }[];
-}
 
 /** Describes the partitions that have no leader; empty if there are none. */
 function outageOf({ partitionsCount, brokers }: Topology): string {

@@ -1,14 +1,8 @@
 /** Finds the connectors that no runtime serves. */
+import type { Connector } from "../api/schema.ts";
 import type { InstancePage } from "../api/types.ts";
 
-export interface Connector {
-  elementId: string;
-  type: string;
-  direction: "INBOUND" | "OUTBOUND";
-  isServed: boolean;
-  /** Plain text, with commands in backticks. */
-  advice: string;
-}
+export type { Connector };
 
 /** The distinct advice, which names its connector type; with `elements`, only for those. */
 export function adviceFor(

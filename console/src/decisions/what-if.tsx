@@ -1,9 +1,11 @@
 /** Evaluates a decision again, starting from the variables of an earlier evaluation. */
+
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { post, Raw } from "../api/client.ts";
+import type { DecisionEvaluation as Evaluated } from "../api/schema.ts";
 import type { DecisionInstance, DecisionTrace } from "../api/types.ts";
 import { scopesAround } from "../instance/scopes.ts";
 import { readVisible } from "../instance/visible-variables.ts";
@@ -13,13 +15,6 @@ import { NO_KEY } from "./evaluations.tsx";
 import { type Inputs, rebuildInputs, withRequired } from "./inputs.ts";
 import { readTrace } from "./queries.ts";
 import type { Decision } from "./table.ts";
-
-interface Evaluated {
-  output: string;
-  failureMessage: string | null;
-  decisionEvaluationKey: string;
-  evaluatedDecisions: { decisionEvaluationInstanceKey: string; decisionDefinitionId: string }[];
-}
 
 interface Props {
   trace: DecisionTrace;

@@ -1,26 +1,15 @@
 /** Open incidents grouped by definition, element and cause. */
+
 import { useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
+import type { IncidentsByCauseStatistic as Cause } from "../api/schema.ts";
 import type { Found } from "../api/types.ts";
 
 const BY_CAUSE = "/v2/incidents/statistics/process-instances-by-cause";
 const PAGE = 10;
 
-export interface Cause {
-  causeHashCode: number;
-  /** The message if all incidents have the same one, otherwise what they have in common. */
-  errorMessage: string;
-  processDefinitionId: string;
-  processDefinitionName: string | null;
-  processDefinitionVersion: number;
-  elementId: string;
-  elementName: string;
-  activeInstancesWithErrorCount: number;
-  activeIncidentsCount: number;
-  firstCreationTime: string;
-  tenantId: string;
-}
+export type { Cause };
 
 /** The largest group first. */
 export const useCauses = () =>

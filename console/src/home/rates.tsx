@@ -1,13 +1,9 @@
 /** How many instances start and end, minute by minute. */
+
 import { useQuery } from "@tanstack/preact-query";
 import { get } from "../api/client.ts";
+import type { Rates as RatesResponse } from "../api/schema.ts";
 import { count, moment } from "../format.ts";
-
-interface Minute {
-  at: string;
-  started: number;
-  ended: number;
-}
 
 const WIDTH = 180;
 const HEIGHT = 32;
@@ -15,7 +11,7 @@ const HEIGHT = 32;
 export function Rates() {
   const rates = useQuery({
     queryKey: ["rates"],
-    queryFn: ({ signal }) => get<{ minutes: Minute[] }>("/console/api/rates", signal),
+    queryFn: ({ signal }) => get<RatesResponse>("/console/api/rates", signal),
     refetchInterval: 30_000,
   });
   const minutes = rates.data?.minutes ?? [];

@@ -52,7 +52,10 @@ function searches(key: string) {
 async function readInstance(key: string, max: number, signal: AbortSignal): Promise<InstancePage> {
   const page = await get<InstancePage>(`/console/api/instances/${key}`, signal);
   page.workers ??= {};
-  page.variables ??= { items: [], page: { totalItems: 0 } };
+  page.variables ??= {
+    items: [],
+    page: { totalItems: 0, hasMoreTotalItems: false, startCursor: null, endCursor: null },
+  };
   await Promise.all(
     searches(key).map(async ([name, path, search]) => {
       // The server omits a list that the user may not read.

@@ -31,6 +31,9 @@ describe("the columns of instances", () => {
       value,
       scopeKey,
       processInstanceKey: "1",
+      rootProcessInstanceKey: "1",
+      isTruncated: false,
+      tenantId: "<default>",
     });
     expect(
       valuesOf([variable("5", "2"), variable("1", "30")])

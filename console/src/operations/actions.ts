@@ -1,7 +1,9 @@
 /** What can be done with one instance or with many: the same, by the same names. */
+
 import type { Access, ProcessPermission } from "../access/access.ts";
 import type { PermissionType } from "../access/permissions.ts";
 import { call, post, Raw } from "../api/client.ts";
+import type { CreatedBatchOperation } from "../api/schema.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { object } from "../json.ts";
 
@@ -155,7 +157,7 @@ export async function beginForMany(
 ): Promise<string> {
   const rate = perSecond > 0 ? `?itemsPerSecond=${perSecond}` : "";
   const filter = { processInstanceKey: { $in: keys } };
-  const { batchOperationKey } = await post<{ batchOperationKey: string }>(
+  const { batchOperationKey } = await post<CreatedBatchOperation>(
     `/v2/process-instances/${OF_MANY[action]}${rate}`,
     action === "repair"
       ? retryBody({ filter: { ...filter, ...ofCause(details) } }, details)
@@ -186,7 +188,7 @@ export async function doWithOne(
   switch (action) {
     case "repair": {
       const body = retryBody(ofCause(details), details);
-      return (await post<{ batchOperationKey: string }>(`${path}/incident-resolution`, body))
+      return (await post<CreatedBatchOperation>(`${path}/incident-resolution`, body))
         .batchOperationKey;
     }
     case "migrate":

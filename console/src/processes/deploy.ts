@@ -1,6 +1,8 @@
 /** Files that somebody dropped: what they would change, and what the server says of them. */
+
 import type { Access } from "../access/access.ts";
 import { call, callForText, post } from "../api/client.ts";
+import type { Deployment } from "../api/schema.ts";
 import type { Definition, Found } from "../api/types.ts";
 import { type Model, readModel } from "../model/model.ts";
 import { differences } from "../operations/mapping.ts";
@@ -75,19 +77,7 @@ export function compare(before: Model, after: Model): string[] {
   ];
 }
 
-export interface Deployment {
-  deploymentKey: string;
-  deployments: Record<
-    string,
-    {
-      resourceName?: string;
-      processDefinitionId?: string;
-      processDefinitionVersion?: number;
-      version?: number;
-    } | null
-  >[];
-  warnings?: string[];
-}
+export type { Deployment };
 
 export function deploy(files: readonly File[], tenant: string | undefined): Promise<Deployment> {
   const form = new FormData();

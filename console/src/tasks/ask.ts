@@ -4,12 +4,21 @@ import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
 import { call, get, post, Raw } from "../api/client.ts";
 import { searchAll, usePaged } from "../api/paging.ts";
-import type { UserTask, Variable } from "../api/types.ts";
+import type { Job, UserTask, Variable } from "../api/types.ts";
 import { canSearch, splitDate, type TaskFilter, taskSearch } from "./filter.ts";
 import type { FormSchema } from "./form.tsx";
 
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
-export type Task = Omit<UserTask, "creationDate" | "processDefinitionVersion" | "customHeaders"> & {
+export type Task = Omit<
+  UserTask,
+  | "creationDate"
+  | "state"
+  | "processDefinitionVersion"
+  | "customHeaders"
+  | "rootProcessInstanceKey"
+  | "tags"
+> & {
+  state: UserTask["state"] | Job["state"];
   creationDate: string | null;
   isJob?: boolean;
 };

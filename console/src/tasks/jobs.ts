@@ -20,7 +20,10 @@ const EMBEDDED_FORM = "camunda-forms:bpmn:";
 const FILTERED_PAGE = 1_000;
 
 function taskOf(job: Job): Task {
-  const header = (name: string) => job.customHeaders[`io.camunda.zeebe:${name}`] ?? null;
+  const header = (name: string) => {
+    const value = job.customHeaders[`io.camunda.zeebe:${name}`];
+    return typeof value === "string" ? value : null;
+  };
   const date = (name: string) => header(name)?.replace(/\[.*\]$/, "") ?? null;
   const formKey = header("formKey");
   const isOwnForm = formKey === null || /^\d+$/.test(formKey) || formKey.startsWith(EMBEDDED_FORM);

@@ -1,6 +1,8 @@
 /** The commands that step through an instance, and what the state says about each of them afterwards. */
+
 import { call, post, Raw } from "../../api/client.ts";
 import { searchAll } from "../../api/paging.ts";
+import type { CorrelatedMessage } from "../../api/schema.ts";
 import type { Job, WaitState } from "../../api/types.ts";
 import { many, moment, words } from "../../format.ts";
 import { member } from "../../json.ts";
@@ -67,10 +69,10 @@ export async function publishMessage(
     member("name", name) +
     member("correlationKey", correlationKey ?? "") +
     member("tenantId", tenant);
-  const { messageKey, processInstanceKey } = await post<{
-    messageKey: string;
-    processInstanceKey: string;
-  }>("/v2/messages/correlation", body(variables, members));
+  const { messageKey, processInstanceKey } = await post<CorrelatedMessage>(
+    "/v2/messages/correlation",
+    body(variables, members),
+  );
   return async () => {
     const { items } = await searchAll<{ elementInstanceKey: string | null }>(
       "/v2/correlated-message-subscriptions/search",

@@ -358,13 +358,16 @@ fn connectors() -> Vec<Route> {
 #[rustfmt::skip]
 fn cluster_variables() -> Vec<Route> {
     vec![
-        route("POST /v2/cluster-variables/global", "Create a global variable", globals::create).returns::<ClusterVariable>().errors(&[501]),
+        route("POST /v2/cluster-variables/global", "Create a global variable", globals::create)
+            .returns::<ClusterVariable>().errors(&[501]),
         route("GET /v2/cluster-variables/global/{name}", "Get a global variable", globals::get).returns::<ClusterVariable>(),
-        route("PUT /v2/cluster-variables/global/{name}", "Update a global variable", globals::update).returns::<ClusterVariable>(),
+        route("PUT /v2/cluster-variables/global/{name}", "Update a global variable", globals::update)
+            .returns::<ClusterVariable>(),
         route("DELETE /v2/cluster-variables/global/{name}", "Delete a global variable", globals::delete),
         route("POST /v2/cluster-variables/tenants/{tenantId}", "Create a tenant's variable", globals::create)
             .returns::<ClusterVariable>().errors(&[501]),
-        route("GET /v2/cluster-variables/tenants/{tenantId}/{name}", "Get a tenant's variable", globals::get).returns::<ClusterVariable>(),
+        route("GET /v2/cluster-variables/tenants/{tenantId}/{name}", "Get a tenant's variable", globals::get)
+            .returns::<ClusterVariable>(),
         route("PUT /v2/cluster-variables/tenants/{tenantId}/{name}", "Update a tenant's variable", globals::update)
             .returns::<ClusterVariable>(),
         route("DELETE /v2/cluster-variables/tenants/{tenantId}/{name}", "Delete a tenant's variable", globals::delete),

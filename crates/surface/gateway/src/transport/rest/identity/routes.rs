@@ -103,7 +103,8 @@ pub(in crate::transport::rest) fn routes() -> Vec<(&'static str, Vec<Route>)> {
         route("POST /v2/authentication/me/authorizations/search", "Search the caller's authorizations", own_authorizations)
             .filters(Searchable::Fields(|| fields(EntityType::Authorization))).returns::<OwnAuthorizations>(),
         route("POST /v2/authorizations/check", "Check a permission, and explain the result", check)
-            .note("An extension of Skep. Needs `AUTHORIZATION:READ`, unless it is about the caller.").returns::<PermissionDecision>(),
+            .note("An extension of Skep. Needs `AUTHORIZATION:READ`, unless it is about the caller.")
+            .returns::<PermissionDecision>(),
     ]);
     vec![
         ("Users", users), ("Groups", groups), ("Roles", roles), ("Tenants", tenants), ("Mapping rules", rules),

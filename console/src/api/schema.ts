@@ -1,0 +1,1667 @@
+/** Generated from `GET /openapi.json` by `npm run types`. Do not edit. */
+
+export type AnySchema =
+  | ActivatedJob
+  | ActivatedJobs
+  | AnalyticsBucket
+  | AuditLog
+  | AuthenticationConfiguration
+  | Authorization
+  | BatchOperation
+  | BatchOperationItem
+  | BatchOperationState
+  | BatchOperationType
+  | BroadcastSignal
+  | Broker
+  | BrokerOverview
+  | CallHierarchyEntry
+  | Caller
+  | ClientMember
+  | CloudConfiguration
+  | ClusterPage
+  | ClusterVariable
+  | ClusterVariableScope
+  | ComponentsConfiguration
+  | ConditionalEvaluation
+  | Configuration
+  | Connector
+  | CorrelatedMessage
+  | CorrelatedMessageSubscription
+  | CreatedAuthorization
+  | CreatedBatchOperation
+  | CreatedProcessInstance
+  | DecisionDefinition
+  | DecisionEvaluation
+  | DecisionInstance
+  | DecisionInstanceDetail
+  | DecisionRequirements
+  | DeployedDecision
+  | DeployedDecisionRequirements
+  | DeployedForm
+  | DeployedProcess
+  | DeployedResource
+  | Deployment
+  | DeploymentConfiguration
+  | DeploymentEntry
+  | DiskSpace
+  | DocumentBatch
+  | DocumentLink
+  | DocumentMetadata
+  | DocumentReference
+  | Durations
+  | ElementCount
+  | ElementInstance
+  | ElementMetrics
+  | ElementType
+  | EvaluatedDecision
+  | EvaluatedInput
+  | EvaluatedOutput
+  | ExporterLag
+  | ExporterOverview
+  | ExpressionEvaluation
+  | ExpressionWarning
+  | FailedDocument
+  | Form
+  | GlobalTaskListener
+  | GrantedIds
+  | Group
+  | GroupMember
+  | Incident
+  | IncidentsByCauseStatistic
+  | IncidentsByDefinitionStatistic
+  | IncidentsByErrorStatistic
+  | InstancePage
+  | InstanceWaitStates
+  | InstancesByProcessStatistic
+  | InstancesByVersionStatistic
+  | Job
+  | JobActivity
+  | JobErrorsStatistic
+  | JobMetricsConfiguration
+  | JobSeriesStatistic
+  | JobTotals
+  | JobTypeDemand
+  | JobTypeOverview
+  | JobTypesStatistic
+  | JobUserTask
+  | JobWorkersStatistic
+  | Key
+  | License
+  | LoginProvider
+  | Logout
+  | MappingRule
+  | MatchedRule
+  | MessageSubscription
+  | MessageSubscriptionsStatistic
+  | OwnAuthorizations
+  | OwnerType
+  | Page
+  | Partition
+  | PermissionDecision
+  | PermissionType
+  | Problem
+  | ProcessAnalytics
+  | ProcessDefinition
+  | ProcessInstance
+  | ProcessInstanceReference
+  | ProcessMetrics
+  | PublishedMessage
+  | Rates
+  | RatesMinute
+  | ReplicaOverview
+  | Resource
+  | ResourceDeletion
+  | ResourceMetadata
+  | ResourceType
+  | Rights
+  | Role
+  | SequenceFlow
+  | Session
+  | SessionUser
+  | StoredToken
+  | Tenant
+  | Topology
+  | Usage
+  | UsageMetrics
+  | User
+  | UserMember
+  | UserTask
+  | UserTaskDetail
+  | UserTaskVariable
+  | Variable
+  | VariableDetail
+  | VariableNamesStatistic
+  | ViewLag
+  | WaitCount
+  | WaitDetails
+  | WaitState
+  | WebhookPathOwner;
+export type Key = string;
+export type OwnerType = "USER" | "CLIENT" | "ROLE" | "GROUP" | "MAPPING_RULE" | "UNSPECIFIED";
+export type ResourceType =
+  | "AUDIT_LOG"
+  | "AUTHORIZATION"
+  | "BACKUP"
+  | "BATCH"
+  | "CLUSTER_VARIABLE"
+  | "COMPONENT"
+  | "DECISION_DEFINITION"
+  | "DECISION_REQUIREMENTS_DEFINITION"
+  | "DOCUMENT"
+  | "EXPORTER"
+  | "EXPRESSION"
+  | "GLOBAL_LISTENER"
+  | "GROUP"
+  | "MAPPING_RULE"
+  | "MESSAGE"
+  | "PROCESS_DEFINITION"
+  | "RESOURCE"
+  | "ROLE"
+  | "SECRET"
+  | "SYSTEM"
+  | "TENANT"
+  | "USER"
+  | "USER_TASK";
+export type PermissionType =
+  | "ACCESS"
+  | "CANCEL_PROCESS_INSTANCE"
+  | "CLAIM"
+  | "CLAIM_USER_TASK"
+  | "COMPLETE"
+  | "COMPLETE_USER_TASK"
+  | "CREATE"
+  | "CREATE_BATCH_OPERATION_CANCEL_PROCESS_INSTANCE"
+  | "CREATE_BATCH_OPERATION_DELETE_DECISION_DEFINITION"
+  | "CREATE_BATCH_OPERATION_DELETE_DECISION_INSTANCE"
+  | "CREATE_BATCH_OPERATION_DELETE_PROCESS_DEFINITION"
+  | "CREATE_BATCH_OPERATION_DELETE_PROCESS_INSTANCE"
+  | "CREATE_BATCH_OPERATION_MIGRATE_PROCESS_INSTANCE"
+  | "CREATE_BATCH_OPERATION_MODIFY_PROCESS_INSTANCE"
+  | "CREATE_BATCH_OPERATION_RESOLVE_INCIDENT"
+  | "CREATE_BATCH_OPERATION_SUSPEND_PROCESS_INSTANCE"
+  | "CREATE_BATCH_OPERATION_UPDATE_JOB"
+  | "CREATE_DECISION_INSTANCE"
+  | "CREATE_PROCESS_INSTANCE"
+  | "CREATE_TASK_LISTENER"
+  | "DELETE"
+  | "DELETE_DECISION_INSTANCE"
+  | "DELETE_DRD"
+  | "DELETE_FORM"
+  | "DELETE_PROCESS"
+  | "DELETE_PROCESS_INSTANCE"
+  | "DELETE_RESOURCE"
+  | "DELETE_TASK_LISTENER"
+  | "EVALUATE"
+  | "MODIFY_PROCESS_INSTANCE"
+  | "PAUSE"
+  | "READ"
+  | "READ_DECISION_DEFINITION"
+  | "READ_DECISION_INSTANCE"
+  | "READ_JOB_METRIC"
+  | "READ_PROCESS_DEFINITION"
+  | "READ_PROCESS_INSTANCE"
+  | "READ_TASK_LISTENER"
+  | "READ_USAGE_METRIC"
+  | "READ_USER_TASK"
+  | "RESTORE"
+  | "REVEAL"
+  | "SUSPEND_PROCESS_INSTANCE"
+  | "UPDATE"
+  | "UPDATE_PROCESS_INSTANCE"
+  | "UPDATE_TASK_LISTENER"
+  | "UPDATE_USER_TASK";
+export type BatchOperationState =
+  "ACTIVE" | "SUSPENDED" | "COMPLETED" | "CANCELED" | "CREATED" | "FAILED" | "PARTIALLY_COMPLETED";
+export type BatchOperationType =
+  | "CANCEL_PROCESS_INSTANCE"
+  | "DELETE_DECISION_DEFINITION"
+  | "DELETE_PROCESS_DEFINITION"
+  | "DELETE_PROCESS_INSTANCE"
+  | "MIGRATE_PROCESS_INSTANCE"
+  | "MODIFY_PROCESS_INSTANCE"
+  | "RESOLVE_INCIDENT"
+  | "UPDATE_VARIABLE"
+  | "DELETE_DECISION_INSTANCE"
+  | "UPDATE_JOB"
+  | "SUSPEND_PROCESS_INSTANCE"
+  | "RESUME_PROCESS_INSTANCE"
+  | "ADD_VARIABLE";
+export type ClusterVariableScope = "GLOBAL" | "TENANT";
+export type ElementType =
+  | "UNSPECIFIED"
+  | "PROCESS"
+  | "SUB_PROCESS"
+  | "EVENT_SUB_PROCESS"
+  | "START_EVENT"
+  | "INTERMEDIATE_CATCH_EVENT"
+  | "INTERMEDIATE_THROW_EVENT"
+  | "BOUNDARY_EVENT"
+  | "END_EVENT"
+  | "SERVICE_TASK"
+  | "RECEIVE_TASK"
+  | "USER_TASK"
+  | "MANUAL_TASK"
+  | "TASK"
+  | "EXCLUSIVE_GATEWAY"
+  | "PARALLEL_GATEWAY"
+  | "EVENT_BASED_GATEWAY"
+  | "INCLUSIVE_GATEWAY"
+  | "SEQUENCE_FLOW"
+  | "MULTI_INSTANCE_BODY"
+  | "CALL_ACTIVITY"
+  | "BUSINESS_RULE_TASK"
+  | "SCRIPT_TASK"
+  | "SEND_TASK"
+  | "AD_HOC_SUB_PROCESS"
+  | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
+  | "UNKNOWN";
+/**
+ * `"*"` for all, or a list of ids.
+ */
+export type GrantedIds = "*" | string[];
+
+export interface ActivatedJob {
+  type: string;
+  processDefinitionId: string;
+  processDefinitionVersion: number;
+  elementId: string;
+  customHeaders: {
+    [k: string]: string;
+  };
+  worker: string;
+  retries: number;
+  deadline: number;
+  variables: {
+    [k: string]: unknown;
+  };
+  tenantId: string;
+  physicalTenantId: string;
+  jobKey: Key;
+  processInstanceKey: Key;
+  processDefinitionKey: Key;
+  elementInstanceKey: Key;
+  kind: string;
+  listenerEventType: string;
+  userTask: JobUserTask | null;
+  tags: string[];
+  rootProcessInstanceKey: Key | null;
+  businessId: string | null;
+  priority: number;
+  jobLeaseToken: string | null;
+}
+/**
+ * The user task of a task listener job.
+ */
+export interface JobUserTask {
+  action: string;
+  assignee: string | null;
+  candidateGroups: string[];
+  candidateUsers: string[];
+  changedAttributes: string[];
+  dueDate: string | null;
+  followUpDate: string | null;
+  formKey: Key | null;
+  priority: number;
+  userTaskKey: Key;
+}
+export interface ActivatedJobs {
+  jobs: ActivatedJob[];
+}
+export interface AnalyticsBucket {
+  time: string;
+  started: number;
+  completed: number;
+  canceled: number;
+  /**
+   * Incidents that were raised, whether or not they are resolved.
+   */
+  incidents: number;
+}
+export interface AuditLog {
+  auditLogKey: Key;
+  timestamp: string;
+  actorType: ("UNKNOWN" | "ANONYMOUS" | "CLIENT" | "USER") | null;
+  actorId: string | null;
+  sourceAddress: string | null;
+  action: string;
+  result: "SUCCESS" | "FAIL";
+  reason: string | null;
+  count: number;
+  category: "ADMIN" | "DEPLOYED_RESOURCES" | "USER_TASKS";
+  operationType:
+    | "UNKNOWN"
+    | "ASSIGN"
+    | "CANCEL"
+    | "COMPLETE"
+    | "CREATE"
+    | "DELETE"
+    | "EVALUATE"
+    | "MIGRATE"
+    | "MODIFY"
+    | "RESOLVE"
+    | "RESUME"
+    | "SUSPEND"
+    | "UNASSIGN"
+    | "UPDATE";
+  entityType:
+    | "RESOURCE"
+    | "USER_TASK"
+    | "JOB"
+    | "BATCH"
+    | "DECISION"
+    | "AUTHORIZATION"
+    | "CLIENT"
+    | "GROUP"
+    | "INCIDENT"
+    | "MAPPING_RULE"
+    | "PROCESS_INSTANCE"
+    | "ROLE"
+    | "TENANT"
+    | "USER"
+    | "VARIABLE";
+  entityKey: string;
+  entityDescription: string | null;
+  relatedEntityType:
+    | (
+        | "RESOURCE"
+        | "USER_TASK"
+        | "JOB"
+        | "BATCH"
+        | "DECISION"
+        | "AUTHORIZATION"
+        | "CLIENT"
+        | "GROUP"
+        | "INCIDENT"
+        | "MAPPING_RULE"
+        | "PROCESS_INSTANCE"
+        | "ROLE"
+        | "TENANT"
+        | "USER"
+        | "VARIABLE"
+      )
+    | null;
+  relatedEntityKey: string | null;
+  tenantId: string | null;
+  processDefinitionId: string | null;
+  processDefinitionKey: Key | null;
+  processInstanceKey: Key | null;
+  rootProcessInstanceKey: Key | null;
+  elementInstanceKey: Key | null;
+  userTaskKey: Key | null;
+  jobKey: Key | null;
+  batchOperationKey: Key | null;
+  batchOperationType:
+    | (
+        | "UNSPECIFIED"
+        | "CANCEL_PROCESS_INSTANCE"
+        | "DELETE_DECISION_DEFINITION"
+        | "DELETE_PROCESS_DEFINITION"
+        | "DELETE_PROCESS_INSTANCE"
+        | "MIGRATE_PROCESS_INSTANCE"
+        | "MODIFY_PROCESS_INSTANCE"
+        | "RESOLVE_INCIDENT"
+        | "UPDATE_VARIABLE"
+        | "DELETE_DECISION_INSTANCE"
+        | "UPDATE_JOB"
+        | "SUSPEND_PROCESS_INSTANCE"
+        | "RESUME_PROCESS_INSTANCE"
+        | "ADD_VARIABLE"
+      )
+    | null;
+  decisionEvaluationKey: Key | null;
+  decisionDefinitionId: string | null;
+  decisionDefinitionKey: Key | null;
+  decisionRequirementsId: string | null;
+  decisionRequirementsKey: Key | null;
+  deploymentKey: Key | null;
+  resourceKey: Key | null;
+  formKey: Key | null;
+  agentElementId: string | null;
+  inboundChannelType: string | null;
+  inboundChannelToolName: string | null;
+}
+export interface AuthenticationConfiguration {
+  canLogout: boolean;
+  isLoginDelegated: boolean;
+}
+export interface Authorization {
+  authorizationKey: Key;
+  ownerId: string;
+  ownerType: OwnerType;
+  resourceType: ResourceType;
+  resourceId: string | null;
+  resourcePropertyName: string | null;
+  permissionTypes: PermissionType[];
+}
+export interface BatchOperation {
+  batchOperationKey: Key;
+  state: BatchOperationState;
+  batchOperationType: BatchOperationType;
+  startDate: string;
+  endDate: string | null;
+  actorType: string | null;
+  actorId: string | null;
+  operationsTotalCount: number;
+  operationsFailedCount: number;
+  operationsCompletedCount: number;
+  errors: unknown[];
+}
+export interface BatchOperationItem {
+  batchOperationKey: string;
+  itemKey: string;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  state: "ACTIVE" | "COMPLETED" | "SKIPPED" | "CANCELED" | "FAILED";
+  operationType:
+    | "UNSPECIFIED"
+    | "CANCEL_PROCESS_INSTANCE"
+    | "DELETE_DECISION_DEFINITION"
+    | "DELETE_PROCESS_DEFINITION"
+    | "DELETE_PROCESS_INSTANCE"
+    | "MIGRATE_PROCESS_INSTANCE"
+    | "MODIFY_PROCESS_INSTANCE"
+    | "RESOLVE_INCIDENT"
+    | "UPDATE_VARIABLE"
+    | "DELETE_DECISION_INSTANCE"
+    | "UPDATE_JOB"
+    | "SUSPEND_PROCESS_INSTANCE"
+    | "RESUME_PROCESS_INSTANCE"
+    | "ADD_VARIABLE";
+  processedDate: string | null;
+  errorMessage: string | null;
+}
+export interface BroadcastSignal {
+  tenantId: string;
+  signalKey: Key;
+}
+export interface Broker {
+  nodeId: number;
+  brokerId: string;
+  host: string;
+  port: number;
+  partitions: Partition[];
+  version: string;
+}
+export interface Partition {
+  partitionId: number;
+  role: "leader" | "follower" | "inactive";
+  health: "healthy" | "unhealthy" | "dead";
+  state: string;
+}
+export interface BrokerOverview {
+  nodeId: number;
+  version: string | null;
+  isReachable: boolean;
+  disk: DiskSpace | null;
+  faults: string[];
+  partitions: ReplicaOverview[];
+}
+export interface DiskSpace {
+  freeBytes: number;
+  totalBytes: number;
+}
+export interface ReplicaOverview {
+  partitionId: number;
+  role: string;
+  isHealthy: boolean;
+  view: ViewLag | null;
+}
+export interface ViewLag {
+  state: string;
+  lagRecords: number;
+  lagMs: number;
+}
+export interface CallHierarchyEntry {
+  processInstanceKey: Key;
+  processDefinitionKey: Key;
+  processDefinitionName: string;
+}
+export interface Caller {
+  username: string;
+  displayName: string;
+  email: string | null;
+  authorizedComponents: string[];
+  tenants: Tenant[];
+  groups: string[];
+  roles: string[];
+  salesPlanType: string | null;
+  c8Links: {
+    [k: string]: string;
+  };
+  canLogout: boolean;
+}
+export interface Tenant {
+  tenantId: string;
+  name: string;
+  description: string | null;
+}
+export interface ClientMember {
+  clientId: string;
+}
+export interface CloudConfiguration {
+  stage: string | null;
+}
+export interface ClusterPage {
+  version: string;
+  clusterSize: number;
+  partitionsCount: number;
+  brokers: BrokerOverview[];
+  exporters: ExporterOverview[];
+  workers: JobTypeOverview[];
+  /**
+   * Describes the distributed commands that a partition has not acknowledged in time.
+   */
+  lateDistributions?: string;
+  /**
+   * The parts that timed out, are partial or may be stale.
+   */
+  missing: string[];
+}
+export interface ExporterOverview {
+  name: string;
+  phase: string;
+  partitions: ExporterLag[];
+}
+export interface ExporterLag {
+  partitionId: number;
+  position: number;
+  lagRecords: number;
+  lagMs: number;
+  error: string | null;
+}
+export interface JobTypeOverview {
+  jobType: string;
+  connected: number;
+  waiting: number;
+  taken: number;
+  failed: number;
+  /**
+   * The callers whose workers lack the permission for these jobs.
+   */
+  unauthorized?: string[];
+}
+export interface ClusterVariable {
+  name: string;
+  /**
+   * JSON text.
+   */
+  value: string;
+  scope: ClusterVariableScope;
+  tenantId: string | null;
+  kind: string;
+  metadata: {
+    [k: string]: unknown;
+  };
+  /**
+   * Only in the result of a search.
+   */
+  isTruncated?: boolean;
+}
+export interface ComponentsConfiguration {
+  active: string[];
+}
+export interface ConditionalEvaluation {
+  conditionalEvaluationKey: Key;
+  tenantId: string;
+  processInstances: ProcessInstanceReference[];
+}
+export interface ProcessInstanceReference {
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+}
+export interface Configuration {
+  jobMetrics: JobMetricsConfiguration;
+  components: ComponentsConfiguration;
+  deployment: DeploymentConfiguration;
+  authentication: AuthenticationConfiguration;
+  cloud: CloudConfiguration;
+}
+export interface JobMetricsConfiguration {
+  enabled: boolean;
+  exportInterval: string;
+  maxWorkerNameLength: number;
+  maxJobTypeLength: number;
+  maxTenantIdLength: number;
+  maxUniqueKeys: number;
+}
+export interface DeploymentConfiguration {
+  isMultiTenancyEnabled: boolean;
+  maxRequestSize: number;
+}
+export interface Connector {
+  elementId: string;
+  type: string;
+  direction: "INBOUND" | "OUTBOUND";
+  isServed: boolean;
+  advice: string;
+  /**
+   * A runtime is connected, but cannot serve this element; `advice` says why.
+   */
+  isMisconfigured?: boolean;
+}
+export interface CorrelatedMessage {
+  tenantId: string;
+  messageKey: Key;
+  processInstanceKey: Key;
+}
+export interface CorrelatedMessageSubscription {
+  messageKey: Key;
+  processInstanceKey: Key;
+  subscriptionKey: Key | null;
+  messageName: string;
+  correlationKey: string | null;
+  correlationTime: string;
+  elementId: string;
+  elementInstanceKey: Key | null;
+  partitionId: number;
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  rootProcessInstanceKey: Key | null;
+  businessId: string | null;
+  tenantId: string;
+}
+export interface CreatedAuthorization {
+  authorizationKey: Key;
+}
+export interface CreatedBatchOperation {
+  batchOperationKey: Key;
+  batchOperationType: BatchOperationType;
+}
+export interface CreatedProcessInstance {
+  processDefinitionId: string;
+  processDefinitionVersion: number;
+  tenantId: string;
+  variables: {
+    [k: string]: unknown;
+  };
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  tags: string[];
+  businessId: string | null;
+}
+export interface DecisionDefinition {
+  decisionDefinitionKey: Key;
+  decisionDefinitionId: string;
+  name: string;
+  version: number;
+  decisionRequirementsId: string;
+  decisionRequirementsKey: Key;
+  decisionRequirementsName: string;
+  decisionRequirementsVersion: number;
+  tenantId: string;
+}
+export interface DecisionEvaluation {
+  decisionDefinitionId: string;
+  decisionDefinitionKey: Key;
+  decisionDefinitionName: string;
+  decisionDefinitionVersion: number;
+  decisionEvaluationKey: Key;
+  decisionInstanceKey: Key;
+  decisionRequirementsId: string;
+  decisionRequirementsKey: Key;
+  evaluatedDecisions: EvaluatedDecision[];
+  failedDecisionDefinitionId: string | null;
+  failureMessage: string | null;
+  /**
+   * JSON text.
+   */
+  output: string;
+  tenantId: string;
+}
+export interface EvaluatedDecision {
+  decisionDefinitionId: string;
+  decisionDefinitionName: string;
+  decisionDefinitionVersion: number;
+  decisionDefinitionType: string;
+  /**
+   * JSON text.
+   */
+  output: string;
+  tenantId: string;
+  matchedRules: MatchedRule[];
+  evaluatedInputs: EvaluatedInput[];
+  decisionDefinitionKey: Key;
+  decisionEvaluationInstanceKey: string;
+}
+export interface MatchedRule {
+  ruleId: string;
+  ruleIndex: number;
+  evaluatedOutputs: EvaluatedOutput[];
+}
+export interface EvaluatedOutput {
+  outputId: string;
+  outputName: string;
+  outputValue: string;
+  ruleId: string;
+  ruleIndex: number;
+}
+export interface EvaluatedInput {
+  inputId: string;
+  inputName: string;
+  inputValue: string;
+}
+export interface DecisionInstance {
+  decisionEvaluationInstanceKey: string;
+  decisionEvaluationKey: Key;
+  state: "EVALUATED" | "FAILED" | "UNSPECIFIED" | "UNKNOWN";
+  evaluationDate: string;
+  evaluationFailure: string | null;
+  decisionDefinitionKey: Key;
+  decisionDefinitionId: string;
+  decisionDefinitionName: string;
+  decisionDefinitionVersion: number;
+  decisionDefinitionType: "DECISION_TABLE" | "LITERAL_EXPRESSION" | "UNSPECIFIED" | "UNKNOWN";
+  rootDecisionDefinitionKey: Key;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  elementInstanceKey: Key;
+  businessId: string | null;
+  tenantId: string;
+  result: string;
+}
+export interface DecisionInstanceDetail {
+  decisionEvaluationInstanceKey: string;
+  decisionEvaluationKey: Key;
+  state: "EVALUATED" | "FAILED" | "UNSPECIFIED" | "UNKNOWN";
+  evaluationDate: string;
+  evaluationFailure: string | null;
+  decisionDefinitionKey: Key;
+  decisionDefinitionId: string;
+  decisionDefinitionName: string;
+  decisionDefinitionVersion: number;
+  decisionDefinitionType: "DECISION_TABLE" | "LITERAL_EXPRESSION" | "UNSPECIFIED" | "UNKNOWN";
+  rootDecisionDefinitionKey: Key;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  elementInstanceKey: Key;
+  businessId: string | null;
+  tenantId: string;
+  result: string;
+  evaluatedInputs: {
+    [k: string]: unknown;
+  }[];
+  matchedRules: {
+    [k: string]: unknown;
+  }[];
+}
+export interface DecisionRequirements {
+  decisionRequirementsKey: Key;
+  decisionRequirementsName: string;
+  decisionRequirementsId: string;
+  version: number;
+  resourceName: string;
+  tenantId: string;
+}
+export interface DeployedDecision {
+  decisionDefinitionId: string;
+  version: number;
+  name: string;
+  tenantId: string;
+  decisionRequirementsId: string;
+  decisionDefinitionKey: Key;
+  decisionRequirementsKey: Key;
+}
+export interface DeployedDecisionRequirements {
+  decisionRequirementsId: string;
+  decisionRequirementsName: string;
+  version: number;
+  resourceName: string;
+  tenantId: string;
+  decisionRequirementsKey: Key;
+}
+export interface DeployedForm {
+  formId: string;
+  version: number;
+  resourceName: string;
+  tenantId: string;
+  formKey: Key;
+}
+export interface DeployedProcess {
+  processDefinitionId: string;
+  processDefinitionVersion: number;
+  resourceName: string;
+  tenantId: string;
+  processDefinitionKey: Key;
+}
+export interface DeployedResource {
+  resourceId: string;
+  resourceName: string;
+  version: number;
+  tenantId: string;
+  resourceKey: Key;
+}
+export interface Deployment {
+  deploymentKey: Key;
+  tenantId: string;
+  deployments: DeploymentEntry[];
+  /**
+   * A Skep extension, omitted when empty.
+   */
+  warnings?: string[];
+}
+/**
+ * One field is set, and the others are null.
+ */
+export interface DeploymentEntry {
+  processDefinition: DeployedProcess | null;
+  decisionDefinition: DeployedDecision | null;
+  decisionRequirements: DeployedDecisionRequirements | null;
+  form: DeployedForm | null;
+  resource: DeployedResource | null;
+}
+export interface DocumentBatch {
+  createdDocuments: DocumentReference[];
+  failedDocuments: FailedDocument[];
+}
+export interface DocumentReference {
+  "camunda.document.type": "camunda";
+  storeId: string;
+  documentId: string;
+  contentHash: string;
+  metadata: DocumentMetadata;
+}
+export interface DocumentMetadata {
+  contentType: string;
+  fileName: string;
+  expiresAt: string | null;
+  size: number;
+  processDefinitionId: string | null;
+  processInstanceKey: Key | null;
+  customProperties: {
+    [k: string]: unknown;
+  };
+}
+export interface FailedDocument {
+  fileName: string;
+  status: number;
+  title: string;
+  detail: string;
+}
+export interface DocumentLink {
+  url: string;
+  expiresAt: string;
+}
+/**
+ * Percentiles are nearest-rank. They, the minimum and the maximum are within 0.8 % of the exact value.
+ */
+export interface Durations {
+  count: number;
+  totalMs: number;
+  meanMs: number;
+  minMs: number;
+  p50Ms: number;
+  p75Ms: number;
+  p90Ms: number;
+  p95Ms: number;
+  p99Ms: number;
+  maxMs: number;
+}
+export interface ElementCount {
+  elementId: string;
+  active: number;
+  canceled: number;
+  incidents: number;
+  completed: number;
+}
+export interface ElementInstance {
+  elementInstanceKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  startDate: string;
+  endDate: string | null;
+  elementId: string;
+  elementName: string;
+  type:
+    | "UNSPECIFIED"
+    | "PROCESS"
+    | "SUB_PROCESS"
+    | "EVENT_SUB_PROCESS"
+    | "START_EVENT"
+    | "INTERMEDIATE_CATCH_EVENT"
+    | "INTERMEDIATE_THROW_EVENT"
+    | "BOUNDARY_EVENT"
+    | "END_EVENT"
+    | "SERVICE_TASK"
+    | "RECEIVE_TASK"
+    | "USER_TASK"
+    | "MANUAL_TASK"
+    | "TASK"
+    | "EXCLUSIVE_GATEWAY"
+    | "PARALLEL_GATEWAY"
+    | "EVENT_BASED_GATEWAY"
+    | "INCLUSIVE_GATEWAY"
+    | "SEQUENCE_FLOW"
+    | "MULTI_INSTANCE_BODY"
+    | "CALL_ACTIVITY"
+    | "BUSINESS_RULE_TASK"
+    | "SCRIPT_TASK"
+    | "SEND_TASK"
+    | "AD_HOC_SUB_PROCESS"
+    | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
+    | "UNKNOWN";
+  state: "ACTIVE" | "COMPLETED" | "TERMINATED";
+  hasIncident: boolean;
+  incidentKey: Key | null;
+  tenantId: string;
+  elementInstanceScopeKey: Key | null;
+}
+export interface ElementMetrics {
+  elementId: string;
+  started: number;
+  completed: number;
+  canceled: number;
+  /**
+   * Incidents that were raised, whether or not they are resolved.
+   */
+  incidents: number;
+  /**
+   * Of its instances that completed or were canceled in the range.
+   */
+  duration: Durations | null;
+}
+export interface ExpressionEvaluation {
+  expression: string;
+  result: unknown;
+  warnings: ExpressionWarning[];
+  referencedSecrets: unknown[];
+}
+export interface ExpressionWarning {
+  message: string;
+}
+export interface Form {
+  tenantId: string;
+  formId: string;
+  /**
+   * JSON text.
+   */
+  schema: string;
+  version: number;
+  formKey: Key;
+}
+export interface GlobalTaskListener {
+  id: string;
+  type: string;
+  eventTypes: string[];
+  retries: number;
+  afterNonGlobal: boolean;
+  priority: number;
+  source: string;
+}
+export interface Group {
+  groupId: string;
+  name: string;
+  description: string | null;
+}
+export interface GroupMember {
+  groupId: string;
+}
+export interface Incident {
+  incidentKey: Key;
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  errorType:
+    | "UNKNOWN"
+    | "IO_MAPPING_ERROR"
+    | "JOB_NO_RETRIES"
+    | "CONDITION_ERROR"
+    | "EXTRACT_VALUE_ERROR"
+    | "CALLED_ELEMENT_ERROR"
+    | "UNHANDLED_ERROR_EVENT"
+    | "MESSAGE_SIZE_EXCEEDED"
+    | "CALLED_DECISION_ERROR"
+    | "DECISION_EVALUATION_ERROR"
+    | "FORM_NOT_FOUND"
+    | "EXECUTION_LISTENER_NO_RETRIES"
+    | "RESOURCE_NOT_FOUND"
+    | "TASK_LISTENER_NO_RETRIES"
+    | "AD_HOC_SUB_PROCESS_NO_RETRIES"
+    | "UNSPECIFIED"
+    | "SECRET_RESOLUTION_ERROR";
+  errorMessage: string;
+  elementId: string;
+  elementInstanceKey: Key;
+  creationTime: string;
+  state: "ACTIVE" | "MIGRATED" | "RESOLVED" | "PENDING" | "UNKNOWN";
+  jobKey: Key | null;
+  tenantId: string;
+}
+export interface IncidentsByCauseStatistic {
+  causeHashCode: number;
+  errorMessage: string;
+  errorType:
+    | "UNKNOWN"
+    | "IO_MAPPING_ERROR"
+    | "JOB_NO_RETRIES"
+    | "CONDITION_ERROR"
+    | "EXTRACT_VALUE_ERROR"
+    | "CALLED_ELEMENT_ERROR"
+    | "UNHANDLED_ERROR_EVENT"
+    | "MESSAGE_SIZE_EXCEEDED"
+    | "CALLED_DECISION_ERROR"
+    | "DECISION_EVALUATION_ERROR"
+    | "FORM_NOT_FOUND"
+    | "EXECUTION_LISTENER_NO_RETRIES"
+    | "RESOURCE_NOT_FOUND"
+    | "TASK_LISTENER_NO_RETRIES"
+    | "AD_HOC_SUB_PROCESS_NO_RETRIES"
+    | "UNSPECIFIED"
+    | "SECRET_RESOLUTION_ERROR";
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  processDefinitionName: string | null;
+  processDefinitionVersion: number;
+  elementId: string;
+  elementName: string;
+  activeInstancesWithErrorCount: number;
+  activeIncidentsCount: number;
+  firstCreationTime: string;
+  tenantId: string;
+}
+export interface IncidentsByDefinitionStatistic {
+  processDefinitionId: string;
+  processDefinitionKey: Key;
+  processDefinitionName: string;
+  processDefinitionVersion: number;
+  tenantId: string;
+  activeInstancesWithErrorCount: number;
+}
+export interface IncidentsByErrorStatistic {
+  errorHashCode: number;
+  errorMessage: string;
+  activeInstancesWithErrorCount: number;
+}
+/**
+ * Everything that the page of a process instance shows.
+ */
+export interface InstancePage {
+  instance: ProcessInstance;
+  callHierarchy: CallHierarchyEntry[];
+  elementInstances: {
+    items: ElementInstance[];
+    page: Page;
+    minItems?: 0;
+  };
+  incidents: {
+    items: Incident[];
+    page: Page;
+    minItems?: 0;
+  };
+  variables: {
+    items: Variable[];
+    page: Page;
+    minItems?: 0;
+  };
+  jobs: {
+    items: Job[];
+    page: Page;
+    minItems?: 0;
+  };
+  userTasks: {
+    items: UserTask[];
+    page: Page;
+    minItems?: 0;
+  };
+  messageSubscriptions: {
+    items: MessageSubscription[];
+    page: Page;
+    minItems?: 0;
+  };
+  decisions: {
+    items: DecisionInstance[];
+    page: Page;
+    minItems?: 0;
+  };
+  called: {
+    items: ProcessInstance[];
+    page: Page;
+    minItems?: 0;
+  };
+  waitStates: InstanceWaitStates;
+  sequenceFlows: SequenceFlow[];
+  /**
+   * By job type.
+   */
+  workers: {
+    [k: string]: JobTypeDemand;
+  };
+  position: string;
+}
+export interface ProcessInstance {
+  processInstanceKey: Key;
+  processDefinitionId: string;
+  processDefinitionName: string | null;
+  processDefinitionVersion: number;
+  processDefinitionVersionTag: string | null;
+  processDefinitionKey: Key;
+  parentProcessInstanceKey: Key | null;
+  parentElementInstanceKey: Key | null;
+  rootProcessInstanceKey: Key | null;
+  startDate: string;
+  endDate: string | null;
+  suspendedDate: string | null;
+  state: "ACTIVE" | "COMPLETED" | "TERMINATED" | "SUSPENDED";
+  hasIncident: boolean;
+  tenantId: string;
+  businessId: string | null;
+  tags: string[];
+}
+export interface Page {
+  /**
+   * The number of matches, counted up to a limit.
+   */
+  totalItems: number;
+  /**
+   * The count reached that limit.
+   */
+  hasMoreTotalItems: boolean;
+  /**
+   * For `page.before`.
+   */
+  startCursor: string | null;
+  /**
+   * For `page.after`.
+   */
+  endCursor: string | null;
+}
+export interface Variable {
+  variableKey: Key;
+  name: string;
+  value: string;
+  isTruncated: boolean;
+  scopeKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  tenantId: string;
+}
+export interface Job {
+  jobKey: Key;
+  type: string;
+  worker: string;
+  state:
+    | "CREATED"
+    | "COMPLETED"
+    | "FAILED"
+    | "RETRIES_UPDATED"
+    | "TIMEOUT_UPDATED"
+    | "PRIORITY_UPDATED"
+    | "TIMED_OUT"
+    | "CANCELED"
+    | "ERROR_THROWN"
+    | "MIGRATED";
+  kind: "BPMN_ELEMENT" | "EXECUTION_LISTENER" | "TASK_LISTENER" | "AD_HOC_SUB_PROCESS";
+  listenerEventType:
+    | "UNSPECIFIED"
+    | "START"
+    | "END"
+    | "CREATING"
+    | "ASSIGNING"
+    | "UPDATING"
+    | "COMPLETING"
+    | "CANCELING"
+    | "BEFORE_ALL"
+    | "CANCEL";
+  retries: number;
+  priority: number;
+  hasFailedWithRetriesLeft: boolean;
+  deadline: string | null;
+  errorCode: string | null;
+  errorMessage: string | null;
+  isDenied: boolean | null;
+  deniedReason: string | null;
+  elementId: string | null;
+  elementInstanceKey: Key;
+  processDefinitionId: string;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  businessId: string | null;
+  creationTime: string | null;
+  lastUpdateTime: string | null;
+  endTime: string | null;
+  tenantId: string;
+  customHeaders: {
+    [k: string]: unknown;
+  };
+}
+export interface UserTask {
+  userTaskKey: Key;
+  name: string | null;
+  state:
+    | "CREATING"
+    | "CREATED"
+    | "ASSIGNING"
+    | "UPDATING"
+    | "COMPLETING"
+    | "COMPLETED"
+    | "CANCELING"
+    | "CANCELED"
+    | "FAILED";
+  assignee: string | null;
+  elementId: string;
+  candidateGroups: string[];
+  candidateUsers: string[];
+  processDefinitionId: string;
+  creationDate: string;
+  completionDate: string | null;
+  followUpDate: string | null;
+  dueDate: string | null;
+  tenantId: string;
+  externalFormReference: string | null;
+  processDefinitionVersion: number;
+  customHeaders: {
+    [k: string]: unknown;
+  };
+  priority: number;
+  elementInstanceKey: Key;
+  processName: string | null;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  businessId: string | null;
+  formKey: Key | null;
+  tags: string[];
+}
+export interface MessageSubscription {
+  messageSubscriptionKey: Key;
+  messageSubscriptionState: "CREATED" | "CORRELATED" | "DELETED" | "MIGRATED";
+  messageSubscriptionType: "START_EVENT" | "PROCESS_EVENT";
+  messageName: string;
+  correlationKey: string | null;
+  lastUpdatedDate: string;
+  elementId: string;
+  elementInstanceKey: Key | null;
+  processInstanceKey: Key | null;
+  rootProcessInstanceKey: Key | null;
+  processDefinitionKey: Key | null;
+  processDefinitionId: string;
+  processDefinitionName: string | null;
+  processDefinitionVersion: number | null;
+  businessId: string | null;
+  tenantId: string;
+  toolName: string | null;
+  inboundConnectorType: string | null;
+  toolProperties: {
+    [k: string]: unknown;
+  };
+}
+export interface InstanceWaitStates {
+  items: WaitState[];
+  page: Page;
+  /**
+   * Why the list is empty: only the leader of the partition has wait states.
+   */
+  problem?: string;
+  minItems?: 0;
+}
+export interface WaitState {
+  rootProcessInstanceKey: Key | null;
+  processInstanceKey: Key;
+  elementInstanceKey: Key;
+  elementId: string;
+  elementType: ElementType;
+  tenantId: string;
+  bpmnProcessId: string;
+  details: WaitDetails;
+}
+/**
+ * The type decides which fields it has.
+ */
+export interface WaitDetails {
+  waitStateType: string;
+  jobKey?: string;
+  jobType?: string;
+  jobKind?: string;
+  listenerEventType?: string | null;
+  retries?: number;
+  messageName?: string;
+  correlationKey?: string | null;
+  taskKey?: string;
+  /**
+   * Epoch milliseconds for a timer; an RFC 3339 timestamp or null for a user task.
+   */
+  dueDate?: number | string | null;
+  repetitions?: number;
+  signalName?: string;
+  expression?: string;
+  events?: string[];
+  missingSequenceFlowIds?: string[];
+}
+export interface SequenceFlow {
+  sequenceFlowId: string;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  elementId: string;
+  tenantId: string;
+}
+export interface JobTypeDemand {
+  connected: number;
+  waiting: number;
+}
+export interface InstancesByProcessStatistic {
+  processDefinitionId: string;
+  tenantId: string;
+  latestProcessDefinitionName: string | null;
+  hasMultipleVersions: boolean;
+  activeInstancesWithoutIncidentCount: number;
+  activeInstancesWithIncidentCount: number;
+}
+export interface InstancesByVersionStatistic {
+  processDefinitionId: string;
+  processDefinitionKey: Key;
+  processDefinitionName: string | null;
+  tenantId: string;
+  processDefinitionVersion: number;
+  activeInstancesWithIncidentCount: number;
+  activeInstancesWithoutIncidentCount: number;
+}
+export interface JobActivity {
+  count: number;
+  lastUpdatedAt: string | null;
+}
+export interface JobErrorsStatistic {
+  errorCode: string;
+  errorMessage: string;
+  workers: number;
+}
+export interface JobSeriesStatistic {
+  time: string;
+  created: JobActivity;
+  completed: JobActivity;
+  failed: JobActivity;
+}
+export interface JobTotals {
+  created: JobActivity;
+  completed: JobActivity;
+  failed: JobActivity;
+  isIncomplete: boolean;
+}
+export interface JobTypesStatistic {
+  jobType: string;
+  created: JobActivity;
+  completed: JobActivity;
+  failed: JobActivity;
+  workers: number;
+}
+export interface JobWorkersStatistic {
+  worker: string;
+  created: JobActivity;
+  completed: JobActivity;
+  failed: JobActivity;
+}
+export interface License {
+  validLicense: boolean;
+  licenseType: string;
+  isCommercial: boolean;
+  expiresAt: string | null;
+}
+export interface LoginProvider {
+  id: string;
+  name: string;
+  loginUrl: string;
+}
+export interface Logout {
+  url: string;
+}
+export interface MappingRule {
+  mappingRuleId: string;
+  name: string;
+  claimName: string;
+  claimValue: string;
+}
+export interface MessageSubscriptionsStatistic {
+  processDefinitionId: string;
+  tenantId: string;
+  processDefinitionKey: Key;
+  processInstancesWithActiveSubscriptions: number;
+  activeSubscriptions: number;
+}
+export interface OwnAuthorizations {
+  items: Authorization[];
+  page: Page;
+  authorizationsEnabled: boolean;
+  minItems?: 0;
+}
+export interface PermissionDecision {
+  allowed: boolean;
+  permission: string;
+  authorizationKeys: Key[];
+  reasons: string[];
+}
+/**
+ * A problem detail (RFC 9457): the body of every error.
+ */
+export interface Problem {
+  type: string;
+  title: string;
+  status: number;
+  detail: string;
+  instance: string;
+  /**
+   * If false, a retry cannot apply the request twice.
+   */
+  mayHaveBeenApplied: boolean;
+}
+export interface ProcessAnalytics {
+  processDefinitionKey: Key;
+  from: string;
+  to: string;
+  resolutionMs: number;
+  /**
+   * Instances that ended before this time may be missing.
+   */
+  historySince: string | null;
+  /**
+   * False if a view has missed part of the log or evicted instances.
+   */
+  historyComplete: boolean;
+  total: ProcessMetrics;
+  /**
+   * Every bucket of the range, the earliest first.
+   */
+  series: AnalyticsBucket[];
+  /**
+   * Every element with an event in the range, by id.
+   */
+  elements: ElementMetrics[];
+}
+export interface ProcessMetrics {
+  started: number;
+  completed: number;
+  canceled: number;
+  /**
+   * Incidents that were raised, whether or not they are resolved.
+   */
+  incidents: number;
+  /**
+   * Of the instances that completed in the range.
+   */
+  duration: Durations | null;
+}
+export interface ProcessDefinition {
+  processDefinitionKey: Key;
+  name: string | null;
+  resourceName: string;
+  version: number;
+  versionTag: string | null;
+  processDefinitionId: string;
+  tenantId: string;
+  hasStartForm: boolean;
+  state: "ACTIVE" | "DRAINING" | "DELETED";
+}
+export interface PublishedMessage {
+  tenantId: string;
+  messageKey: Key;
+}
+export interface Rates {
+  minutes: RatesMinute[];
+}
+export interface RatesMinute {
+  at: string;
+  started: number;
+  ended: number;
+}
+export interface Resource {
+  resourceKey: Key;
+  resourceName: string;
+  resourceId: string;
+  version: number;
+  versionTag: string | null;
+  tenantId: string;
+}
+export interface ResourceDeletion {
+  resourceKey: Key;
+  batchOperation: CreatedBatchOperation | null;
+}
+export interface ResourceMetadata {
+  resourceName: string;
+  version: number;
+  versionTag: string | null;
+  resourceId: string;
+  tenantId: string;
+  resourceKey: Key;
+}
+export interface Rights {
+  tenants: GrantedIds;
+  groups: string[];
+  permissions: {
+    [k: string]: GrantedIds;
+  };
+}
+export interface Role {
+  roleId: string;
+  name: string;
+  description: string | null;
+}
+export interface Session {
+  authentication: "none" | "basic" | "oidc";
+  providers: LoginProvider[];
+  authorizations: boolean;
+  multiTenancy: boolean;
+  /**
+   * Other machines can reach this server without authentication.
+   */
+  exposed: boolean;
+  virtualTime: boolean;
+  user: SessionUser | null;
+}
+export interface SessionUser {
+  id: string;
+  isClient: boolean;
+}
+export interface StoredToken {
+  value: string | null;
+}
+export interface Topology {
+  brokers: Broker[];
+  clusterId: string | null;
+  clusterSize: number;
+  partitionsCount: number;
+  replicationFactor: number;
+  gatewayVersion: string;
+  /**
+   * `-1` if the topology has never changed.
+   */
+  lastCompletedChangeId: string;
+}
+export interface Usage {
+  processInstances: number;
+  decisionInstances: number;
+  assignees: number;
+}
+export interface UsageMetrics {
+  processInstances: number;
+  decisionInstances: number;
+  assignees: number;
+  activeTenants: number;
+  tenants: {
+    [k: string]: Usage;
+  };
+}
+export interface User {
+  username: string;
+  name: string | null;
+  email: string | null;
+}
+export interface UserMember {
+  username: string;
+}
+export interface UserTaskDetail {
+  userTaskKey: Key;
+  name: string | null;
+  state:
+    | "CREATING"
+    | "CREATED"
+    | "ASSIGNING"
+    | "UPDATING"
+    | "COMPLETING"
+    | "COMPLETED"
+    | "CANCELING"
+    | "CANCELED"
+    | "FAILED";
+  assignee: string | null;
+  elementId: string;
+  candidateGroups: string[];
+  candidateUsers: string[];
+  processDefinitionId: string;
+  creationDate: string;
+  completionDate: string | null;
+  followUpDate: string | null;
+  dueDate: string | null;
+  tenantId: string;
+  externalFormReference: string | null;
+  processDefinitionVersion: number;
+  customHeaders: {
+    [k: string]: unknown;
+  };
+  priority: number;
+  elementInstanceKey: Key;
+  processName: string | null;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  businessId: string | null;
+  formKey: Key | null;
+  tags: string[];
+  hasVariableSnapshot: boolean;
+}
+export interface UserTaskVariable {
+  variableKey: Key;
+  name: string;
+  value: string;
+  isTruncated: boolean;
+  scopeKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  tenantId: string;
+}
+export interface VariableDetail {
+  variableKey: Key;
+  name: string;
+  value: string;
+  scopeKey: Key;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key | null;
+  tenantId: string;
+}
+export interface VariableNamesStatistic {
+  name: string;
+}
+export interface WaitCount {
+  elementId: string;
+  waitingCount: number;
+}
+export interface WebhookPathOwner {
+  hasOwner: boolean;
+  /**
+   * Null unless the caller belongs to that tenant.
+   */
+  tenantId: string | null;
+}
