@@ -14,10 +14,11 @@ use super::convert::{document_out, key_out, tenant_out, version_out};
 use crate::backend::Delivery;
 use crate::error::GatewayError;
 use crate::limits::ANSWER_BYTES_MAX;
+use crate::proto;
 use crate::proto::activated_job as contract;
 use crate::service::command::JobResult;
 use crate::service::{Call, validate};
-use crate::{proto, transcode};
+use crate::transcode;
 
 /// `None` for an empty string.
 fn some(text: &str) -> Option<String> {
