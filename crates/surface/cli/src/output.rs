@@ -6,6 +6,11 @@ pub(crate) use skep_terminal::output::Format;
 pub(crate) use skep_terminal::print::{is_gone, note, print_line};
 pub(crate) use skep_terminal::table::{rows_as_cut_table, rows_as_table};
 
+/// An optional field of a response as text.
+pub(crate) fn or_empty(field: Option<impl ToString>) -> String {
+    field.map(|it| it.to_string()).unwrap_or_default()
+}
+
 /// The columns, with `tenant` as the second one if an item's `tenantId` is not the default tenant.
 pub(crate) fn with_tenant_column<'a>(
     columns: &[&'a str],

@@ -110,7 +110,7 @@ pub(crate) fn connected<'a>(
     broker_reports: impl Iterator<Item = &'a BrokerReport>,
 ) -> BTreeMap<&'a str, i64> {
     let mut named: BTreeMap<(&str, &str), u32> = BTreeMap::new();
-    for (job_type, workers) in broker_reports.flat_map(|portrait| &portrait.workers) {
+    for (job_type, workers) in broker_reports.flat_map(|report| &report.workers) {
         for (name, count) in workers {
             let known = named.entry((job_type, name)).or_default();
             *known = (*known).max(*count);
@@ -129,17 +129,17 @@ mod tests {
 
     #[test]
     fn a_worker_that_several_brokers_know_is_one() {
-        let portrait = |workers: &[(&str, &str, u32)]| {
-            let mut portrait = BrokerReport::default();
+        let report = |workers: &[(&str, &str, u32)]| {
+            let mut report = BrokerReport::default();
             for (job_type, name, count) in workers {
-                let of_type = portrait.workers.entry((*job_type).to_owned()).or_default();
+                let of_type = report.workers.entry((*job_type).to_owned()).or_default();
                 of_type.insert((*name).to_owned(), *count);
             }
-            portrait
+            report
         };
         let told = [
-            portrait(&[("pay", "ada", 1), ("pay", "default", 3)]),
-            portrait(&[("pay", "ada", 1), ("pay", "default", 2), ("pack", "ben", 1)]),
+            report(&[("pay", "ada", 1), ("pay", "default", 3)]),
+            report(&[("pay", "ada", 1), ("pay", "default", 2), ("pack", "ben", 1)]),
         ];
         assert_eq!(connected(told.iter()), [("pack", 1), ("pay", 4)].into());
     }
