@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use skep_engine::Response;
-use skep_engine::read::{Finding, Question};
+use skep_engine::read::{StateQuery, StateResult};
 use skep_env::fault::Targets;
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
-use skep_view::{Answer, Asked};
+use skep_view::{ViewRequest, ViewResponse};
 
 use crate::clock_offset::ClockOffset;
 use crate::error::BrokerError;
@@ -58,9 +58,9 @@ pub trait Backend: Send + Sync + 'static {
     async fn read(
         &self,
         partition: PartitionId,
-        question: Question,
+        question: StateQuery,
         timeout: Duration,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         let _ = (partition, question, timeout);
         Err(BrokerError::internal("this backend does not support state queries"))
     }
@@ -69,14 +69,14 @@ pub trait Backend: Send + Sync + 'static {
     async fn search(
         &self,
         partition: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         timeout: Duration,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<ViewResponse, BrokerError> {
         let _ = (partition, asked, timeout);
         Err(BrokerError::internal("this backend does not support view queries"))
     }
 
-    /// A unique id for an awaited result, which [`Question::Awaited`] can look up; 0 if that is not
+    /// A unique id for an awaited result, which [`StateQuery::Awaited`] can look up; 0 if that is not
     /// supported.
     fn next_awaited(&self) -> u64 {
         0

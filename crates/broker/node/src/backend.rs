@@ -14,10 +14,10 @@ use skep_broker_api::{
     UpgradeStatus,
 };
 use skep_engine::Response;
-use skep_engine::read::{Finding, Question};
+use skep_engine::read::{StateQuery, StateResult};
 use skep_partition::{JobStreamSpec, JobsAvailable};
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
-use skep_view::{Answer, Asked};
+use skep_view::{ViewRequest, ViewResponse};
 
 use crate::node::RunningNode;
 
@@ -82,18 +82,18 @@ impl Backend for RunningNode {
     async fn read(
         &self,
         partition: PartitionId,
-        question: Question,
+        question: StateQuery,
         timeout: Duration,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         Self::read(self, partition, question, timeout).await
     }
 
     async fn search(
         &self,
         partition: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         timeout: Duration,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<ViewResponse, BrokerError> {
         Self::search(self, partition, asked, timeout).await
     }
 

@@ -8,7 +8,7 @@ use prost::Message;
 use skep_broker_api::{BrokerError, NodeName};
 use skep_cluster::Cluster;
 use skep_protocol::PartitionId;
-use skep_view::{Answer, Asked, Others};
+use skep_view::{Others, ViewRequest, ViewResponse};
 use tokio::time::Instant;
 
 use crate::rpc::{NodeRequest, encode};
@@ -46,9 +46,9 @@ impl Others for RemoteViews {
         &self,
         node: u32,
         partition: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         patience: Duration,
-    ) -> Option<Answer> {
+    ) -> Option<ViewResponse> {
         let cluster = self.0.upgrade()?;
         search_at(&cluster, node, partition, &asked, Instant::now() + patience).await.ok()
     }
@@ -58,14 +58,14 @@ pub(crate) async fn search_at(
     cluster: &Cluster,
     node: u32,
     partition: PartitionId,
-    asked: &Asked,
+    asked: &ViewRequest,
     deadline: Instant,
-) -> Result<Answer, BrokerError> {
+) -> Result<ViewResponse, BrokerError> {
     let left = deadline.saturating_duration_since(Instant::now());
     let request = NodeRequest::Search { partition, question: asked.encode_to_vec() };
     let document = encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
     let answer = cluster.manage(node, document, left).await;
     let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
-    Answer::decode(bytes)
+    ViewResponse::decode(bytes)
         .map_err(|_| BrokerError::internal(format!("cannot decode the response of node {node}")))
 }

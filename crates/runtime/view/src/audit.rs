@@ -7,15 +7,15 @@ use rusqlite::Connection;
 
 use crate::database::Database;
 use crate::error::ViewError;
-use crate::question::Answer;
+use crate::question::ViewResponse;
 
 /// The sum of `usage` up to a minute, with the position that it is of.
-pub(crate) fn total(connection: &Connection, minute: i64) -> Result<Answer, ViewError> {
+pub(crate) fn total(connection: &Connection, minute: i64) -> Result<ViewResponse, ViewError> {
     let sql =
         "SELECT position, (SELECT coalesce(sum(count), 0) FROM usage WHERE minute <= ?) FROM place";
     let (position, total) =
         connection.query_row(sql, [minute], |row| Ok((row.get(0)?, row.get(1)?)))?;
-    Ok(Answer { position, total, ..Answer::default() })
+    Ok(ViewResponse { position, total, ..ViewResponse::default() })
 }
 
 /// The minute up to which a database is yet to be compared with the other replicas.

@@ -12,16 +12,16 @@ use crate::entity::Entity;
 use crate::error::ViewError;
 use crate::filter::Query;
 use crate::limits::ANSWER_BYTES_MAX;
-use crate::question::{Answer, Counted, Group, Searched};
+use crate::question::{Group, SearchQuery, StatisticQuery, ViewResponse};
 use crate::states;
 use crate::statistic::Statistic;
 
 /// Counts the part of this partition.
 pub(crate) fn run(
     connection: &Connection,
-    counted: &Counted,
+    counted: &StatisticQuery,
     caller: Option<&Caller<'_>>,
-) -> Result<Answer, ViewError> {
+) -> Result<ViewResponse, ViewError> {
     let statistic = Statistic::named(&counted.statistic).ok_or(ViewError::Unknown)?;
     let mut query = match statistic.counted.zip(definition(statistic, &counted.search)) {
         Some((sql, key)) if states::are_counted(connection, key)? => {
@@ -37,7 +37,7 @@ pub(crate) fn run(
     // A statistic without a filter has no parameters.
     query.parameters.truncate(statement.parameter_count());
     let mut found = statement.query(params_from_iter(query.parameters))?;
-    let mut answer = Answer::default();
+    let mut answer = ViewResponse::default();
     let mut bytes = 0;
     while let Some(row) = found.next()? {
         let group = group(row, statistic.columns.len())?;
@@ -67,7 +67,7 @@ fn expand_readable(query: &mut Query<'_>, statistic: &Statistic) -> Result<(), V
 fn found<'a>(
     connection: &'a Connection,
     statistic: &Statistic,
-    counted: &Counted,
+    counted: &StatisticQuery,
     caller: Option<&'a Caller<'a>>,
 ) -> Result<Query<'a>, ViewError> {
     let mut query = Query::new(connection, caller);
@@ -111,9 +111,9 @@ fn group(row: &Row<'_>, columns: usize) -> Result<Group, ViewError> {
 /// The keys of all that a search finds, up to its limit.
 pub(crate) fn keys(
     connection: &Connection,
-    Searched { entity, search, .. }: &Searched,
+    SearchQuery { entity, search, .. }: &SearchQuery,
     caller: Option<&Caller<'_>>,
-) -> Result<Answer, ViewError> {
+) -> Result<ViewResponse, ViewError> {
     let entity = Entity::named(entity).ok_or(ViewError::Unknown)?;
     // The key of a decision instance is text. Commands name its evaluation.
     let key = if entity.name == crate::entity::DECISION_INSTANCES.name {
@@ -128,5 +128,5 @@ pub(crate) fn keys(
     let _ = write!(query.sql, " LIMIT {}", search.limit);
     let mut statement = connection.prepare_cached(&query.sql)?;
     let found = statement.query_map(params_from_iter(query.parameters), |row| row.get(0))?;
-    Ok(Answer { keys: found.collect::<Result<_, _>>()?, ..Answer::default() })
+    Ok(ViewResponse { keys: found.collect::<Result<_, _>>()?, ..ViewResponse::default() })
 }

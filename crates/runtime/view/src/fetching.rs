@@ -20,7 +20,7 @@ use crate::limits::{
 };
 use crate::others::Others;
 use crate::partition::Partition;
-use crate::question::{Answer, Asked, Copied, Copying, ProblemKind, Question};
+use crate::question::{Copied, Copying, ProblemKind, ViewQuery, ViewRequest, ViewResponse};
 use crate::snapshot::Checksums;
 use crate::view::View;
 
@@ -94,7 +94,7 @@ impl Fetching<'_> {
     pub(crate) async fn fetch_when_ready(&self, node: u32) -> Result<Replacement, FetchError> {
         let begun = Instant::now();
         loop {
-            let answer = self.query(node, Question::Inventory(())).await?;
+            let answer = self.query(node, ViewQuery::Inventory(())).await?;
             let is_behind = answer.position < self.position;
             if !is_behind || begun.elapsed() >= knob!(COPY_PATIENCE) {
                 return self.fetch(node).await;
@@ -104,7 +104,7 @@ impl Fetching<'_> {
     }
 
     async fn fetch(&self, node: u32) -> Result<Replacement, FetchError> {
-        let answer = self.query(node, Question::Inventory(())).await?;
+        let answer = self.query(node, ViewQuery::Inventory(())).await?;
         // An earlier release has no inventory.
         if let Some(inventory) = answer.inventory {
             let includes = inventory.coverage.includes(&self.coverage);
@@ -145,10 +145,10 @@ impl Fetching<'_> {
         }
     }
 
-    async fn query(&self, node: u32, question: Question) -> Result<Answer, FetchError> {
-        let asked = Asked { position: self.position, question: Some(question) };
+    async fn query(&self, node: u32, question: ViewQuery) -> Result<ViewResponse, FetchError> {
+        let asked = ViewRequest { position: self.position, question: Some(question) };
         let answer = self.others.ask(node, self.partition, asked, COPY_ANSWER_TIMEOUT).await;
-        let is_ready = |it: &Answer| {
+        let is_ready = |it: &ViewResponse| {
             it.problem.as_ref().is_none_or(|it| it.kind() != ProblemKind::Unavailable)
         };
         answer.filter(is_ready).ok_or(FetchError::Unavailable)
@@ -157,7 +157,8 @@ impl Fetching<'_> {
     async fn next_piece(&self, node: u32, download: &Download) -> Result<Copied, FetchError> {
         let copying =
             Copying { copy: download.copy, offset: download.bytes, digest: download.digest };
-        let Answer { copied, problem, .. } = self.query(node, Question::Copy(copying)).await?;
+        let ViewResponse { copied, problem, .. } =
+            self.query(node, ViewQuery::Copy(copying)).await?;
         let reason = problem.map_or_else(|| "its response is empty".to_owned(), |it| it.reason);
         copied.ok_or(FetchError::Failed(reason))
     }

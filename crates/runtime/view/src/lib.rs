@@ -96,8 +96,8 @@ pub use files::{VIEW_FOLDER, database_name};
 pub use others::Others;
 pub use process::{limit_cache_memory, use_temporary_folder};
 pub use question::{
-    Answer, Asked, Changed, Copied, Copying, Counted, Filed, Found, Group, Placed, Problem,
-    ProblemKind, Question, Restricted, Searched, Values,
+    Changed, Copied, Copying, FileQuery, Found, Group, Placed, Problem, ProblemKind, Restricted,
+    SearchQuery, StatisticQuery, Values, ViewQuery, ViewRequest, ViewResponse,
 };
 pub use report::{Phase, Progress, Report};
 pub use restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};

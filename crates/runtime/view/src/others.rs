@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_protocol::PartitionId;
 
-use crate::question::{Answer, Asked};
+use crate::question::{ViewRequest, ViewResponse};
 
 /// Knows them; whoever runs a view in a cluster gives it one.
 #[async_trait]
@@ -22,7 +22,7 @@ pub trait Others: Send + Sync + fmt::Debug {
         &self,
         node: u32,
         partition: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         patience: Duration,
-    ) -> Option<Answer>;
+    ) -> Option<ViewResponse>;
 }

@@ -18,7 +18,7 @@ use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
 use crate::limits::{SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, WAL_BYTES_KEPT};
-use crate::question::{Answer, Asked, Copying, Question};
+use crate::question::{Copying, ViewQuery, ViewRequest, ViewResponse};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
 use crate::snapshot::Snapshot;
@@ -151,8 +151,8 @@ impl Partition {
         Ok(coverage.with_gap(Gap { after, last }))
     }
 
-    /// The response to [`Question::Inventory`].
-    pub(crate) fn inventory(&self) -> Answer {
+    /// The response to [`ViewQuery::Inventory`].
+    pub(crate) fn inventory(&self) -> ViewResponse {
         // First the position: a gap is recorded before the position passes it.
         let written = *self.written.borrow();
         let needs_space = self.sources().needs_space;
@@ -164,10 +164,10 @@ impl Partition {
             are_gaps_confirmed: self.are_gaps_confirmed(),
             needs_space,
         };
-        Answer {
+        ViewResponse {
             position: written.unwrap_or_default(),
             inventory: Some(inventory),
-            ..Answer::default()
+            ..ViewResponse::default()
         }
     }
 
@@ -285,7 +285,7 @@ impl Partition {
         self: &Arc<Self>,
         copying: Copying,
         position: u64,
-    ) -> Result<Answer, ViewError> {
+    ) -> Result<ViewResponse, ViewError> {
         if self.has_gap() {
             return Err(ViewError::NoHistory);
         }
@@ -297,7 +297,7 @@ impl Partition {
             None => return Err(ViewError::NoHistory),
         }
         let copied = self.sending.piece(self, copying, position)?;
-        Ok(Answer { copied: Some(copied), ..Answer::default() })
+        Ok(ViewResponse { copied: Some(copied), ..ViewResponse::default() })
     }
 
     /// Notes a search, and returns the position that it must see: what was committed when the first search came, and
@@ -378,47 +378,47 @@ impl Partition {
     /// Answers a question; takes as long as the database does.
     pub(crate) fn answer(
         &self,
-        asked: &Asked,
+        asked: &ViewRequest,
         steps: Option<Arc<AtomicU64>>,
-    ) -> Result<Answer, ViewError> {
+    ) -> Result<ViewResponse, ViewError> {
         let position = self.position();
         let query = asked.question.as_ref();
-        let time_limit = query.map_or(SEARCH_TIME_MAX, Question::time_limit);
+        let time_limit = query.map_or(SEARCH_TIME_MAX, ViewQuery::time_limit);
         let answer = self
             .database
             .read_counting(time_limit, steps, |connection| self.run(connection, query, None));
         if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
             return Err(ViewError::Seeding(self.number));
         }
-        if self.is_outdone() && asked.question.as_ref().is_some_and(Question::is_search) {
+        if self.is_outdone() && asked.question.as_ref().is_some_and(ViewQuery::is_search) {
             return Err(ViewError::Incomplete(self.number));
         }
-        answer.map(|answer| Answer { position: position.max(answer.position), ..answer })
+        answer.map(|answer| ViewResponse { position: position.max(answer.position), ..answer })
     }
 
     fn run(
         &self,
         connection: &Connection,
-        query: Option<&Question>,
+        query: Option<&ViewQuery>,
         caller: Option<&Caller<'_>>,
-    ) -> Result<Answer, ViewError> {
+    ) -> Result<ViewResponse, ViewError> {
         match query.filter(|it| caller.is_none() || it.access().is_some()) {
-            Some(Question::Search(searched)) => search::run(connection, searched, caller),
-            Some(Question::File(filed)) => search::file(connection, filed, caller),
-            Some(Question::Count(counted)) => count::run(connection, counted, caller),
-            Some(Question::Keys(searched)) => count::keys(connection, searched, caller),
-            Some(Question::Analytics(query)) => analytics::query::run(connection, query, caller),
-            Some(Question::Restricted(request)) => {
+            Some(ViewQuery::Search(searched)) => search::run(connection, searched, caller),
+            Some(ViewQuery::File(filed)) => search::file(connection, filed, caller),
+            Some(ViewQuery::Count(counted)) => count::run(connection, counted, caller),
+            Some(ViewQuery::Keys(searched)) => count::keys(connection, searched, caller),
+            Some(ViewQuery::Analytics(query)) => analytics::query::run(connection, query, caller),
+            Some(ViewQuery::Restricted(request)) => {
                 let caller = Caller::new(request, self.database.catalog.get(connection)?);
                 self.run(connection, request.question.as_ref(), Some(&caller))
             }
-            Some(Question::Changes(position)) => {
+            Some(ViewQuery::Changes(position)) => {
                 let changed = self.changes.since(*position, connection)?;
-                Ok(Answer { changed: Some(changed), ..Answer::default() })
+                Ok(ViewResponse { changed: Some(changed), ..ViewResponse::default() })
             }
-            Some(Question::Usage(minute)) => audit::total(connection, *minute),
+            Some(ViewQuery::Usage(minute)) => audit::total(connection, *minute),
             // These need no query.
-            Some(Question::Copy(_) | Question::Inventory(())) | None => Err(ViewError::Unknown),
+            Some(ViewQuery::Copy(_) | ViewQuery::Inventory(())) | None => Err(ViewError::Unknown),
         }
     }
 }

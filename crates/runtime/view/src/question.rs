@@ -13,30 +13,30 @@ use crate::statistic::Statistic;
 
 /// A question to the view of one partition.
 #[derive(Clone, PartialEq, Message)]
-pub struct Asked {
+pub struct ViewRequest {
     /// The answer has everything up to this position of the partition's log.
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The question.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
-    pub question: Option<Question>,
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    pub question: Option<ViewQuery>,
 }
 
 /// What can be asked.
 #[derive(Clone, PartialEq, prost::Oneof)]
-pub enum Question {
+pub enum ViewQuery {
     /// Some of an entity.
     #[prost(message, tag = "2")]
-    Search(Searched),
+    Search(SearchQuery),
     /// The file of a definition.
     #[prost(message, tag = "3")]
-    File(Filed),
+    File(FileQuery),
     /// A statistic.
     #[prost(message, tag = "10")]
-    Count(Counted),
+    Count(StatisticQuery),
     /// Only the keys of what a search finds.
     #[prost(message, tag = "11")]
-    Keys(Searched),
+    Keys(SearchQuery),
     /// A piece of the whole database, for a replica that has none.
     #[prost(message, tag = "20")]
     Copy(Copying),
@@ -64,8 +64,8 @@ pub struct Restricted {
     #[prost(message, required, tag = "1")]
     pub rights: Rights,
     /// A query that has an [`Access`] rule; any other is rejected.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
-    pub question: Option<Question>,
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    pub question: Option<ViewQuery>,
     /// The username or client id.
     #[prost(string, tag = "4")]
     pub caller_id: String,
@@ -74,7 +74,7 @@ pub struct Restricted {
     pub is_client: bool,
 }
 
-impl Question {
+impl ViewQuery {
     /// Whether the answer has to have everything that is committed when somebody asks.
     #[must_use]
     pub fn is_search(&self) -> bool {
@@ -105,9 +105,9 @@ impl Question {
     #[must_use]
     pub fn access(&self) -> Option<Access> {
         match self {
-            Self::Search(Searched { entity, .. })
-            | Self::Keys(Searched { entity, .. })
-            | Self::File(Filed { entity, .. }) => Entity::named(entity).map(|it| it.access),
+            Self::Search(SearchQuery { entity, .. })
+            | Self::Keys(SearchQuery { entity, .. })
+            | Self::File(FileQuery { entity, .. }) => Entity::named(entity).map(|it| it.access),
             Self::Count(counted) => Statistic::named(&counted.statistic).map(|it| it.over.access),
             Self::Analytics(_) => Some(Access::of_process("definition")),
             Self::Copy(_)
@@ -155,7 +155,7 @@ pub struct Copied {
 
 /// A definition that has a file.
 #[derive(Clone, PartialEq, Message)]
-pub struct Filed {
+pub struct FileQuery {
     /// The name of its entity.
     #[prost(string, tag = "1")]
     pub entity: String,
@@ -166,7 +166,7 @@ pub struct Filed {
 
 /// A search in one entity.
 #[derive(Clone, PartialEq, Message)]
-pub struct Searched {
+pub struct SearchQuery {
     /// Its name.
     #[prost(string, tag = "1")]
     pub entity: String,
@@ -180,7 +180,7 @@ pub struct Searched {
 
 /// A statistic that is asked for.
 #[derive(Clone, PartialEq, Message)]
-pub struct Counted {
+pub struct StatisticQuery {
     /// Its name.
     #[prost(string, tag = "1")]
     pub statistic: String,
@@ -206,7 +206,7 @@ pub enum Values {
 
 /// The answer to a question.
 #[derive(Clone, PartialEq, Message)]
-pub struct Answer {
+pub struct ViewResponse {
     /// To a search: the first rows.
     #[prost(message, repeated, tag = "1")]
     pub rows: Vec<Found>,
@@ -304,7 +304,7 @@ pub enum ProblemKind {
     Invalid = 4,
 }
 
-impl Answer {
+impl ViewResponse {
     /// No answer.
     pub(crate) fn failed(error: &ViewError) -> Self {
         let kind = match error {

@@ -14,7 +14,7 @@ use crate::fetching::has_room;
 use crate::limits::{REPAIR_PAUSE, REPAIR_QUERY_TIMEOUT, REPAIR_RETRY_PAUSE};
 use crate::others::Others;
 use crate::partition::Partition;
-use crate::question::{Answer, Asked, ProblemKind, Question};
+use crate::question::{ProblemKind, ViewQuery, ViewRequest, ViewResponse};
 use crate::view::View;
 
 /// The search of one view for a better replica.
@@ -89,7 +89,7 @@ impl Repair {
             self.without_more.clear();
         }
         for &node in &nodes {
-            let asked = Asked { position: 0, question: Some(Question::Inventory(())) };
+            let asked = ViewRequest { position: 0, question: Some(ViewQuery::Inventory(())) };
             let answer = others.ask(node, self.partition.number(), asked, REPAIR_QUERY_TIMEOUT);
             let Some(answer) = answer.await else { continue };
             if let Some(problem) = answer.problem {
@@ -134,13 +134,13 @@ impl Repair {
 
     /// Compares a replica's total with the local ones before and after its position. Nothing: not known.
     async fn has_counted_more(&mut self, others: &dyn Others, node: u32) -> Option<bool> {
-        let question = Question::Usage(self.unaudited?);
+        let question = ViewQuery::Usage(self.unaudited?);
         if self.audited.contains(&node) || self.rejected.contains(&node) {
             return None;
         }
         let (view, number) = (self.view.clone(), self.partition.number());
         let local = |position| {
-            let asked = Asked { position, question: Some(question.clone()) };
+            let asked = ViewRequest { position, question: Some(question.clone()) };
             view.answer(number, asked, 0, REPAIR_QUERY_TIMEOUT)
         };
         let before = local(0).await.ok()?;
@@ -157,9 +157,9 @@ impl Repair {
         others: &dyn Others,
         node: u32,
         position: u64,
-        question: Question,
-    ) -> Option<Answer> {
-        let asked = Asked { position, question: Some(question) };
+        question: ViewQuery,
+    ) -> Option<ViewResponse> {
+        let asked = ViewRequest { position, question: Some(question) };
         let answer = others.ask(node, self.partition.number(), asked, REPAIR_QUERY_TIMEOUT).await;
         answer.filter(|answer| answer.problem.is_none())
     }

@@ -12,17 +12,17 @@ use crate::entity::{Entity, Selectivity};
 use crate::error::ViewError;
 use crate::filter::{Query, plain, selectivity};
 use crate::limits::{ANSWER_BYTES_MAX, ROWS_NEAR};
-use crate::question::{Answer, Filed, Found, Searched};
+use crate::question::{FileQuery, Found, SearchQuery, ViewResponse};
 
 /// Runs a search.
 pub(crate) fn run(
     connection: &Connection,
-    searched: &Searched,
+    searched: &SearchQuery,
     caller: Option<&Caller<'_>>,
-) -> Result<Answer, ViewError> {
+) -> Result<ViewResponse, ViewError> {
     let entity = Entity::named(&searched.entity).ok_or(ViewError::Unknown)?;
     let search = &searched.search;
-    let mut answer = Answer::default();
+    let mut answer = ViewResponse::default();
     if search.count_max > 0 {
         answer.total = count(connection, entity, search, caller)?;
     }
@@ -82,9 +82,9 @@ fn rows(
     connection: &Connection,
     caller: Option<&Caller<'_>>,
     entity: &'static Entity,
-    searched: &Searched,
+    searched: &SearchQuery,
     looked: Looked,
-    answer: &mut Answer,
+    answer: &mut ViewResponse,
 ) -> Result<(), ViewError> {
     let search = &searched.search;
     let mut query = Query::new(connection, caller);
@@ -204,9 +204,9 @@ impl Query<'_> {
 /// The file of a definition.
 pub(crate) fn file(
     connection: &Connection,
-    filed: &Filed,
+    filed: &FileQuery,
     caller: Option<&Caller<'_>>,
-) -> Result<Answer, ViewError> {
+) -> Result<ViewResponse, ViewError> {
     let sql = match filed.entity.as_str() {
         "process-definitions" => "SELECT resource FROM process_definition WHERE key = ?",
         "decision-requirements" => "SELECT resource FROM decision_requirements WHERE key = ?",
@@ -218,12 +218,12 @@ pub(crate) fn file(
     };
     let permission = Entity::named(&filed.entity).ok_or(ViewError::Unknown)?.access.permission();
     if caller.is_some_and(|it| it.definitions(permission).binary_search(&filed.key).is_err()) {
-        return Ok(Answer::default());
+        return Ok(ViewResponse::default());
     }
     let mut statement = connection.prepare_cached(sql)?;
     let file: Option<Vec<u8>> =
         statement.query_row([filed.key], |row| row.get(0)).optional()?.flatten();
-    Ok(Answer { file: file.map(Into::into), ..Answer::default() })
+    Ok(ViewResponse { file: file.map(Into::into), ..ViewResponse::default() })
 }
 
 #[cfg(test)]

@@ -159,7 +159,7 @@ mod tests {
     use crate::count;
     use crate::database::{Database, Written};
     use crate::erase;
-    use crate::question::{Counted, Group};
+    use crate::question::{Group, StatisticQuery};
     use crate::statistic::{ELEMENTS, INSTANCES_BY_PROCESS, Statistic};
 
     /// Something that happens to an instance or its elements, told as the log does.
@@ -234,7 +234,7 @@ mod tests {
                 ..Condition::default()
             });
         }
-        let counted = Counted { statistic: statistic.name.to_owned(), search, step_ms: 0 };
+        let counted = StatisticQuery { statistic: statistic.name.to_owned(), search, step_ms: 0 };
         let answer = database.read(|connection| count::run(connection, &counted, None)).unwrap();
         statistic.merge(answer.groups)
     }

@@ -20,7 +20,7 @@ use crate::files::{self, database_name};
 use crate::limits::{SNAPSHOT_POLL_PAUSE, SPACE_LOW_BYTES};
 use crate::others::Others;
 use crate::partition::Partition;
-use crate::question::{Answer, Asked, Question};
+use crate::question::{ViewQuery, ViewRequest, ViewResponse};
 use crate::report::{Phase, Progress, Report};
 use crate::retention::History;
 use crate::snapshot::Snapshot;
@@ -370,29 +370,29 @@ impl View {
     pub async fn ask(
         &self,
         number: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         committed: u64,
         patience: Duration,
-    ) -> Answer {
+    ) -> ViewResponse {
         let answer = self.answer(number, asked, committed, patience).await;
-        answer.unwrap_or_else(|error| Answer::failed(&error))
+        answer.unwrap_or_else(|error| ViewResponse::failed(&error))
     }
 
     pub(crate) async fn answer(
         &self,
         number: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         committed: u64,
         patience: Duration,
-    ) -> Result<Answer, ViewError> {
+    ) -> Result<ViewResponse, ViewError> {
         let partition = self.seat(number)?;
         let position = match &asked.question {
-            Some(Question::Inventory(())) => return Ok(partition.inventory()),
-            Some(Question::Copy(copying)) => {
+            Some(ViewQuery::Inventory(())) => return Ok(partition.inventory()),
+            Some(ViewQuery::Copy(copying)) => {
                 let (copying, position) = (*copying, asked.position);
                 return blocking::run(move || partition.copy(copying, position)).await;
             }
-            Some(Question::Usage(_)) => asked.position,
+            Some(ViewQuery::Usage(_)) => asked.position,
             _ if partition.is_outdone() => return Err(ViewError::Incomplete(number)),
             _ => asked.position.max(partition.begin_search(committed)),
         };

@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_broker_api::BrokerError;
-use skep_broker_api::read::{Finding, Question};
+use skep_broker_api::read::{StateQuery, StateResult};
 use skep_broker_api::{
     ActivatedJob, BrokerStatus, ClockOffset, DistributionStatus, Inspection, ManageRequest,
     ManageResult, PartitionHealth, PartitionRole, PartitionStatus, Refusal, ReplicaControl,
@@ -22,7 +22,7 @@ use skep_protocol::{
     EvaluatedOutputRecord, Header, JobBatchRecord, JobRecord, MatchedRuleRecord, PartitionId,
     Payload, ProcessMetadata, Rejection, RejectionType, key,
 };
-use skep_view::{Answer, Asked};
+use skep_view::{ViewRequest, ViewResponse};
 use tokio::sync::Notify;
 
 mod conformance;
@@ -63,7 +63,7 @@ pub(crate) struct FakeBroker {
     /// Answers of activations by partition; empty when used up.
     pub(crate) jobs: Mutex<VecDeque<ScriptedJobs>>,
     /// What the view of each partition has; the others have none.
-    pub(crate) found: Mutex<BTreeMap<PartitionId, Answer>>,
+    pub(crate) found: Mutex<BTreeMap<PartitionId, ViewResponse>>,
     /// Activations that were asked for.
     pub(crate) activations: Mutex<Vec<(PartitionId, JobBatchRecord)>>,
     /// An activation is pending once before it responds.
@@ -299,18 +299,18 @@ impl Backend for FakeBroker {
     async fn read(
         &self,
         partition: PartitionId,
-        _: Question,
+        _: StateQuery,
         _: Duration,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         Err(BrokerError::unavailable(format!("nobody leads partition {partition}")))
     }
 
     async fn search(
         &self,
         partition: PartitionId,
-        _: Asked,
+        _: ViewRequest,
         _: Duration,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<ViewResponse, BrokerError> {
         let found = self.found.lock().get(&partition).cloned();
         found.ok_or_else(|| BrokerError::unavailable(format!("nobody has partition {partition}")))
     }

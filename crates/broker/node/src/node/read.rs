@@ -8,7 +8,7 @@ use bytes::Bytes;
 use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::Cluster;
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
-use skep_engine::read::{Finding, Question};
+use skep_engine::read::{StateQuery, StateResult};
 use skep_partition::Control;
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
@@ -25,9 +25,9 @@ impl RunningNode {
     pub async fn read(
         &self,
         partition: PartitionId,
-        question: Question,
+        question: StateQuery,
         timeout: Duration,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         let started = Instant::now();
         let deadline = started + timeout;
         let answer = async {
@@ -55,7 +55,7 @@ impl RunningNode {
         })
     }
 
-    /// A number for a request that no other request of the cluster has: by it [`Question::Awaited`] names
+    /// A number for a request that no other request of the cluster has: by it [`StateQuery::Awaited`] names
     /// the request.
     #[must_use]
     pub fn next_awaited(&self) -> u64 {
@@ -71,9 +71,9 @@ impl NodeState {
         &self,
         cluster: &Cluster,
         partition: PartitionId,
-        question: &Question,
+        question: &StateQuery,
         deadline: Instant,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         if self.members.leads(partition) {
             return self.read_here(partition, question.clone()).await;
         }
@@ -88,7 +88,7 @@ impl NodeState {
             encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
         let answer = cluster.manage(leader, document, left).await;
         let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
-        Finding::from_bytes(&bytes).ok_or_else(|| {
+        StateResult::from_bytes(&bytes).ok_or_else(|| {
             BrokerError::internal(format!("cannot decode the response of node {leader}"))
         })
     }
@@ -97,8 +97,8 @@ impl NodeState {
     async fn read_here(
         &self,
         partition: PartitionId,
-        question: Question,
-    ) -> Result<Finding, BrokerError> {
+        question: StateQuery,
+    ) -> Result<StateResult, BrokerError> {
         let Some(member) = self.members.get(partition) else {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
@@ -109,7 +109,7 @@ impl NodeState {
         member.inbox.control(Control::Read(question, reply));
         let stopped = |_| BrokerError::unavailable("the partition has stopped");
         let mut finding = answer.await.map_err(stopped)??;
-        if let Finding::Identity(page) = &mut finding {
+        if let StateResult::Identity(page) = &mut finding {
             let age = quorum_age.ok_or_else(|| {
                 BrokerError::unavailable(format!(
                     "the leader of partition {partition} has no quorum"
@@ -126,7 +126,7 @@ impl NodeState {
         partition: PartitionId,
         question: &[u8],
     ) -> Result<Bytes, RpcError> {
-        let question = Question::from_bytes(question).ok_or_else(|| {
+        let question = StateQuery::from_bytes(question).ok_or_else(|| {
             RpcError::refused(format!(
                 "this node runs Skep {}, which does not support the query; upgrade it",
                 env!("CARGO_PKG_VERSION")

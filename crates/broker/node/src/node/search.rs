@@ -8,7 +8,7 @@ use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::PartitionId;
-use skep_view::{Answer, Asked, Problem, ProblemKind, Question, Report, View};
+use skep_view::{Problem, ProblemKind, Report, View, ViewQuery, ViewRequest, ViewResponse};
 use tokio::time::{Instant, timeout_at};
 
 use crate::limits::{COMMIT_POSITION_TIMEOUT, VIEW_WAIT_TIMEOUT};
@@ -31,9 +31,9 @@ impl RunningNode {
     pub async fn search(
         &self,
         partition: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         timeout: Duration,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<ViewResponse, BrokerError> {
         let started = Instant::now();
         let deadline = started + timeout;
         let give_up = deadline.min(started + LEADER_WAIT_MAX);
@@ -75,15 +75,15 @@ impl NodeState {
     async fn search_once(
         &self,
         partition: PartitionId,
-        asked: &Asked,
+        asked: &ViewRequest,
         deadline: Instant,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<ViewResponse, BrokerError> {
         let Some(cluster) = &self.cluster else {
             return Ok(self.search_here(partition, asked.clone()).await);
         };
         let mut asked = asked.clone();
         let leader = cluster.view.leader(partition);
-        let is_search = asked.question.as_ref().is_some_and(Question::is_search);
+        let is_search = asked.question.as_ref().is_some_and(ViewQuery::is_search);
         let mut knows_committed = !is_search;
         let mut last = Err(BrokerError::unavailable(format!(
             "no replica of partition {partition} can be searched right now"
@@ -115,15 +115,15 @@ impl NodeState {
     }
 
     /// Asks this node's view.
-    async fn search_here(&self, partition: PartitionId, mut asked: Asked) -> Answer {
-        if asked.question.as_ref().is_some_and(Question::is_search) {
+    async fn search_here(&self, partition: PartitionId, mut asked: ViewRequest) -> ViewResponse {
+        if asked.question.as_ref().is_some_and(ViewQuery::is_search) {
             if self.is_stranded(partition) {
                 // Its view would report that there is nothing.
                 let reason = format!(
                     "partition {partition} has no leader, and this replica does not have its data; see /health"
                 );
                 let problem = Problem { kind: ProblemKind::Unavailable.into(), reason };
-                return Answer { problem: Some(problem), ..Answer::default() };
+                return ViewResponse { problem: Some(problem), ..ViewResponse::default() };
             }
             let committed = self.committed_here(partition).unwrap_or_default();
             asked.position = asked.position.max(committed);
@@ -138,7 +138,7 @@ impl NodeState {
                 let reason =
                     "the view is disabled in this cluster; start its brokers without --view off";
                 let problem = Problem { kind: ProblemKind::Off.into(), reason: reason.to_owned() };
-                Answer { problem: Some(problem), ..Answer::default() }
+                ViewResponse { problem: Some(problem), ..ViewResponse::default() }
             }
         }
     }
@@ -150,7 +150,7 @@ impl NodeState {
         partition: PartitionId,
         position: u64,
     ) -> ReplicaHistory {
-        let asked = Asked { position, question: Some(Question::Inventory(())) };
+        let asked = ViewRequest { position, question: Some(ViewQuery::Inventory(())) };
         let deadline = Instant::now() + 2 * VIEW_WAIT_TIMEOUT;
         let answer = match self.cluster.as_ref().filter(|_| Some(node) != self.shape.node_id) {
             Some(cluster) => search_at(cluster, node, partition, &asked, deadline).await,
@@ -180,13 +180,13 @@ impl NodeState {
         question: &[u8],
     ) -> Result<Bytes, RpcError> {
         let asked =
-            Asked::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
+            ViewRequest::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
         Ok(self.search_here(partition, asked).await.encode_to_vec().into())
     }
 }
 
 /// Whether another replica may give a better answer.
-fn wants_another(answer: &Result<Answer, BrokerError>) -> bool {
+fn wants_another(answer: &Result<ViewResponse, BrokerError>) -> bool {
     match answer {
         Ok(answer) => {
             answer.problem.as_ref().is_some_and(|it| it.kind() == ProblemKind::Unavailable)

@@ -11,7 +11,9 @@ use skep_feed::RunsOn;
 use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
-use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View, database_name};
+use skep_view::{
+    Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest, database_name,
+};
 
 use crate::noting::Noting;
 use crate::support::*;
@@ -112,8 +114,8 @@ impl Cluster {
         let order = vec![Order { field: 0, descending: false }];
         let search = Search { order, limit: 10_000, ..Search::default() };
         let entity = "process-instances".to_owned();
-        let searched = Searched { entity, search, values: Values::Cut.into() };
-        let asked = Asked { position, question: Some(Question::Search(searched)) };
+        let searched = SearchQuery { entity, search, values: Values::Cut.into() };
+        let asked = ViewRequest { position, question: Some(ViewQuery::Search(searched)) };
         let view = &self.brokers[usize::try_from(id).unwrap()].view;
         let asking = async {
             loop {

@@ -11,7 +11,7 @@ use skep_data_folder::DataLocation;
 use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
-use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View};
+use skep_view::{Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
 
 use crate::support::*;
 
@@ -139,8 +139,8 @@ async fn instances_in(view: &View, partition: u32, position: u64) -> Vec<Key> {
     let order = vec![Order { field: 0, descending: false }];
     let search = Search { order, limit: 1_000, ..Search::default() };
     let entity = "process-instances".to_owned();
-    let searched = Searched { entity, search, values: Values::Cut.into() };
-    let asked = Asked { position, question: Some(Question::Search(searched)) };
+    let searched = SearchQuery { entity, search, values: Values::Cut.into() };
+    let asked = ViewRequest { position, question: Some(ViewQuery::Search(searched)) };
     let answer = poll(async || {
         let answer = view.ask(partition, asked.clone(), 0, Duration::from_millis(100)).await;
         answer.problem.is_none().then_some(answer)

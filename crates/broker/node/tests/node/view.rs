@@ -15,7 +15,7 @@ use skep_protocol::{
     VariableDocumentIntent, VariableDocumentRecord,
 };
 use skep_search::{Order, Search};
-use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View};
+use skep_view::{Place, SearchQuery, VIEW_FOLDER, Values, View, ViewQuery, ViewRequest};
 
 use crate::support::*;
 
@@ -43,9 +43,10 @@ pub(crate) async fn found(broker: &RunningNode, entity: &str) -> Vec<Value> {
     for partition in 1..=broker.partitions() {
         let order = vec![Order { field: 0, descending: false }];
         let search = Search { order, limit: 1_000, ..Search::default() };
-        let searched = Searched { entity: entity.to_owned(), search, values: Values::Whole.into() };
+        let searched =
+            SearchQuery { entity: entity.to_owned(), search, values: Values::Whole.into() };
         let position = broker.inspect(partition).await.unwrap().position;
-        let asked = Asked { position, question: Some(Question::Search(searched)) };
+        let asked = ViewRequest { position, question: Some(ViewQuery::Search(searched)) };
         let answer = broker.search(partition, asked, TIMEOUT).await.unwrap();
         assert_eq!(answer.problem, None);
         found.extend(

@@ -1,7 +1,7 @@
 //! Control messages from the node to a stream processor.
 
 use skep_broker_api::{BackupId, BrokerError, Inspection, StateSummary};
-use skep_engine::read::{Finding, Question};
+use skep_engine::read::{StateQuery, StateResult};
 use skep_protocol::PartitionId;
 use skep_storage::StateError;
 use tokio::sync::oneshot;
@@ -43,7 +43,7 @@ pub enum Control {
     /// Show the state, as soon as no round is under way.
     Inspect(Inspector),
     /// Answer a question about the state.
-    Read(Question, ReadReply),
+    Read(StateQuery, ReadReply),
     /// Jobs of this type found no room in any stream; now there is some.
     StreamRoom(String),
     /// The leader of another partition can be reached (again, or it is another one), or cannot.
@@ -66,4 +66,4 @@ pub enum Control {
 }
 
 /// Where the answer to a question goes.
-pub(crate) type ReadReply = oneshot::Sender<Result<Finding, BrokerError>>;
+pub(crate) type ReadReply = oneshot::Sender<Result<StateResult, BrokerError>>;

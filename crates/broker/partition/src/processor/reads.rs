@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use skep_broker_api::BrokerError;
-use skep_engine::read::{Finding, Question, Reading};
+use skep_engine::read::{Reading, StateQuery, StateResult};
 use skep_raft::Replication;
 
 use crate::handle::ReadReply;
@@ -20,7 +20,7 @@ pub(super) struct Reads {
     /// They take turns.
     under_way: VecDeque<(Reading, ReadReply)>,
     /// Answers, and the position that has to be committed before they go out.
-    answered: VecDeque<(Processed, Finding, ReadReply)>,
+    answered: VecDeque<(Processed, StateResult, ReadReply)>,
 }
 
 impl Reads {
@@ -39,7 +39,7 @@ impl Reads {
 
 impl<E: Processing, R: Replication> Partition<E, R> {
     /// Takes a question; one for another node goes back.
-    pub(super) fn ask(&mut self, question: Question, reply: ReadReply) {
+    pub(super) fn ask(&mut self, question: StateQuery, reply: ReadReply) {
         let refused = if self.leading.is_none() || self.needs_rebuild {
             let reason = format!("this node is not the leader of partition {}", self.parts.id);
             BrokerError::unavailable(reason)

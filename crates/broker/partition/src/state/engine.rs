@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_engine::read::{Finding, Reading};
+use skep_engine::read::{Reading, StateResult};
 use skep_engine::{
     BackingError, Checkpoint, Effect, Engine, Outcome, PendingDistributions, ReplayError,
     RequestId, RowVisitor,
@@ -83,7 +83,11 @@ pub trait Processing {
         None
     }
     /// Small engines of tests answer no questions.
-    fn read(&mut self, _: &mut Reading, _rows_max: usize) -> Result<Option<Finding>, BackingError> {
+    fn read(
+        &mut self,
+        _: &mut Reading,
+        _rows_max: usize,
+    ) -> Result<Option<StateResult>, BackingError> {
         Err(BackingError("this engine does not support queries".to_owned()))
     }
     /// Counts a slice of the stored incidents; returns whether it is done.
@@ -201,7 +205,7 @@ impl Processing for Engine {
         &mut self,
         reading: &mut Reading,
         rows_max: usize,
-    ) -> Result<Option<Finding>, BackingError> {
+    ) -> Result<Option<StateResult>, BackingError> {
         Self::read(self, reading, rows_max)
     }
 

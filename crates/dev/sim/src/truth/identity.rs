@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_broker_api::read::{Finding, IdentityQuery, IdentityVersion, Question};
+use skep_broker_api::read::{IdentityQuery, IdentityVersion, StateQuery, StateResult};
 use skep_check::check::Violation;
 use skep_protocol::{IdentityIntent, IdentityKey, IdentityRecord, RecordType};
 
@@ -45,10 +45,10 @@ pub(crate) async fn check(cluster: &SimCluster, recorder: &Recorder) -> Vec<Viol
     // A run has fewer changes than a page holds.
     for version in [None, Some(IdentityVersion::default())] {
         let Some(broker) = cluster.broker(node) else { continue };
-        let query = Question::Identity(IdentityQuery { version, after: None }.into());
+        let query = StateQuery::Identity(IdentityQuery { version, after: None }.into());
         let read = async move { broker.read(1, query, READ_TIMEOUT).await };
         let what = match cluster.call(node, READ_TIMEOUT, move |_| read).await {
-            Ok(Ok(Finding::Identity(page))) => {
+            Ok(Ok(StateResult::Identity(page))) => {
                 let expected = fold(recorder, page.position).unwrap_or_default();
                 let found: Rows = page.rows.into_iter().map(|it| (it.row_key(), it)).collect();
                 if found == expected {

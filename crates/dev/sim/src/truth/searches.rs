@@ -7,7 +7,7 @@ use skep_node::RunningNode;
 use skep_protocol::{Key, PartitionId};
 use skep_random::Chance;
 use skep_search::{Cell, Condition, Field, FieldKind, Order, Search, Test, Value, compare};
-use skep_view::{Asked, Entity, Question, Searched, Values};
+use skep_view::{Entity, SearchQuery, Values, ViewQuery, ViewRequest};
 
 use super::list::{KINDS, List, Numbered, Row};
 use crate::cluster::{NodeId, SimCluster};
@@ -112,13 +112,15 @@ impl Replica<'_> {
     async fn ask(&self, kind: &str, mut search: Search) -> Result<Vec<Key>, String> {
         let mut keys = Vec::new();
         loop {
-            let searched = Searched {
+            let searched = SearchQuery {
                 entity: kind.to_owned(),
                 search: search.clone(),
                 values: Values::Cut.into(),
             };
-            let asked =
-                Asked { position: self.position, question: Some(Question::Search(searched)) };
+            let asked = ViewRequest {
+                position: self.position,
+                question: Some(ViewQuery::Search(searched)),
+            };
             let answer = self.broker.search(self.partition, asked, PATIENCE).await;
             let told = |what: String| format!("no response at {:?}: {what}", self.node);
             let answer = answer.map_err(|error| told(error.to_string()))?;

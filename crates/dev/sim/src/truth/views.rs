@@ -8,7 +8,7 @@ use std::time::Duration;
 use skep_check::check::Violation;
 use skep_protocol::{Key, PartitionId};
 use skep_search::{Condition, Search, Test};
-use skep_view::{Asked, Entity, Phase, ProblemKind, Question, Searched, View};
+use skep_view::{Entity, Phase, ProblemKind, SearchQuery, View, ViewQuery, ViewRequest};
 use tokio::time::{Instant, sleep};
 
 use super::VIEWS;
@@ -76,8 +76,9 @@ async fn compare(
             let search = Search { conditions, limit: u32::MAX, ..Search::default() };
             let expected = rows().filter(|(_, row)| search.matches(&Numbered(&fields, row)));
             let expected: BTreeSet<Key> = expected.map(|(key, _)| *key).collect();
-            let searched = Searched { entity: kind.to_owned(), search, ..Searched::default() };
-            let asked = Asked { position, question: Some(Question::Keys(searched)) };
+            let searched =
+                SearchQuery { entity: kind.to_owned(), search, ..SearchQuery::default() };
+            let asked = ViewRequest { position, question: Some(ViewQuery::Keys(searched)) };
             let deadline = Instant::now() + REPAIR_MAX;
             let answer = loop {
                 let answer = view.ask(partition, asked.clone(), position, QUERY_TIMEOUT).await;

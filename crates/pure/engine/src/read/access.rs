@@ -4,7 +4,9 @@ use prost::Message;
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{Key, NO_KEY, ProcessInstanceRecord, permission};
 
-use super::{Awaited, Evaluated, Finding, Incident, Progress, Question, StartForm, WaitCounts};
+use super::{
+    Awaited, Evaluated, Incident, Progress, StartForm, StateQuery, StateResult, WaitCounts,
+};
 use crate::state::State;
 
 pub(super) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
@@ -18,18 +20,18 @@ const READ_LISTENER: Permission = permission!(GlobalListener: ReadTaskListener);
 /// A query that returns only what its caller may read.
 #[derive(Clone, PartialEq, Message)]
 pub struct Restricted {
-    /// A query that has [`Question::permissions`]; any other is forbidden.
+    /// A query that has [`StateQuery::permissions`]; any other is forbidden.
     #[prost(
-        oneof = "Question",
+        oneof = "StateQuery",
         tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18"
     )]
-    pub question: Option<Question>,
+    pub question: Option<StateQuery>,
     /// The caller's rights.
     #[prost(message, required, tag = "100")]
     pub rights: Rights,
 }
 
-impl Question {
+impl StateQuery {
     /// The permissions that affect its result, first the one that a denial names. `None` if only Skep itself may send it.
     #[must_use]
     pub fn permissions(&self) -> Option<&'static [Permission]> {
@@ -58,15 +60,15 @@ pub(super) fn may_read(rights: &Rights, record: &ProcessInstanceRecord) -> bool 
 /// The result that replaces that of a query which the caller may not make.
 ///
 /// An entity of another tenant gets the result of a missing one.
-pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Option<Finding> {
-    let check = |permission: Permission, tenant_id: &str, id: &str, missing: Finding| {
+pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Option<StateResult> {
+    let check = |permission: Permission, tenant_id: &str, id: &str, missing: StateResult| {
         if rights.has_tenant(tenant_id) {
-            (!rights.allows(permission, id)).then_some(Finding::Forbidden(()))
+            (!rights.allows(permission, id)).then_some(StateResult::Forbidden(()))
         } else {
             Some(missing)
         }
     };
-    let of_scope = |key: Key, missing: Finding| {
+    let of_scope = |key: Key, missing: StateResult| {
         let scope = state.element_instances.get(&key)?.record;
         check(READ_INSTANCE, &scope.tenant_id, &scope.bpmn_process_id, missing)
     };
@@ -80,7 +82,12 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         | Progress::Awaited(..) => None,
         Progress::Form(key) => {
             let form = state.forms.get(key)?;
-            check(READ_RESOURCE, &form.tenant_id, &form.form_id, Finding::Form(Default::default()))
+            check(
+                READ_RESOURCE,
+                &form.tenant_id,
+                &form.form_id,
+                StateResult::Form(Default::default()),
+            )
         }
         Progress::Resource(key) => {
             let file = state.resources.get(key)?;
@@ -88,24 +95,26 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
                 READ_RESOURCE,
                 &file.tenant_id,
                 &file.resource_id,
-                Finding::Resource(Default::default()),
+                StateResult::Resource(Default::default()),
             )
         }
         Progress::StartForm(key) => {
             let process = state.processes.get(key)?;
-            let missing = Finding::StartForm(StartForm::default());
+            let missing = StateResult::StartForm(StartForm::default());
             check(READ_DEFINITION, &process.tenant_id, &process.bpmn_process_id, missing)
         }
         Progress::Evaluation(evaluation) if evaluation.scope_key == NO_KEY => None,
         Progress::Evaluation(evaluation) => {
-            of_scope(evaluation.scope_key, Finding::Evaluation(Evaluated::default()))
+            of_scope(evaluation.scope_key, StateResult::Evaluation(Evaluated::default()))
         }
-        Progress::WaitCounts(key, _) => of_scope(*key, Finding::WaitCounts(WaitCounts::default())),
+        Progress::WaitCounts(key, _) => {
+            of_scope(*key, StateResult::WaitCounts(WaitCounts::default()))
+        }
         Progress::GlobalListeners(_) => {
-            (*rights.ids(READ_LISTENER) != Ids::All).then_some(Finding::Forbidden(()))
+            (*rights.ids(READ_LISTENER) != Ids::All).then_some(StateResult::Forbidden(()))
         }
         Progress::BatchOperations(_) | Progress::Identity(_) | Progress::Forbidden => {
-            Some(Finding::Forbidden(()))
+            Some(StateResult::Forbidden(()))
         }
     }
 }

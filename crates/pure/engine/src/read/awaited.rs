@@ -6,7 +6,7 @@ use skep_protocol::{Key, NO_KEY};
 use super::incidents::Incident;
 use super::lookup::Lookup;
 use super::table::Entity;
-use super::walk::Trouble;
+use super::walk::IncidentSearch;
 
 /// Where an instance stands.
 #[derive(Clone, PartialEq, Message)]
@@ -23,12 +23,12 @@ pub struct Awaited {
 pub(super) fn look(
     lookup: &mut Lookup<'_>,
     process_instance_key: Key,
-    trouble: &mut Option<Trouble>,
+    trouble: &mut Option<IncidentSearch>,
 ) -> Option<Awaited> {
     if process_instance_key == NO_KEY {
         return Some(Awaited::default());
     }
-    let trouble = trouble.get_or_insert_with(|| Trouble::of(process_instance_key));
+    let trouble = trouble.get_or_insert_with(|| IncidentSearch::of(process_instance_key));
     let found = trouble.look_on(lookup.state, lookup.left()).break_value()?;
     let incident = found.and_then(|key| {
         let mut incident = Incident::new(key, &lookup.state.incidents.get(&key)?);

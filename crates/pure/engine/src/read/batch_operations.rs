@@ -5,7 +5,7 @@ use skep_protocol::access::Rights;
 use skep_protocol::{BatchOperationType, Key};
 
 use super::lookup::Lookup;
-use super::table::{Entity, Tells};
+use super::table::{Entity, IndexHint};
 use crate::state::{BatchOperation as Stored, BatchState, State, Table};
 use skep_search::Cell;
 use skep_search::Row;
@@ -109,10 +109,10 @@ impl Entity for BatchOperation {
     }
 
     /// There are few: all are completed to be compared.
-    fn tells(field: i32) -> Tells {
+    fn tells(field: i32) -> IndexHint {
         match BatchOperationField::try_from(field) {
-            Ok(BatchOperationField::BatchOperationKey) => Tells::Key,
-            _ => Tells::Added,
+            Ok(BatchOperationField::BatchOperationKey) => IndexHint::Key,
+            _ => IndexHint::Added,
         }
     }
 

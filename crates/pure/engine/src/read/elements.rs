@@ -6,7 +6,7 @@ use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 
 use super::access::may_read;
 use super::lookup::Lookup;
-use super::table::{Entity, Tells};
+use super::table::{Entity, IndexHint};
 use super::waits::{Wait, waits_of};
 use super::walk::incident_at;
 use crate::state::{ElementInstance, State, Table};
@@ -99,15 +99,15 @@ impl Entity for Element {
         &state.element_instances
     }
 
-    fn tells(field: i32) -> Tells {
+    fn tells(field: i32) -> IndexHint {
         match ElementField::try_from(field) {
-            Ok(ElementField::ElementInstanceKey) => Tells::Key,
-            Ok(ElementField::ProcessInstanceKey) => Tells::Instance,
-            Ok(ElementField::ScopeKey) => Tells::Older,
+            Ok(ElementField::ElementInstanceKey) => IndexHint::Key,
+            Ok(ElementField::ProcessInstanceKey) => IndexHint::Instance,
+            Ok(ElementField::ScopeKey) => IndexHint::Older,
             Ok(
                 ElementField::ElementName | ElementField::IncidentKey | ElementField::HasIncident,
-            ) => Tells::Added,
-            _ => Tells::Nothing,
+            ) => IndexHint::Added,
+            _ => IndexHint::Nothing,
         }
     }
 

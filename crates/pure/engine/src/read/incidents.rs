@@ -7,7 +7,7 @@ use skep_protocol::{IncidentRecord, Key, NO_KEY};
 
 use super::access::READ_INSTANCE;
 use super::lookup::Lookup;
-use super::table::{Entity, Tells};
+use super::table::{Entity, IndexHint};
 use crate::state::{State, Table};
 use skep_search::Cell;
 use skep_search::Row;
@@ -81,12 +81,12 @@ impl Entity for Incident {
         &state.incidents
     }
 
-    fn tells(field: i32) -> Tells {
+    fn tells(field: i32) -> IndexHint {
         match IncidentField::try_from(field) {
-            Ok(IncidentField::IncidentKey) => Tells::Key,
-            Ok(IncidentField::ProcessInstanceKey) => Tells::Instance,
-            Ok(IncidentField::ElementInstanceKey | IncidentField::JobKey) => Tells::Older,
-            _ => Tells::Nothing,
+            Ok(IncidentField::IncidentKey) => IndexHint::Key,
+            Ok(IncidentField::ProcessInstanceKey) => IndexHint::Instance,
+            Ok(IncidentField::ElementInstanceKey | IncidentField::JobKey) => IndexHint::Older,
+            _ => IndexHint::Nothing,
         }
     }
 

@@ -53,11 +53,11 @@ use global_listeners::Listeners;
 use lookup::Lookup;
 use table::Searching;
 use wait_states::Counting;
-use walk::Trouble;
+use walk::IncidentSearch;
 
 /// A query of a partition's state. The tags 4, 6, 12 and 13 are reserved.
 #[derive(Clone, PartialEq, prost::Oneof)]
-pub enum Question {
+pub enum StateQuery {
     /// Some of its incidents.
     #[prost(message, tag = "1")]
     Incidents(Search),
@@ -105,9 +105,9 @@ pub enum Question {
     ClusterVariables(Search),
 }
 
-/// The answer to a [`Question`], of the same name.
+/// The answer to a [`StateQuery`], of the same name.
 #[derive(Clone, PartialEq, prost::Oneof)]
-pub enum Finding {
+pub enum StateResult {
     /// A page of incidents.
     #[prost(message, tag = "1")]
     Incidents(Page<Incident>),
@@ -156,28 +156,28 @@ pub enum Finding {
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct Asked {
-    #[prost(oneof = "Question", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
-    question: Option<Question>,
+struct QueryEnvelope {
+    #[prost(oneof = "StateQuery", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    question: Option<StateQuery>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct Told {
-    #[prost(oneof = "Finding", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
-    finding: Option<Finding>,
+struct ResultEnvelope {
+    #[prost(oneof = "StateResult", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    finding: Option<StateResult>,
 }
 
-impl Question {
+impl StateQuery {
     /// Its bytes, for another node.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        Asked { question: Some(self.clone()) }.encode_to_vec()
+        QueryEnvelope { question: Some(self.clone()) }.encode_to_vec()
     }
 
     /// Reads a question; `None` when this version does not understand all of it.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        Asked::decode(bytes).ok()?.question.filter(Self::is_known)
+        QueryEnvelope::decode(bytes).ok()?.question.filter(Self::is_known)
     }
 
     fn is_known(&self) -> bool {
@@ -201,17 +201,17 @@ impl Question {
     }
 }
 
-impl Finding {
+impl StateResult {
     /// Its bytes, for another node.
     #[must_use]
     pub fn into_bytes(self) -> Vec<u8> {
-        Told { finding: Some(self) }.encode_to_vec()
+        ResultEnvelope { finding: Some(self) }.encode_to_vec()
     }
 
     /// Reads a finding.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        Told::decode(bytes).ok()?.finding
+        ResultEnvelope::decode(bytes).ok()?.finding
     }
 }
 
@@ -224,7 +224,7 @@ pub struct Reading {
 
 enum Progress {
     Incidents(Box<Searching<Incident>>),
-    Awaited(u64, Option<Trouble>),
+    Awaited(u64, Option<IncidentSearch>),
     Elements(Box<Searching<Element>>),
     UserTasks(Box<Searching<UserTask>>),
     Form(Key),
@@ -243,34 +243,36 @@ enum Progress {
 impl Reading {
     /// Nothing is read yet.
     #[must_use]
-    pub fn new(question: Question) -> Self {
+    pub fn new(question: StateQuery) -> Self {
         let progress = match question {
-            Question::Restricted(restricted) => {
+            StateQuery::Restricted(restricted) => {
                 let Restricted { question, rights } = *restricted;
                 let question = question.filter(|it| it.permissions().is_some());
                 let progress = question.map_or(Progress::Forbidden, |it| Self::new(it).progress);
                 return Self { progress, rights: Some(rights) };
             }
-            Question::Incidents(search) => Progress::Incidents(Box::new(Searching::new(search))),
-            Question::Awaited(awaited_as) => Progress::Awaited(awaited_as, None),
-            Question::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
-            Question::UserTasks(search) => Progress::UserTasks(Box::new(Searching::new(search))),
-            Question::Form(key) => Progress::Form(key),
-            Question::StartForm(key) => Progress::StartForm(key),
-            Question::Resource(key) => Progress::Resource(key),
-            Question::Evaluation(evaluation) => Progress::Evaluation(evaluation),
-            Question::BatchOperations(search) => {
+            StateQuery::Incidents(search) => Progress::Incidents(Box::new(Searching::new(search))),
+            StateQuery::Awaited(awaited_as) => Progress::Awaited(awaited_as, None),
+            StateQuery::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
+            StateQuery::UserTasks(search) => Progress::UserTasks(Box::new(Searching::new(search))),
+            StateQuery::Form(key) => Progress::Form(key),
+            StateQuery::StartForm(key) => Progress::StartForm(key),
+            StateQuery::Resource(key) => Progress::Resource(key),
+            StateQuery::Evaluation(evaluation) => Progress::Evaluation(evaluation),
+            StateQuery::BatchOperations(search) => {
                 Progress::BatchOperations(Box::new(Searching::new(search)))
             }
-            Question::GlobalListeners(search) => {
+            StateQuery::GlobalListeners(search) => {
                 Progress::GlobalListeners(Box::new(Listeners::new(search)))
             }
-            Question::ClusterVariables(search) => {
+            StateQuery::ClusterVariables(search) => {
                 Progress::ClusterVariables(Box::new(cluster_variables::Scan::new(search)))
             }
-            Question::Identity(query) => Progress::Identity(query),
-            Question::WaitStates(search) => Progress::WaitStates(Box::new(Searching::new(search))),
-            Question::WaitCounts(key) => Progress::WaitCounts(key, Counting::new(key)),
+            StateQuery::Identity(query) => Progress::Identity(query),
+            StateQuery::WaitStates(search) => {
+                Progress::WaitStates(Box::new(Searching::new(search)))
+            }
+            StateQuery::WaitCounts(key) => Progress::WaitCounts(key, Counting::new(key)),
         };
         Self { progress, rights: None }
     }
@@ -286,7 +288,7 @@ impl Engine {
         &mut self,
         reading: &mut Reading,
         rows_max: usize,
-    ) -> Result<Option<Finding>, BackingError> {
+    ) -> Result<Option<StateResult>, BackingError> {
         let (state, definitions, waiting) = self.parts_to_read();
         let rights = reading.rights.as_ref();
         if let Some(denial) = rights.and_then(|it| access::denial(state, it, &reading.progress)) {
@@ -294,37 +296,45 @@ impl Engine {
         }
         let lookup = &mut Lookup::new(state, definitions, rights, rows_max);
         let finding = match &mut reading.progress {
-            Progress::Forbidden => Some(Finding::Forbidden(())),
-            Progress::Incidents(searching) => searching.advance(lookup).map(Finding::Incidents),
+            Progress::Forbidden => Some(StateResult::Forbidden(())),
+            Progress::Incidents(searching) => searching.advance(lookup).map(StateResult::Incidents),
             Progress::Awaited(awaited_as, trouble) => {
                 let instance_key = waiting.awaited.get(awaited_as).copied().unwrap_or_default();
                 awaited::look(lookup, instance_key, trouble).map(|awaited| match rights {
-                    Some(rights) => Finding::Awaited(access::redact(state, rights, awaited)),
-                    None => Finding::Awaited(awaited),
+                    Some(rights) => StateResult::Awaited(access::redact(state, rights, awaited)),
+                    None => StateResult::Awaited(awaited),
                 })
             }
-            Progress::Elements(searching) => searching.advance(lookup).map(Finding::Elements),
-            Progress::UserTasks(searching) => searching.advance(lookup).map(Finding::UserTasks),
-            Progress::Form(key) => Some(Finding::Form(state.forms.get(key).unwrap_or_default())),
+            Progress::Elements(searching) => searching.advance(lookup).map(StateResult::Elements),
+            Progress::UserTasks(searching) => searching.advance(lookup).map(StateResult::UserTasks),
+            Progress::Form(key) => {
+                Some(StateResult::Form(state.forms.get(key).unwrap_or_default()))
+            }
             Progress::StartForm(key) => {
-                Some(Finding::StartForm(deployed::start_form(lookup, *key)))
+                Some(StateResult::StartForm(deployed::start_form(lookup, *key)))
             }
             Progress::Resource(key) => {
-                Some(Finding::Resource(state.resources.get(key).unwrap_or_default()))
+                Some(StateResult::Resource(state.resources.get(key).unwrap_or_default()))
             }
             Progress::Evaluation(evaluation) => {
-                Some(Finding::Evaluation(evaluation::run(state, evaluation)))
+                Some(StateResult::Evaluation(evaluation::run(state, evaluation)))
             }
             Progress::BatchOperations(searching) => {
-                searching.advance(lookup).map(Finding::BatchOperations)
+                searching.advance(lookup).map(StateResult::BatchOperations)
             }
             Progress::GlobalListeners(listeners) => {
-                listeners.advance(lookup).map(Finding::GlobalListeners)
+                listeners.advance(lookup).map(StateResult::GlobalListeners)
             }
-            Progress::ClusterVariables(scan) => scan.advance(lookup).map(Finding::ClusterVariables),
-            Progress::Identity(query) => Some(Finding::Identity(identity::page(state, query))),
-            Progress::WaitStates(searching) => searching.advance(lookup).map(Finding::WaitStates),
-            Progress::WaitCounts(_, counting) => counting.advance(lookup).map(Finding::WaitCounts),
+            Progress::ClusterVariables(scan) => {
+                scan.advance(lookup).map(StateResult::ClusterVariables)
+            }
+            Progress::Identity(query) => Some(StateResult::Identity(identity::page(state, query))),
+            Progress::WaitStates(searching) => {
+                searching.advance(lookup).map(StateResult::WaitStates)
+            }
+            Progress::WaitCounts(_, counting) => {
+                counting.advance(lookup).map(StateResult::WaitCounts)
+            }
         };
         match state.take_failure() {
             Some(failure) => Err(failure),

@@ -29,9 +29,9 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     fn is_readable(stored: &Self::Stored, rights: &Rights) -> bool;
 
     /// What a field says about the place of a row.
-    fn tells(field: i32) -> Tells;
+    fn tells(field: i32) -> IndexHint;
 
-    /// What a row holds in a field that is not [`Tells::Added`].
+    /// What a row holds in a field that is not [`IndexHint::Added`].
     fn stored_cell(key: Key, stored: &Self::Stored, field: i32) -> Cell<'_>;
 
     /// The row, without what is added.
@@ -70,7 +70,7 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
 
 /// What a field says about the place of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tells {
+pub(super) enum IndexHint {
     /// It is the key of the table.
     Key,
     /// It is the key of something older, and younger keys are greater.
@@ -89,7 +89,7 @@ struct Seen<'a, T: Entity>(Key, &'a T::Stored);
 impl<T: Entity> Row for Seen<'_, T> {
     fn cell(&self, field: i32) -> Cell<'_> {
         match T::tells(field) {
-            Tells::Added => Cell::Missing,
+            IndexHint::Added => Cell::Missing,
             _ => T::stored_cell(self.0, self.1, field),
         }
     }
@@ -125,10 +125,10 @@ impl<T: Entity> Searching<T> {
         let by_key = search
             .order
             .first()
-            .is_some_and(|first| T::tells(first.field) == Tells::Key && !first.descending);
+            .is_some_and(|first| T::tells(first.field) == IndexHint::Key && !first.descending);
         let in_order = by_key && matches!(source, Source::Table { .. });
         let needs_complete =
-            T::IS_PART || search.fields().any(|field| T::tells(field) == Tells::Added);
+            T::IS_PART || search.fields().any(|field| T::tells(field) == IndexHint::Added);
         Self {
             source,
             draft: Draft::new(search, in_order),
@@ -211,7 +211,7 @@ impl<T: Entity> Searching<T> {
         if lookup.rights.is_some_and(|rights| !T::is_readable(stored, rights)) {
             return;
         }
-        let mut told = search.conditions.iter().filter(|it| T::tells(it.field) != Tells::Added);
+        let mut told = search.conditions.iter().filter(|it| T::tells(it.field) != IndexHint::Added);
         if !T::is_one(stored) || !told.all(|condition| condition.holds(row.cell(condition.field))) {
             return;
         }
@@ -266,21 +266,21 @@ fn source<T: Entity>(search: &Search) -> Source {
     let (mut first, mut end) = (NO_KEY, None);
     for condition in search.conditions.iter().filter(|condition| condition.test() == Test::In) {
         match (T::tells(condition.field), T::OF_ELEMENT) {
-            (Tells::Key, _) => {
+            (IndexHint::Key, _) => {
                 first = first.max(keys(condition).min().unwrap_or_default());
                 let last = keys(condition).max().map_or(NO_KEY, |last| last.saturating_add(1));
                 end = Some(end.map_or(last, |end: Key| end.min(last)));
             }
-            (Tells::Instance, Some(of_element)) => {
+            (IndexHint::Instance, Some(of_element)) => {
                 let instances: BTreeSet<Key> = keys(condition).collect();
                 let walk =
                     if T::IS_PART { Walk::through(instances) } else { Walk::into(instances) };
                 return Source::Elements(walk, of_element);
             }
-            (Tells::Older | Tells::Instance, _) => {
+            (IndexHint::Older | IndexHint::Instance, _) => {
                 first = first.max(keys(condition).min().unwrap_or_default());
             }
-            (Tells::Nothing | Tells::Added, _) => {}
+            (IndexHint::Nothing | IndexHint::Added, _) => {}
         }
     }
     Source::Table { next: Some(first), end }

@@ -8,7 +8,7 @@ use skep_protocol::{Key, NO_KEY, UserTaskRecord};
 
 use super::access::READ_TASK;
 use super::lookup::Lookup;
-use super::table::{Entity, Tells};
+use super::table::{Entity, IndexHint};
 use crate::state::{ElementInstance, State, Table, UserTask as Stored, UserTaskState};
 use skep_search::Cell;
 use skep_search::Row;
@@ -141,19 +141,19 @@ impl Entity for UserTask {
         &state.user_tasks
     }
 
-    fn tells(field: i32) -> Tells {
+    fn tells(field: i32) -> IndexHint {
         match UserTaskField::try_from(field) {
-            Ok(UserTaskField::UserTaskKey) => Tells::Key,
-            Ok(UserTaskField::ProcessInstanceKey) => Tells::Instance,
-            Ok(UserTaskField::ElementInstanceKey) => Tells::Older,
+            Ok(UserTaskField::UserTaskKey) => IndexHint::Key,
+            Ok(UserTaskField::ProcessInstanceKey) => IndexHint::Instance,
+            Ok(UserTaskField::ElementInstanceKey) => IndexHint::Older,
             Ok(
                 UserTaskField::Name
                 | UserTaskField::BusinessId
                 | UserTaskField::Tag
                 | UserTaskField::InstanceVariable
                 | UserTaskField::LocalVariable,
-            ) => Tells::Added,
-            _ => Tells::Nothing,
+            ) => IndexHint::Added,
+            _ => IndexHint::Nothing,
         }
     }
 

@@ -10,7 +10,7 @@ use skep_protocol::{ElementType, Key, ProcessInstanceRecord};
 use super::access::may_read;
 use super::joins::joins_of;
 use super::lookup::Lookup;
-use super::table::{Entity, Tells};
+use super::table::{Entity, IndexHint};
 use super::waits::{Wait, WaitKind, waits_of};
 use super::walk::Walk;
 use crate::element::types;
@@ -92,11 +92,11 @@ impl Entity for WaitState {
         &state.element_instances
     }
 
-    fn tells(field: i32) -> Tells {
+    fn tells(field: i32) -> IndexHint {
         match WaitStateField::try_from(field) {
-            Ok(WaitStateField::ElementInstanceKey) => Tells::Key,
-            Ok(WaitStateField::ProcessInstanceKey) => Tells::Instance,
-            _ => Tells::Added,
+            Ok(WaitStateField::ElementInstanceKey) => IndexHint::Key,
+            Ok(WaitStateField::ProcessInstanceKey) => IndexHint::Instance,
+            _ => IndexHint::Added,
         }
     }
 

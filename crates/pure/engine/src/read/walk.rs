@@ -59,13 +59,13 @@ impl Walk {
 }
 
 /// A search for what holds up a process instance: an incident in it, or in one that it called.
-pub(super) struct Trouble {
+pub(super) struct IncidentSearch {
     /// Element instances to look at before the walk goes on.
     next: Vec<Key>,
     walk: Walk,
 }
 
-impl Trouble {
+impl IncidentSearch {
     pub(super) fn of(process_instance_key: Key) -> Self {
         Self { next: vec![process_instance_key], walk: Walk::into([process_instance_key]) }
     }

@@ -13,7 +13,7 @@ use crate::database::{Database, Written};
 use crate::entity::{self, Entity};
 use crate::error::ViewError;
 use crate::partition::Partition;
-use crate::question::{Answer, Asked, Counted, Question, Searched};
+use crate::question::{SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse};
 
 fn partition(rows: &str) -> Partition {
     let database = Database::in_memory().unwrap();
@@ -28,20 +28,20 @@ fn rights(permission: Permission, ids: Ids) -> Rights {
     Rights { tenants, permissions: [(permission, ids)].into(), ..Rights::default() }
 }
 
-fn asked(question: Question, rights: Option<&Rights>) -> Asked {
+fn asked(question: ViewQuery, rights: Option<&Rights>) -> ViewRequest {
     let question = match rights.cloned() {
-        Some(rights) => Question::Restricted(Box::new(Restricted {
+        Some(rights) => ViewQuery::Restricted(Box::new(Restricted {
             rights,
             question: Some(question),
             ..Restricted::default()
         })),
         None => question,
     };
-    Asked { position: 0, question: Some(question) }
+    ViewRequest { position: 0, question: Some(question) }
 }
 
 /// The first page, as the gateway requests it.
-fn page(entity: &Entity, filter: &[(&str, Value)], newest: Option<&str>) -> Searched {
+fn page(entity: &Entity, filter: &[(&str, Value)], newest: Option<&str>) -> SearchQuery {
     let number = |name: &str| entity.fields().iter().find(|it| it.name == name).unwrap().number;
     let condition = |(name, value): &(&str, Value)| Condition {
         field: number(name),
@@ -56,11 +56,11 @@ fn page(entity: &Entity, filter: &[(&str, Value)], newest: Option<&str>) -> Sear
         count_max: 10_001,
         ..Search::default()
     };
-    Searched { entity: entity.name.to_owned(), search, values: 0 }
+    SearchQuery { entity: entity.name.to_owned(), search, values: 0 }
 }
 
 fn keys(partition: &Partition, entity: &Entity, rights: &Rights) -> Vec<Key> {
-    let query = asked(Question::Keys(page(entity, &[], None)), Some(rights));
+    let query = asked(ViewQuery::Keys(page(entity, &[], None)), Some(rights));
     let mut keys = partition.answer(&query, None).unwrap().keys;
     keys.sort_unstable();
     keys
@@ -141,12 +141,14 @@ fn one_activation_counts_in_the_tenant_of_each_job() {
     partition.write(&batch, Written::default()).unwrap();
     for (tenant, activated) in [(DEFAULT_TENANT, 1), ("red", 2)] {
         let rights = Rights { tenants: Ids::from_iter([tenant]), ..Rights::unrestricted() };
-        let counted = Counted {
+        let counted = StatisticQuery {
             statistic: crate::statistic::JOB_WORKERS.name.to_owned(),
-            ..Counted::default()
+            ..StatisticQuery::default()
         };
-        let groups =
-            partition.answer(&asked(Question::Count(counted), Some(&rights)), None).unwrap().groups;
+        let groups = partition
+            .answer(&asked(ViewQuery::Count(counted), Some(&rights)), None)
+            .unwrap()
+            .groups;
         assert_eq!((groups.len(), groups[0].number(1)), (1, activated));
     }
 }
@@ -155,7 +157,7 @@ fn one_activation_counts_in_the_tenant_of_each_job() {
 fn a_restricted_selection_of_keys_has_more_time_than_a_search() {
     let (jobs, all) = (page(&entity::JOBS, &[], None), Rights::unrestricted());
     let limit = |query| asked(query, Some(&all)).question.unwrap().time_limit();
-    assert!(limit(Question::Keys(jobs.clone())) > limit(Question::Search(jobs)));
+    assert!(limit(ViewQuery::Keys(jobs.clone())) > limit(ViewQuery::Search(jobs)));
 }
 
 #[test]
@@ -163,25 +165,25 @@ fn a_query_that_cannot_be_restricted_is_rejected() {
     let (partition, all) = (partition(""), Rights::unrestricted());
     let run = |question| partition.answer(&asked(question, Some(&all)), None);
     let nested =
-        asked(Question::Keys(page(&entity::JOBS, &[], None)), Some(&all)).question.unwrap();
-    for question in [Question::Changes(0), Question::Usage(0), Question::Inventory(()), nested] {
+        asked(ViewQuery::Keys(page(&entity::JOBS, &[], None)), Some(&all)).question.unwrap();
+    for question in [ViewQuery::Changes(0), ViewQuery::Usage(0), ViewQuery::Inventory(()), nested] {
         assert!(matches!(run(question), Err(ViewError::Unknown)));
     }
     let by_total = page(&entity::BATCH_OPERATIONS, &[("total", Value::from(3))], None);
-    assert!(matches!(run(Question::Search(by_total)), Err(ViewError::Restricted("total"))));
+    assert!(matches!(run(ViewQuery::Search(by_total)), Err(ViewError::Restricted("total"))));
 }
 
 #[test]
 fn an_earlier_release_finds_no_query_in_a_restricted_one() {
     #[derive(Clone, PartialEq, Message)]
     struct Earlier {
-        #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 20, 21, 22")]
-        question: Option<Question>,
+        #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 20, 21, 22")]
+        question: Option<ViewQuery>,
     }
     let rights = rights(READ_INSTANCE, Ids::from_iter(["p"]));
-    let query = asked(Question::Search(page(&entity::JOBS, &[], None)), Some(&rights));
+    let query = asked(ViewQuery::Search(page(&entity::JOBS, &[], None)), Some(&rights));
     assert_eq!(Earlier::decode(&*query.encode_to_vec()).unwrap().question, None);
-    assert_eq!(Asked::decode(&*query.encode_to_vec()).unwrap(), query);
+    assert_eq!(ViewRequest::decode(&*query.encode_to_vec()).unwrap(), query);
 }
 
 /// Instances of 1 250 processes, every tenth active, each with a job, a task and a variable.
@@ -201,7 +203,7 @@ fn history(instances: usize) -> Partition {
 }
 
 /// Typical searches, each by an administrator and by a user with rights on 1 000 processes.
-fn searches() -> Vec<(&'static str, [Asked; 2])> {
+fn searches() -> Vec<(&'static str, [ViewRequest; 2])> {
     let ids: Ids = (1..=1_000).map(|number| format!("process-{number}")).collect();
     let mut user = rights(READ_INSTANCE, ids.clone());
     user.permissions.insert(READ_TASK, ids);
@@ -219,13 +221,13 @@ fn searches() -> Vec<(&'static str, [Asked; 2])> {
         ("jobs", page(&entity::JOBS, &[], None)),
         ("variables by name", page(&entity::VARIABLES, &[("name", "amount".into())], None)),
     ];
-    let both = |search: Searched| {
-        [None, Some(&user)].map(|it| asked(Question::Search(search.clone()), it))
+    let both = |search: SearchQuery| {
+        [None, Some(&user)].map(|it| asked(ViewQuery::Search(search.clone()), it))
     };
     searches.into_iter().map(|(name, search)| (name, both(search))).collect()
 }
 
-fn steps(partition: &Partition, query: &Asked) -> (Answer, u64) {
+fn steps(partition: &Partition, query: &ViewRequest) -> (ViewResponse, u64) {
     let steps = Arc::new(AtomicU64::new(0));
     (partition.answer(query, Some(steps.clone())).unwrap(), steps.load(Ordering::Relaxed))
 }

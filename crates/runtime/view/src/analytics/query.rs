@@ -11,7 +11,7 @@ use crate::access::{Caller, READ_INSTANCE};
 use crate::coverage::Coverage;
 use crate::error::ViewError;
 use crate::limits::ANSWER_BYTES_MAX;
-use crate::question::Answer;
+use crate::question::ViewResponse;
 
 const ALL_ELEMENTS: &str =
     "SELECT started, completed, canceled, incidents, durations, element_id FROM rollup
@@ -24,7 +24,7 @@ pub(crate) fn run(
     connection: &Connection,
     query: &AnalyticsQuery,
     caller: Option<&Caller<'_>>,
-) -> Result<Answer, ViewError> {
+) -> Result<ViewResponse, ViewError> {
     if !query.is_valid() {
         return Err(ViewError::Unknown);
     }
@@ -38,7 +38,7 @@ pub(crate) fn run(
             .exists([definition.cast_signed()])?,
     };
     if !is_readable {
-        return Ok(Answer::default());
+        return Ok(ViewResponse::default());
     }
     if rolled_up_from(&snapshot)? > 0 {
         return Err(ViewError::Backfilling);
@@ -63,7 +63,7 @@ pub(crate) fn run(
     if result.encoded_len() > ANSWER_BYTES_MAX {
         return Err(ViewError::TooManyGroups { groups: result.elements.len() });
     }
-    Ok(Answer { analytics: Some(Box::new(result)), ..Answer::default() })
+    Ok(ViewResponse { analytics: Some(Box::new(result)), ..ViewResponse::default() })
 }
 
 /// Visits the rollups of a definition that cover a range exactly once. A skip scan passes over other definitions.

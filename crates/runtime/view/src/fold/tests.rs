@@ -18,7 +18,7 @@ use crate::batch::Batch;
 use crate::database::Written;
 use crate::entity::*;
 use crate::partition::Partition;
-use crate::question::{Asked, Filed, Question, Searched, Values};
+use crate::question::{FileQuery, SearchQuery, Values, ViewQuery, ViewRequest};
 
 /// A view that is told one record after the other.
 struct Told {
@@ -82,15 +82,16 @@ impl Told {
             after,
             ..Search::default()
         };
-        let searched = Searched { entity: entity.name.to_owned(), search, values: values.into() };
-        let asked = Asked { position: 0, question: Some(Question::Search(searched)) };
+        let searched =
+            SearchQuery { entity: entity.name.to_owned(), search, values: values.into() };
+        let asked = ViewRequest { position: 0, question: Some(ViewQuery::Search(searched)) };
         let answer = self.partition.answer(&asked, None).unwrap();
         answer.rows.iter().map(|found| serde_json::from_str(&found.json).unwrap()).collect()
     }
 
     fn file(&self, entity: &Entity, key: Key) -> Option<bytes::Bytes> {
-        let filed = Filed { entity: entity.name.to_owned(), key };
-        let asked = Asked { position: 0, question: Some(Question::File(filed)) };
+        let filed = FileQuery { entity: entity.name.to_owned(), key };
+        let asked = ViewRequest { position: 0, question: Some(ViewQuery::File(filed)) };
         self.partition.answer(&asked, None).unwrap().file
     }
 }

@@ -208,7 +208,7 @@ fn random_searches_give_what_a_look_at_each_row_gives() {
         let database = database(&mut random);
         for _ in 0..100 {
             let entity = *ALL.choose(&mut random).expect("some");
-            let run = |searched: &Searched| {
+            let run = |searched: &SearchQuery| {
                 database.read(|connection| run(connection, searched, None)).expect("an answer")
             };
             let rows = database.read(|connection| Ok(all(connection, entity))).expect("rows");
@@ -243,7 +243,7 @@ fn random_searches_give_what_a_look_at_each_row_gives() {
             let expected: Vec<Value> = expected.iter().map(|row| row.0[0][0].clone()).collect();
             let mut found = Vec::new();
             let entity = entity.name.to_owned();
-            let mut searched = Searched { entity, search, values: Values::Cut.into() };
+            let mut searched = SearchQuery { entity, search, values: Values::Cut.into() };
             loop {
                 let answer = run(&searched);
                 let total = (expected.len() as u64).min(searched.search.count_max);
@@ -318,7 +318,7 @@ fn variables_lead_to_whose_they_are() {
             let order = vec![Order { field: 0, descending: false }];
             let search =
                 Search { conditions: vec![condition], order, limit: 100, ..Search::default() };
-            let searched = Searched { entity: entity.name.to_owned(), search, values: 0 };
+            let searched = SearchQuery { entity: entity.name.to_owned(), search, values: 0 };
             let answer =
                 database.read(|connection| run(connection, &searched, None)).expect("an answer");
             let found: Vec<Value> = answer.rows.iter().map(|row| row.place[0].clone()).collect();
@@ -361,7 +361,7 @@ fn a_failed_query_does_not_show_its_sql() {
     let database = Database::in_memory().expect("a database");
     let problem = |sql: &str| {
         let error = database.read(|it| Ok(it.execute_batch(sql)?)).expect_err("a failure");
-        Answer::failed(&error).problem.expect("a problem")
+        ViewResponse::failed(&error).problem.expect("a problem")
     };
     let broken = problem("SELECT secret FROM place");
     assert_eq!(broken.kind(), crate::ProblemKind::Broken);

@@ -10,9 +10,9 @@ pub(super) fn deployed() -> Vec<(Key, Payload)> {
     vec![(0, Payload::Process(ProcessIntent::Created, value))]
 }
 
-pub(super) async fn ask(work: &Work, position: u64) -> Answer {
+pub(super) async fn ask(work: &Work, position: u64) -> ViewResponse {
     let query = AnalyticsQuery { definition: 0, from_ms: 0, to_ms: 100 * DAY_MS, step_ms: DAY_MS };
-    let asked = Asked { position, question: Some(Question::Analytics(query)) };
+    let asked = ViewRequest { position, question: Some(ViewQuery::Analytics(query)) };
     work.view.ask(1, asked, position, PATIENCE).await
 }
 

@@ -16,7 +16,9 @@ use std::time::Duration;
 use skep_feed::{Place as LogPlace, Reader};
 use skep_protocol::*;
 use skep_search::{Order, Search};
-use skep_view::{Answer, Asked, Keeping, Place, ProblemKind, Question, Searched, Values, View};
+use skep_view::{
+    Keeping, Place, ProblemKind, SearchQuery, Values, View, ViewQuery, ViewRequest, ViewResponse,
+};
 
 use log::Log;
 
@@ -51,11 +53,12 @@ impl Work {
     }
 
     /// Everything of an entity, as of a position.
-    async fn ask(&self, entity: &str, position: u64) -> Answer {
+    async fn ask(&self, entity: &str, position: u64) -> ViewResponse {
         let order = vec![Order { field: 0, descending: false }];
         let search = Search { order, limit: 1000, ..Search::default() };
-        let searched = Searched { entity: entity.to_owned(), search, values: Values::Whole.into() };
-        let asked = Asked { position, question: Some(Question::Search(searched)) };
+        let searched =
+            SearchQuery { entity: entity.to_owned(), search, values: Values::Whole.into() };
+        let asked = ViewRequest { position, question: Some(ViewQuery::Search(searched)) };
         self.view.ask(1, asked, position, PATIENCE).await
     }
 

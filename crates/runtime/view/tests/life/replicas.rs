@@ -28,9 +28,9 @@ impl Others for Peer {
         &self,
         _: u32,
         id: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         timeout: Duration,
-    ) -> Option<Answer> {
+    ) -> Option<ViewResponse> {
         if !self.is_reachable.load(Ordering::Relaxed) {
             return None;
         }
@@ -200,13 +200,14 @@ impl Others for Restarting {
         &self,
         _: u32,
         id: PartitionId,
-        asked: Asked,
+        asked: ViewRequest,
         timeout: Duration,
-    ) -> Option<Answer> {
+    ) -> Option<ViewResponse> {
         let view =
             if self.has_restarted.load(Ordering::Relaxed) { &self.after } else { &self.before };
         // A third replica fetches the same snapshot.
-        let first = Asked { position: 0, question: Some(Question::Copy(Default::default())) };
+        let first =
+            ViewRequest { position: 0, question: Some(ViewQuery::Copy(Default::default())) };
         while view.ask(id, first.clone(), 0, timeout).await.copied?.copy == 0 {
             tokio::task::yield_now().await;
         }

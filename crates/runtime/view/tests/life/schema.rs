@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use skep_protocol::access::{Ids, Rights};
-use skep_view::{Counted, Place, Restricted, database_name, statistic};
+use skep_view::{Place, Restricted, StatisticQuery, database_name, statistic};
 
 use super::*;
 
@@ -156,11 +156,16 @@ async fn assert_default_tenant(work: &Work) {
     }
     for (tenant, started) in [("<default>", vec![3]), ("red", vec![])] {
         let rights = Rights { tenants: Ids::from_iter([tenant]), ..Rights::unrestricted() };
-        let usage = Counted { statistic: statistic::USAGE.name.to_owned(), ..Counted::default() };
+        let usage = StatisticQuery {
+            statistic: statistic::USAGE.name.to_owned(),
+            ..StatisticQuery::default()
+        };
         let restricted =
-            Restricted { rights, question: Some(Question::Count(usage)), ..Restricted::default() };
-        let asked =
-            Asked { position: 0, question: Some(Question::Restricted(Box::new(restricted))) };
+            Restricted { rights, question: Some(ViewQuery::Count(usage)), ..Restricted::default() };
+        let asked = ViewRequest {
+            position: 0,
+            question: Some(ViewQuery::Restricted(Box::new(restricted))),
+        };
         let groups = work.view.ask(1, asked, 0, PATIENCE).await.groups;
         assert_eq!(groups.iter().map(|it| it.number(1)).collect::<Vec<_>>(), started);
     }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use skep_engine::read::{
-    Condition, Element, ElementField, Finding, Incident, IncidentField, Order, Page, Question,
-    Reading, Search, Test, Value,
+    Condition, Element, ElementField, Incident, IncidentField, Order, Page, Reading, Search,
+    StateQuery, StateResult, Test, Value,
 };
 use skep_engine::state::NoBacking;
 use skep_engine::{Engine, Outcome, RequestId, Settings};
@@ -85,21 +85,23 @@ impl Run {
     }
 }
 
-fn ask(engine: &mut Engine, question: &Question, rows_max: usize) -> Finding {
-    let question = Question::from_bytes(&question.to_bytes()).unwrap();
+fn ask(engine: &mut Engine, question: &StateQuery, rows_max: usize) -> StateResult {
+    let question = StateQuery::from_bytes(&question.to_bytes()).unwrap();
     let mut reading = Reading::new(question);
     loop {
         if let Some(finding) = engine.read(&mut reading, rows_max).unwrap() {
-            return Finding::from_bytes(&finding.into_bytes()).unwrap();
+            return StateResult::from_bytes(&finding.into_bytes()).unwrap();
         }
     }
 }
 
 fn search(engine: &mut Engine, search: Search) -> Page<Incident> {
-    let question = Question::Incidents(search);
-    let Finding::Incidents(all) = ask(engine, &question, usize::MAX) else { panic!("incidents") };
+    let question = StateQuery::Incidents(search);
+    let StateResult::Incidents(all) = ask(engine, &question, usize::MAX) else {
+        panic!("incidents")
+    };
     for rows_max in [1, 2, 7] {
-        assert_eq!(ask(engine, &question, rows_max), Finding::Incidents(all.clone()));
+        assert_eq!(ask(engine, &question, rows_max), StateResult::Incidents(all.clone()));
     }
     all
 }
@@ -170,10 +172,10 @@ fn a_search_finds_pages_in_every_order_and_counts() {
 }
 
 fn elements(engine: &mut Engine, search: Search) -> Page<Element> {
-    let question = Question::Elements(search);
-    let Finding::Elements(all) = ask(engine, &question, usize::MAX) else { panic!("elements") };
+    let question = StateQuery::Elements(search);
+    let StateResult::Elements(all) = ask(engine, &question, usize::MAX) else { panic!("elements") };
     for rows_max in [1, 3] {
-        assert_eq!(ask(engine, &question, rows_max), Finding::Elements(all.clone()));
+        assert_eq!(ask(engine, &question, rows_max), StateResult::Elements(all.clone()));
     }
     all
 }
@@ -211,7 +213,7 @@ fn an_instance_is_where_its_elements_are() {
 fn who_awaits_a_result_hears_what_holds_it_up() {
     let mut run = Run::new();
     let parent = run.create("parent", 77);
-    let Finding::Awaited(awaited) = ask(&mut run.engine, &Question::Awaited(77), 1) else {
+    let StateResult::Awaited(awaited) = ask(&mut run.engine, &StateQuery::Awaited(77), 1) else {
         panic!("an awaited instance")
     };
     assert_eq!(awaited.process_instance_key, parent);
@@ -224,7 +226,7 @@ fn who_awaits_a_result_hears_what_holds_it_up() {
 
     let cancel = Payload::ProcessInstance(ProcessInstanceIntent::Cancel, Default::default());
     run.process(parent, cancel);
-    let Finding::Awaited(awaited) = ask(&mut run.engine, &Question::Awaited(77), 1) else {
+    let StateResult::Awaited(awaited) = ask(&mut run.engine, &StateQuery::Awaited(77), 1) else {
         panic!("an awaited instance")
     };
     assert_eq!(awaited.process_instance_key, NO_KEY);

@@ -23,10 +23,10 @@ fn variables(n: u8) -> [u8; 7] {
 }
 
 fn tasks(engine: &mut Engine, search: Search) -> Page<UserTask> {
-    let question = Question::UserTasks(search);
-    let Finding::UserTasks(all) = ask(engine, &question, usize::MAX) else { panic!("tasks") };
+    let question = StateQuery::UserTasks(search);
+    let StateResult::UserTasks(all) = ask(engine, &question, usize::MAX) else { panic!("tasks") };
     for rows_max in [1, 7] {
-        assert_eq!(ask(engine, &question, rows_max), Finding::UserTasks(all.clone()));
+        assert_eq!(ask(engine, &question, rows_max), StateResult::UserTasks(all.clone()));
     }
     all
 }
@@ -102,8 +102,8 @@ fn an_expression_sees_the_variables_around_a_task() {
             variables: Bytes::from_static(&[0x81, 0xa1, b'n', 1]),
             ..Evaluation::default()
         };
-        match ask(&mut run.engine, &Question::Evaluation(evaluation), 1) {
-            Finding::Evaluation(evaluated) => evaluated,
+        match ask(&mut run.engine, &StateQuery::Evaluation(evaluation), 1) {
+            StateResult::Evaluation(evaluated) => evaluated,
             other => panic!("{other:?}"),
         }
     };

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use skep_engine::Engine;
-use skep_engine::read::{Finding, Order, Question, Reading, Search, WaitState, WaitStateField};
+use skep_engine::read::{
+    Order, Reading, Search, StateQuery, StateResult, WaitState, WaitStateField,
+};
 use skep_protocol::{ElementType, Key, Payload};
 
 use crate::network::Node;
@@ -13,10 +15,10 @@ pub(crate) fn wait_states(engine: &mut Engine) -> Option<Vec<WaitState>> {
     let order = [WaitStateField::ElementInstanceKey, WaitStateField::Number];
     let order = order.map(|field| Order { field: field as i32, descending: false }).to_vec();
     let search = Search { order, limit: u32::MAX, ..Search::default() };
-    let mut reading = Reading::new(Question::WaitStates(search));
+    let mut reading = Reading::new(StateQuery::WaitStates(search));
     loop {
         match engine.read(&mut reading, usize::MAX).unwrap() {
-            Some(Finding::WaitStates(page)) => return (!page.more).then_some(page.rows),
+            Some(StateResult::WaitStates(page)) => return (!page.more).then_some(page.rows),
             other => assert!(other.is_none(), "the finding of another question"),
         }
     }

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::TryFutureExt;
-use skep_broker_api::read::{
-    Finding as StateResult, IdentityPage, IdentityQuery, Question as StateQuery,
-};
+use skep_broker_api::read::{IdentityPage, IdentityQuery, StateQuery, StateResult};
 use skep_broker_api::{
     BrokerReport, ClockOffset, DistributionStatus, ManageRequest, ManageResult, Refusal,
     ReplicaControl, ReplicaReport, Response, StateSummary, Topology, UpgradeStatus,
@@ -17,7 +15,7 @@ use skep_protocol::{
     AuditIntent, AuditRecord, IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload,
 };
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
-use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as ViewQuery};
+use skep_view::{Changed, ProblemKind, ViewQuery, ViewRequest, ViewResponse as ViewResult};
 
 use super::Scope;
 use super::reads::forbidden;
@@ -113,7 +111,7 @@ impl Node {
         after: u64,
     ) -> Option<(Changed, u64)> {
         // Position 0: do not wait for the view to catch up.
-        let query = Asked { position: 0, question: Some(ViewQuery::Changes(after)) };
+        let query = ViewRequest { position: 0, question: Some(ViewQuery::Changes(after)) };
         let result = self.0.search(partition, query, CONSOLE_QUERY_TIMEOUT);
         let result = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, result).await.ok()?.ok()?;
         Some((result.changed?, result.position))
@@ -223,7 +221,7 @@ impl Scope {
         self.trace(partition, "view");
         let query = self.restrict_view(query)?;
         let query =
-            Asked { position: self.gateway().acknowledged(partition), question: Some(query) };
+            ViewRequest { position: self.gateway().acknowledged(partition), question: Some(query) };
         let result = self.backend().search(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
         let Some(problem) = result.problem else { return Ok(result) };
         let kind = match problem.kind() {

@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
-use skep_broker_api::read::{Question as StateQuery, Restricted as RestrictedState};
+use skep_broker_api::read::{Restricted as RestrictedState, StateQuery};
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::permission;
-use skep_view::{Access, Question as ViewQuery, Restricted as RestrictedView};
+use skep_view::{Access, Restricted as RestrictedView, ViewQuery};
 
 use super::{Operation, Scope};
 use crate::error::{ErrorKind, GatewayError};

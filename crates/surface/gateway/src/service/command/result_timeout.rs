@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use skep_broker_api::read::{Awaited, Finding, Question};
+use skep_broker_api::read::{Awaited, StateQuery, StateResult};
 use skep_protocol::access::Rights;
 use skep_protocol::{NO_KEY, permission};
 
@@ -25,11 +25,11 @@ impl Scope {
         // Any partition may have accepted the command.
         let mut results: FuturesUnordered<_> = (1..=self.gateway().partitions().ok()?)
             .map(|partition| {
-                self.read_state(partition, Question::Awaited(awaited_as), DIAGNOSIS_TIMEOUT)
+                self.read_state(partition, StateQuery::Awaited(awaited_as), DIAGNOSIS_TIMEOUT)
             })
             .collect();
         while let Some(result) = results.next().await {
-            if let Ok(Finding::Awaited(awaited)) = result
+            if let Ok(StateResult::Awaited(awaited)) = result
                 && awaited.process_instance_key != NO_KEY
             {
                 return Some(GatewayError::new(

@@ -2,7 +2,7 @@
 
 use skep_protocol::access::Ids;
 use skep_protocol::permission;
-use skep_view::Question;
+use skep_view::ViewQuery;
 use skep_view::analytics::{Analytics, AnalyticsQuery};
 
 use super::merge::gather;
@@ -34,7 +34,7 @@ impl Scope {
         &self,
         query: AnalyticsQuery,
     ) -> Result<Option<Analytics>, GatewayError> {
-        let read = |partition| self.read_view(partition, Question::Analytics(query));
+        let read = |partition| self.read_view(partition, ViewQuery::Analytics(query));
         let parts = gather((1..=self.gateway().partitions()?).collect(), read).await?;
         Ok(parts
             .into_iter()

@@ -6,7 +6,7 @@ use skep_protocol::access::Ids;
 use skep_protocol::{Key, PartitionId, permission};
 use skep_search::{Condition, Order, Search, Test, Value};
 use skep_view::entity::{DECISION_INSTANCES, TASK_SNAPSHOT, TASK_VARIABLES, USER_TASKS, VARIABLES};
-use skep_view::{Entity, Filed, Question, Searched, Values};
+use skep_view::{Entity, FileQuery, SearchQuery, Values, ViewQuery};
 
 use super::merge::{Chunk, Page, candidates, gather, scan};
 use super::request::Query;
@@ -73,8 +73,8 @@ impl ViewSearch {
         self
     }
 
-    fn request(&self, search: Search) -> Searched {
-        Searched { entity: self.entity.name.to_owned(), search, values: self.values.into() }
+    fn request(&self, search: Search) -> SearchQuery {
+        SearchQuery { entity: self.entity.name.to_owned(), search, values: self.values.into() }
     }
 }
 
@@ -171,7 +171,7 @@ impl Scope {
         limit: usize,
     ) -> Result<Vec<Key>, GatewayError> {
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
-        let query = Question::Keys(search.request(Search { limit, ..search.query.filter() }));
+        let query = ViewQuery::Keys(search.request(Search { limit, ..search.query.filter() }));
         let partitions = self.view_partitions(search.entity, &search.query)?;
         let parts =
             gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
@@ -181,9 +181,9 @@ impl Scope {
     async fn view_chunk(
         &self,
         partition: PartitionId,
-        request: Searched,
+        request: SearchQuery,
     ) -> Result<Chunk, GatewayError> {
-        let result = self.read_view(partition, Question::Search(request)).await?;
+        let result = self.read_view(partition, ViewQuery::Search(request)).await?;
         let bytes = result.rows.iter().map(|row| row.json.len()).sum();
         Ok(Chunk { rows: result.rows, total: result.total, bytes, truncated: result.is_cut })
     }
@@ -294,8 +294,8 @@ impl Scope {
             ..Search::default()
         };
         let entity_name = entity.name.to_owned();
-        let searched = Searched { entity: entity_name, search, values: Values::Alone.into() };
-        let result = self.read_view(partition, Question::Search(searched)).await?;
+        let searched = SearchQuery { entity: entity_name, search, values: Values::Alone.into() };
+        let result = self.read_view(partition, ViewQuery::Search(searched)).await?;
         let row = result.rows.into_iter().next();
         Ok(row.map(|row| Snapshot { json: row.json, partition, position: result.position }))
     }
@@ -307,8 +307,8 @@ impl Scope {
         key: i64,
     ) -> Result<Bytes, GatewayError> {
         let (partition, key) = self.gateway().locate(key)?;
-        let filed = Filed { entity: entity.name.to_owned(), key };
-        let file = self.read_view(partition, Question::File(filed)).await?.file;
+        let filed = FileQuery { entity: entity.name.to_owned(), key };
+        let file = self.read_view(partition, ViewQuery::File(filed)).await?.file;
         if file.is_none() {
             self.check_permission(entity, key.cast_signed()).await?;
         }

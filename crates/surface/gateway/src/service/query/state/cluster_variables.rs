@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use skep_broker_api::read;
 use skep_broker_api::read::{
-    Cell, ClusterVariable, ClusterVariableField as Of, Finding, Question, Search,
+    Cell, ClusterVariable, ClusterVariableField as Of, Search, StateQuery, StateResult,
 };
 use skep_protocol::{ClusterVariableRecord, permission};
 use skep_rest_model::cluster_variables as model;
@@ -42,13 +42,13 @@ impl StateEntity for ClusterVariable {
         &[]
     }
 
-    fn query(search: Search) -> Question {
-        Question::ClusterVariables(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::ClusterVariables(search)
     }
 
-    fn rows(result: Finding) -> Option<read::Page<Self>> {
+    fn rows(result: StateResult) -> Option<read::Page<Self>> {
         match result {
-            Finding::ClusterVariables(page) => Some(page),
+            StateResult::ClusterVariables(page) => Some(page),
             _ => None,
         }
     }

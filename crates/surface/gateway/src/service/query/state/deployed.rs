@@ -1,7 +1,7 @@
 //! Forms and other deployed resources, which every partition has.
 
 use serde::Deserialize;
-use skep_broker_api::read::{Finding, Question};
+use skep_broker_api::read::{StateQuery, StateResult};
 use skep_protocol::access::Ids;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of, permission};
 use skep_rest_model::resources::{Form, ResourceMetadata};
@@ -49,10 +49,10 @@ impl Scope {
 
     /// Reads a form from the partition of the key `near`.
     async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord, GatewayError> {
-        let query = Question::Form(key);
+        let query = StateQuery::Form(key);
         match self.read_state(partition_of(near), query, REQUEST_TIMEOUT_DEFAULT).await? {
-            Finding::Form(form) if form.form_key == key => Ok(form),
-            Finding::Form(_) => Err(not_found("a form", key, GONE)),
+            StateResult::Form(form) if form.form_key == key => Ok(form),
+            StateResult::Form(_) => Err(not_found("a form", key, GONE)),
             _ => Err(GatewayError::unexpected_response("a query for a form")),
         }
     }
@@ -60,9 +60,9 @@ impl Scope {
     /// The form of the start event of a process, if it has one.
     pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>, GatewayError> {
         let (partition, key) = self.gateway().locate(key)?;
-        let query = Question::StartForm(key);
+        let query = StateQuery::StartForm(key);
         let result = self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
-        let Finding::StartForm(found) = result else {
+        let StateResult::StartForm(found) = result else {
             return Err(GatewayError::unexpected_response("a query for a start form"));
         };
         if found.process_definition_key != key {
@@ -84,10 +84,10 @@ impl Scope {
     /// The file with this key that is neither process, decision nor form.
     pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord, GatewayError> {
         let (partition, key) = self.gateway().locate(key)?;
-        let query = Question::Resource(key);
+        let query = StateQuery::Resource(key);
         match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {
-            Finding::Resource(resource) if resource.resource_key == key => Ok(resource),
-            Finding::Resource(_) => {
+            StateResult::Resource(resource) if resource.resource_key == key => Ok(resource),
+            StateResult::Resource(_) => {
                 let gone = "it may have been deleted, or be a process, a decision or a form, which have their own endpoints";
                 Err(not_found("a resource", key, gone))
             }

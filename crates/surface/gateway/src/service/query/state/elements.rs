@@ -1,7 +1,7 @@
 //! Active element instances.
 
 use skep_broker_api::read::{
-    Cell, Element, ElementField, Finding, Page, Question, Search, Wait, WaitKind,
+    Cell, Element, ElementField, Page, Search, StateQuery, StateResult, Wait, WaitKind,
 };
 use skep_protocol::NO_KEY;
 use skep_rest_model::search as model;
@@ -30,13 +30,13 @@ impl StateEntity for Element {
         ELEMENT_INSTANCES.of_its_partition
     }
 
-    fn query(search: Search) -> Question {
-        Question::Elements(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::Elements(search)
     }
 
-    fn rows(result: Finding) -> Option<Page<Self>> {
+    fn rows(result: StateResult) -> Option<Page<Self>> {
         match result {
-            Finding::Elements(page) => Some(page),
+            StateResult::Elements(page) => Some(page),
             _ => None,
         }
     }

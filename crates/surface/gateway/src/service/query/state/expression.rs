@@ -1,7 +1,7 @@
 //! Evaluation of FEEL expressions against the variables of a scope.
 
 use bytes::Bytes;
-use skep_broker_api::read::{Evaluated, Evaluation, Finding, Question};
+use skep_broker_api::read::{Evaluated, Evaluation, StateQuery, StateResult};
 use skep_protocol::NO_KEY;
 
 use crate::error::GatewayError;
@@ -26,7 +26,7 @@ impl Scope {
                 (u32::try_from(random_seed % partitions).unwrap_or_default() + 1, NO_KEY)
             }
         };
-        let query = Question::Evaluation(Evaluation {
+        let query = StateQuery::Evaluation(Evaluation {
             expression: expression.trim_start().trim_start_matches('=').to_owned(),
             scope_key,
             variables,
@@ -35,7 +35,7 @@ impl Scope {
             tenant_id: self.tenant_ids().first().cloned(),
         });
         let result = self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
-        let Finding::Evaluation(evaluated) = result else {
+        let StateResult::Evaluation(evaluated) = result else {
             return Err(GatewayError::unexpected_response("an expression"));
         };
         if !evaluated.has_scope {

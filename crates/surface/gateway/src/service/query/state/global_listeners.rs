@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use skep_broker_api::read;
-use skep_broker_api::read::{Cell, Finding, GlobalListener, GlobalListenerField, Question, Search};
+use skep_broker_api::read::{
+    Cell, GlobalListener, GlobalListenerField, Search, StateQuery, StateResult,
+};
 use skep_rest_model::global_listeners::GlobalTaskListener;
 use skep_search::{Field, FieldKind as Kind};
 
@@ -51,13 +53,13 @@ impl StateEntity for GlobalListener {
         &[]
     }
 
-    fn query(search: Search) -> Question {
-        Question::GlobalListeners(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::GlobalListeners(search)
     }
 
-    fn rows(result: Finding) -> Option<read::Page<Self>> {
+    fn rows(result: StateResult) -> Option<read::Page<Self>> {
         match result {
-            Finding::GlobalListeners(page) => Some(page),
+            StateResult::GlobalListeners(page) => Some(page),
             _ => None,
         }
     }

@@ -1,6 +1,6 @@
 //! Open incidents.
 
-use skep_broker_api::read::{Cell, Finding, Incident, IncidentField, Page, Question, Search};
+use skep_broker_api::read::{Cell, Incident, IncidentField, Page, Search, StateQuery, StateResult};
 use skep_rest_model::search as model;
 use skep_search::Field;
 use skep_view::entity::INCIDENTS;
@@ -22,13 +22,13 @@ impl StateEntity for Incident {
         INCIDENTS.of_its_partition
     }
 
-    fn query(search: Search) -> Question {
-        Question::Incidents(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::Incidents(search)
     }
 
-    fn rows(result: Finding) -> Option<Page<Self>> {
+    fn rows(result: StateResult) -> Option<Page<Self>> {
         match result {
-            Finding::Incidents(page) => Some(page),
+            StateResult::Incidents(page) => Some(page),
             _ => None,
         }
     }

@@ -1,6 +1,6 @@
 //! Open user tasks.
 
-use skep_broker_api::read::{Cell, Finding, Page, Question, Search, UserTask, UserTaskField};
+use skep_broker_api::read::{Cell, Page, Search, StateQuery, StateResult, UserTask, UserTaskField};
 use skep_rest_model::{Time, search as model};
 use skep_search::Field;
 use skep_view::entity::USER_TASKS;
@@ -26,13 +26,13 @@ impl StateEntity for UserTask {
         USER_TASKS.of_its_partition
     }
 
-    fn query(search: Search) -> Question {
-        Question::UserTasks(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::UserTasks(search)
     }
 
-    fn rows(result: Finding) -> Option<Page<Self>> {
+    fn rows(result: StateResult) -> Option<Page<Self>> {
         match result {
-            Finding::UserTasks(page) => Some(page),
+            StateResult::UserTasks(page) => Some(page),
             _ => None,
         }
     }

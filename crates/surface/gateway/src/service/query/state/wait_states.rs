@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use skep_broker_api::read::{
-    Finding, Page, Question, Search, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
+    Page, Search, StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
 };
 use skep_protocol::ListenerEvent;
 use skep_rest_model::search as model;
@@ -43,13 +43,13 @@ impl StateEntity for WaitState {
         &["elementInstanceKey", "processInstanceKey", "rootProcessInstanceKey"]
     }
 
-    fn query(search: Search) -> Question {
-        Question::WaitStates(search)
+    fn query(search: Search) -> StateQuery {
+        StateQuery::WaitStates(search)
     }
 
-    fn rows(result: Finding) -> Option<Page<Self>> {
+    fn rows(result: StateResult) -> Option<Page<Self>> {
         match result {
-            Finding::WaitStates(page) => Some(page),
+            StateResult::WaitStates(page) => Some(page),
             _ => None,
         }
     }
@@ -117,9 +117,9 @@ impl Scope {
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(WaitCounts::default()),
             located => located?,
         };
-        let query = Question::WaitCounts(key);
+        let query = StateQuery::WaitCounts(key);
         match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {
-            Finding::WaitCounts(counts) => Ok(counts),
+            StateResult::WaitCounts(counts) => Ok(counts),
             _ => Err(GatewayError::unexpected_response("a count")),
         }
     }

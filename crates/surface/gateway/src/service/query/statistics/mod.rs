@@ -8,7 +8,7 @@ use skep_rest_model::Key;
 use skep_rest_model::statistics::JobActivity;
 use skep_search::{Field, FieldKind, Kind, Test};
 use skep_view::entity::PROCESS_INSTANCES;
-use skep_view::{Counted, Group, Question, Statistic};
+use skep_view::{Group, Statistic, StatisticQuery, ViewQuery};
 
 use super::merge::{Page, gather};
 use super::request::Query;
@@ -176,7 +176,7 @@ impl Scope {
     ) -> Result<Vec<Group>, GatewayError> {
         let statistic = request.report.statistic;
         let partitions = self.view_partitions(statistic.over, &request.query)?;
-        let query = Question::Count(Counted {
+        let query = ViewQuery::Count(StatisticQuery {
             statistic: statistic.name.to_owned(),
             search: request.query.filter(),
             step_ms: request.step_ms,

@@ -52,7 +52,7 @@ async fn a_list_is_whole_and_has_a_column_for_each_field() {
 #[tokio::test]
 async fn a_long_list_comes_page_by_page() {
     let broker = Arc::new(FakeBroker::echo(1));
-    let rows = |numbers: std::ops::Range<i64>| skep_view::Answer {
+    let rows = |numbers: std::ops::Range<i64>| skep_view::ViewResponse {
         rows: numbers
             .map(|number| skep_view::Found {
                 place: vec![number.into()],
@@ -60,7 +60,7 @@ async fn a_long_list_comes_page_by_page() {
             })
             .collect(),
         total: 3,
-        ..skep_view::Answer::default()
+        ..skep_view::ViewResponse::default()
     };
     broker.found.lock().insert(1, rows(0..2));
     let request = Request::post("/v2/jobs/search").header("accept", "text/csv");

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_node::RunningNode;
 use skep_protocol::ResourceRecord;
-use skep_view::{Answer, Found};
+use skep_view::{Found, ViewResponse};
 
 use super::*;
 use crate::limits::SEARCH_BYTES_MAX;
@@ -156,7 +156,7 @@ async fn whoever_awaits_a_result_hears_of_the_incident() {
 #[tokio::test]
 async fn an_answer_without_a_partition_is_no_answer() {
     let (broker, router) = echo(2);
-    broker.found.lock().insert(1, Answer::default());
+    broker.found.lock().insert(1, ViewResponse::default());
     let (status, problem) = call(&router, "POST", SEARCH, Some(json!({}))).await;
     assert_eq!(status, 503);
     assert!(
@@ -176,7 +176,8 @@ async fn a_page_ends_where_long_causes_leave_no_room() {
     for (partition, cause) in [(1, "x".repeat(SEARCH_BYTES_MAX)), (2, String::new())] {
         let place = vec![key::compose(partition, 1).cast_signed().into()];
         let rows = vec![Found { place, json: format!("{{\"errorMessage\":\"{cause}\"}}") }];
-        let answer = Answer { rows, total: 2, is_cut: partition == 1, ..Answer::default() };
+        let answer =
+            ViewResponse { rows, total: 2, is_cut: partition == 1, ..ViewResponse::default() };
         broker.found.lock().insert(partition, answer);
     }
     // The second of partition 1 comes before the first of partition 2, and is not there yet.

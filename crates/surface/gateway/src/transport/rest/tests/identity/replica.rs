@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use parking_lot::Mutex;
 use skep_broker_api::BrokerError;
-use skep_broker_api::read::{Finding, Question};
+use skep_broker_api::read::{StateQuery, StateResult};
 use skep_broker_api::{Response, Topology};
 use skep_engine::limits::{IDENTITY_CHANGES_KEPT, IDENTITY_PAGE_ROWS};
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
@@ -52,17 +52,18 @@ impl Backend for Switch {
     async fn read(
         &self,
         partition: PartitionId,
-        question: Question,
+        question: StateQuery,
         timeout: Duration,
-    ) -> Result<Finding, BrokerError> {
+    ) -> Result<StateResult, BrokerError> {
         let (node, quorum_age) = self.0.lock().clone();
-        let question = Question::from_bytes(&question.to_bytes()).unwrap();
+        let question = StateQuery::from_bytes(&question.to_bytes()).unwrap();
         let found = node.read(partition, question, timeout).await?;
-        let Some(Finding::Identity(mut page)) = Finding::from_bytes(&found.into_bytes()) else {
+        let Some(StateResult::Identity(mut page)) = StateResult::from_bytes(&found.into_bytes())
+        else {
             panic!("only identity data is read")
         };
         page.quorum_age_us += u64::try_from(quorum_age.as_micros()).unwrap();
-        Ok(Finding::Identity(page))
+        Ok(StateResult::Identity(page))
     }
 
     async fn activate_jobs(

@@ -1,7 +1,7 @@
 //! Callers who may read a part of an instance: one process of a call hierarchy, or one task.
 
 use prost::Message;
-use skep_broker_api::read::{Question, Restricted};
+use skep_broker_api::read::{Restricted, StateQuery};
 
 use super::*;
 use crate::search_proto::SearchRequest;
@@ -161,14 +161,14 @@ fn an_earlier_release_finds_no_query_in_a_restricted_one() {
     #[derive(Clone, PartialEq, Message)]
     struct Earlier {
         #[prost(
-            oneof = "Question",
+            oneof = "StateQuery",
             tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16"
         )]
-        question: Option<Question>,
+        question: Option<StateQuery>,
     }
     let restricted =
-        Restricted { question: Some(Question::Form(7)), rights: rights(&[(READ, &["p"])]) };
-    let query = Question::Restricted(Box::new(restricted));
+        Restricted { question: Some(StateQuery::Form(7)), rights: rights(&[(READ, &["p"])]) };
+    let query = StateQuery::Restricted(Box::new(restricted));
     assert_eq!(Earlier::decode(&*query.to_bytes()).unwrap().question, None);
-    assert_eq!(Question::from_bytes(&query.to_bytes()), Some(query));
+    assert_eq!(StateQuery::from_bytes(&query.to_bytes()), Some(query));
 }
