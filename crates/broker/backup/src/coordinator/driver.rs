@@ -22,9 +22,11 @@ use crate::coordinator::running::{PartFailures, Progress, RunningBackup};
 use crate::coordinator::scheduler::ReadLocal;
 use crate::format::{BackupRequest, Manifest};
 use crate::ids::{IdRules, next_checkpoint};
+use crate::limits;
+use crate::offline;
 use crate::owner::{ClusterFacts, ClusterSource};
+use crate::status;
 use crate::status::{Requester, located, unfinished};
-use crate::{limits, offline, status};
 
 /// Hands a command to the leader of a partition.
 pub type Submit = Box<

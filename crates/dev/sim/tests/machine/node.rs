@@ -36,7 +36,7 @@ async fn lives_through(world: World, how: Crash) -> usize {
         assert!(client.complete(*job).await.expect("completed"));
     }
     cluster.crash(NODE, how);
-    assert!(client.create(1).await.expect_err("it is down").not_accepted);
+    assert!(client.create(1).await.expect_err("it is down").not_accepted());
     tokio::time::sleep(Duration::from_secs(1)).await;
     cluster.start(NODE).await.expect("it starts again");
     for job in later {

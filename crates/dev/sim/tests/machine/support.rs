@@ -76,7 +76,7 @@ impl Client {
             ..JobBatchRecord::default()
         };
         let delivery = self.0.activate_jobs(Caller::default(), partition, request, TIMEOUT).await?;
-        let delivery = delivery.unwrap();
+        let delivery = delivery.unwrap_or_else(|other| panic!("{other:?}"));
         let keys = delivery.jobs().iter().map(|job| job.key).collect();
         delivery.confirm();
         Ok(keys)

@@ -13,6 +13,8 @@ pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
     let mut counted = BTreeSet::new();
     let counts = |source: &&Source| {
         source.is_rust() && !source.is_test() && !source.path.starts_with("crates/dev/xtask")
+// Log targets look like metrics.
+&& !source.path.ends_with("logger_aliases.rs")
     };
     for source in tree.sources.iter().filter(counts) {
         let text = source.text().unwrap_or("");

@@ -34,7 +34,7 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
     let exporters =
         tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, node.manage(ManageRequest::Exporters));
     let open_jobs = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, scope.all_open_jobs(cache));
-    let (broker_reports, exporters, open_jobs) =
+    let (reports, exporters, open_jobs) =
         tokio::join!(node.broker_reports(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
     let topology = node.topology();
     let mut missing = unknown_parts(&topology, &reports);
@@ -61,14 +61,13 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
 /// The parts that an outage makes partial or stale, although their queries succeed.
 fn unknown_parts(
     topology: &Topology,
-    broker_reports: &BTreeMap<u32, Option<BrokerReport>>,
+    reports: &BTreeMap<u32, Option<BrokerReport>>,
 ) -> BTreeSet<&'static str> {
-    let responded =
-        |broker: &&BrokerStatus| matches!(broker_reports.get(&broker.node_id), Some(Some(_)));
+    let responded = |broker: &&BrokerStatus| matches!(reports.get(&broker.node_id), Some(Some(_)));
     let reachable: Vec<&BrokerStatus> = topology.brokers.iter().filter(responded).collect();
     let mut unknown = BTreeSet::new();
     // A broker reports its own disk, its faults and the workers that are connected to it.
-    if reachable.len() < broker_reports.len().max(topology.cluster_size as usize).max(1) {
+    if reachable.len() < reports.len().max(topology.cluster_size as usize).max(1) {
         unknown.extend(["brokers", "workers"]);
     }
     // Only a leader runs exporters, and without one a follower's view may lack committed jobs.
@@ -88,10 +87,10 @@ fn brokers(
 ) -> Vec<BrokerOverview> {
     let known = topology.brokers.iter().map(|broker| (broker.node_id, Some(broker)));
     let mut brokers: BTreeMap<u32, Option<&BrokerStatus>> =
-        broker_reports.keys().map(|node| (*node, None)).collect();
+        reports.keys().map(|node| (*node, None)).collect();
     brokers.extend(known);
     let shown = brokers.into_iter().map(|(node, status)| {
-        let report = broker_reports.get(&node).and_then(Option::as_ref);
+        let report = reports.get(&node).and_then(Option::as_ref);
         let disk = report.and_then(|report| report.disk);
         let partitions = status.map_or(&[][..], |status| &status.partitions);
         BrokerOverview {
@@ -167,15 +166,13 @@ fn all(
     reports: &BTreeMap<u32, Option<BrokerReport>>,
 ) -> Vec<JobTypeOverview> {
     let reads_all = scope.reads_all_jobs();
-    for (job_type, connected) in workers::connected(broker_reports.values().flatten()) {
+    for (job_type, connected) in workers::connected(reports.values().flatten()) {
         if reads_all || work.contains_key(job_type) {
             work.entry(job_type.to_owned()).or_default().connected = connected;
         }
     }
     let mut unauthorized: BTreeMap<&String, BTreeSet<&String>> = BTreeMap::new();
-    for (job_type, names) in
-        broker_reports.values().flatten().flat_map(|it| &it.unauthorized_workers)
-    {
+    for (job_type, names) in reports.values().flatten().flat_map(|it| &it.unauthorized_workers) {
         work.entry(job_type.clone()).or_default();
         unauthorized.entry(job_type).or_default().extend(names);
     }
@@ -230,9 +227,8 @@ mod tests {
             .collect();
         let topology =
             Topology { cluster_size: 3, partition_count: 1, brokers, ..Topology::unknown(Some(0)) };
-        let broker_reports =
-            (0..3).map(|it| (it, responding.contains(&it).then(BrokerReport::default)));
-        unknown_parts(&topology, &broker_reports.collect()).into_iter().collect()
+        let reports = (0..3).map(|it| (it, responding.contains(&it).then(BrokerReport::default)));
+        unknown_parts(&topology, &reports.collect()).into_iter().collect()
     }
 
     #[test]
