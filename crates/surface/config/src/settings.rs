@@ -519,7 +519,7 @@ declare! {
         CLUSTER_ADVERTISE: Option<HostPort> =
             broker("cluster-advertise", "HOST:PORT").default_help("this broker's address in --peers");
 
-        /// Highest feature level that the cluster may rise to; `1` keeps a rollback possible after the last
+        /// Highest feature level that the cluster may rise to; the present level keeps a rollback possible after the last
         /// node is upgraded
         MAX_FEATURE_LEVEL: Option<skep_broker_api::FeatureLevel> =
             broker("max-feature-level", "NUMBER").default_help("the latest");
