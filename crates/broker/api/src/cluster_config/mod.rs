@@ -62,7 +62,7 @@ pub struct BrokerEntry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterConfig {
-    /// [`CONFIG_FORMAT`].
+    /// The version of its layout.
     pub format: u32,
     /// Name of the cluster; data folders and links of other clusters are refused.
     pub cluster_id: String,

@@ -26,7 +26,7 @@ pub fn decode_config(bytes: &[u8]) -> io::Result<ClusterConfig> {
     ClusterConfig::decode(bytes).map_err(|refusal| io::Error::other(refusal.reason))
 }
 
-/// The newest document that a node has learned, from the folder of its [`MetadataStore`].
+/// The newest document that a node has learned, from the folder of its `MetadataStore`.
 ///
 /// # Errors
 /// When the disk fails, or the document is of another release.

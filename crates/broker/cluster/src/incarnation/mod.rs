@@ -282,7 +282,7 @@ impl Claim {
         self.incarnation().map(|it| it.id)
     }
 
-    /// See [`Incarnation::has_original_folder`].
+    /// Whether the broker still has the folder with which it entered its incarnation.
     pub fn is_original(&self, node: u32) -> bool {
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("empty replicas found their partition again") {

@@ -96,7 +96,7 @@ impl MetadataGroup {
     /// Asks for a decision on a document that was derived from the known one.
     ///
     /// # Errors
-    /// See [`ProposeError`].
+    /// See `ProposeError`.
     pub async fn propose(&self, config: ClusterConfig) -> Result<(), ProposeError> {
         let (reply, answer) = oneshot::channel();
         let decided = async {

@@ -202,7 +202,7 @@ impl Cluster {
         self.switch(before, StoredIncarnation::of(claim))
     }
 
-    /// [`Cluster::enter`], with all that is stored.
+    /// `Cluster::enter`, with all that is stored.
     pub fn switch(
         &self,
         before: &Arc<StoredIncarnation>,
