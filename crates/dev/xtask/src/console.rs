@@ -25,9 +25,10 @@ const BROWSERS: [&str; 5] = [
 ];
 
 /// The browser tests of a quick run: every page once, the login, and the main actions.
-const QUICK_FILES: [&str; 7] = [
+const QUICK_FILES: [&str; 8] = [
     "test/access.test.ts",
     "test/actions.test.ts",
+    "test/api-types.test.ts",
     "test/base-path.test.ts",
     "test/instance-diagram.test.ts",
     "test/page-errors.test.ts",
