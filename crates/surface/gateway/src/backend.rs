@@ -35,6 +35,11 @@ impl From<BrokerError> for SubmitError {
     }
 }
 
+/// The error of a command, for a caller that does not try another partition.
+pub(crate) fn command_error(error: BrokerError) -> GatewayError {
+    SubmitError::from(error).error
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Gateway;
-use crate::backend::{ClockControl, SubmitError};
+use crate::backend::{ClockControl, command_error};
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::CLOCK_MS_MAX;
 
@@ -22,17 +22,17 @@ impl Gateway {
     pub(crate) async fn pin_clock(&self, now_ms: i64) -> Result<(), GatewayError> {
         let clock = self.virtual_clock()?;
         check(Some(now_ms), now_ms)?;
-        clock.pin(now_ms).await.map_err(|error| SubmitError::from(error).error)
+        clock.pin(now_ms).await.map_err(command_error)
     }
 
     pub(crate) async fn reset_clock(&self) -> Result<(), GatewayError> {
-        self.virtual_clock()?.reset().await.map_err(|error| SubmitError::from(error).error)
+        self.virtual_clock()?.reset().await.map_err(command_error)
     }
 
     pub(crate) async fn advance_clock(&self, offset_ms: i64) -> Result<(), GatewayError> {
         let clock = self.virtual_clock()?;
         check(self.node().now_ms().checked_add(offset_ms), offset_ms)?;
-        clock.add(offset_ms).await.map_err(|error| SubmitError::from(error).error)
+        clock.add(offset_ms).await.map_err(command_error)
     }
 }
 

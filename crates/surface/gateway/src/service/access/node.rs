@@ -20,7 +20,8 @@ use skep_view::{Changed, ProblemKind, ViewQuery, ViewRequest, ViewResponse as Vi
 use super::Scope;
 use super::reads::forbidden;
 use crate::backend::{
-    Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
+    Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream,
+    SubmitError, command_error,
 };
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
@@ -191,9 +192,7 @@ impl Scope {
         &self,
         request: JobBatchRecord,
     ) -> Result<Box<dyn JobStream>, GatewayError> {
-        self.backend()
-            .open_job_stream(self.caller(), request)
-            .map_err(|error| SubmitError::from(error).error)
+        self.backend().open_job_stream(self.caller(), request).map_err(command_error)
     }
 
     /// Queries the engine state of a partition, with the caller's rights.
