@@ -99,7 +99,7 @@ pub type ManageResult = Result<Value, Refusal>;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum TopologyChange {
-    /// Other sizes; replicas are placed anew, with as few moves as the balance allows.
+    /// Scaling: replicas are rebalanced with as few moves as possible.
     Shape {
         /// The brokers, when they change.
         brokers: Option<BrokerSelection>,

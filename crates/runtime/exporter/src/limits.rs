@@ -1,6 +1,6 @@
 //! What bounds an exporter. Each limit has its unit and its reason.
 
-/// Records of a batch unless the settings say otherwise: what readers of bulk requests are used to.
+/// Default batch size, in records: the usual size of a bulk request.
 pub const BATCH_RECORDS: usize = 1_000;
 
 /// Encoded bytes of a batch unless the settings say otherwise: what an index takes well in one request.
@@ -21,7 +21,7 @@ pub const PAUSE_MAX_MS: u64 = 10_000;
 /// Failures of one request after which half of it is tried: large requests time out for ever at a busy system.
 pub const FAILURES_BEFORE_HALF: u32 = 3;
 
-/// How often what an exporter tells of itself is renewed while it stands still, in milliseconds.
+/// Interval at which a blocked exporter refreshes its status, in milliseconds.
 pub const REPORT_MS: u64 = 1_000;
 
 /// What a request that is under way gets when its replica ends, in milliseconds: replicas wait a little longer.

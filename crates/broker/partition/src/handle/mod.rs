@@ -1,4 +1,4 @@
-//! What other threads share with a partition's stream processor: inbox, backpressure and status.
+//! The thread-safe handle to a partition's stream processor: inbox, backpressure and status.
 
 mod admission;
 mod control;
