@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::errors::Fatal;
 use openraft::raft::VoteRequest;
 use openraft::{Raft, ServerState};
 use parking_lot::Mutex;
@@ -19,7 +20,6 @@ use crate::replica::hard_state::HardStateStore;
 use crate::replica::proposals::Refusals;
 use crate::replica::state_machine::StateMachine;
 use crate::replica::status::ReplicaStatus;
-use crate::replica::ticks::LeaderContact;
 use crate::replica::timing::RaftTimeouts;
 use crate::replica::types::{TypeConfig, Vote, new_log_id, new_vote};
 
@@ -35,7 +35,8 @@ pub(crate) struct Core {
     pub(crate) hard: HardStateStore,
     pub(crate) timeouts: RaftTimeouts,
     pub(crate) hold: ElectionHold,
-    pub(crate) contact: Arc<LeaderContact>,
+    /// An append of a leader was accepted since the start.
+    pub(crate) has_followed: Arc<AtomicBool>,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,
@@ -66,10 +67,7 @@ impl Core {
     /// Ends the leadership of this node in this term. openraft has no word for it, but it gives way
     /// to a candidate of a newer term: one that does not exist. The vote for it is durable like
     /// every vote, so that nobody is elected in that term with the vote of this node.
-    pub(crate) async fn step_down(
-        &self,
-        term: u64,
-    ) -> Result<(), openraft::errors::Fatal<TypeConfig>> {
+    pub(crate) async fn step_down(&self, term: u64) -> Result<(), Fatal<TypeConfig>> {
         {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
@@ -91,20 +89,21 @@ impl Core {
     }
 
     /// Takes over a vote, if it is newer than the own.
-    pub(crate) async fn adopt(
-        &self,
-        vote: Vote,
-    ) -> Result<(), openraft::errors::Fatal<TypeConfig>> {
+    pub(crate) async fn adopt(&self, vote: Vote) -> Result<(), Fatal<TypeConfig>> {
         let vote = new_vote(vote.leader_id.term, vote.leader_id.voted_for, false);
-        let request = VoteRequest {
-            vote,
-            // No log is longer, and no lease counts: it is this node's own will.
-            last_log_id: Some(new_log_id(u64::MAX, u64::MAX)),
-            leadership_transfer: true,
-        };
-        match self.raft.vote(request).await {
-            Ok(_) => Ok(()),
-            Err(error) => Err(error.into_fatal().unwrap_or(openraft::errors::Fatal::Stopped)),
+        // A transfer from the current vote overrides the lease. That vote may change before the request is handled.
+        let mut current = self.raft.metrics().borrow_watched().vote;
+        loop {
+            let last_log_id = Some(new_log_id(u64::MAX, u64::MAX));
+            let request =
+                VoteRequest { vote, last_log_id, leadership_transfer_from: Some(current) };
+            let response = self.raft.vote(request).await;
+            let response =
+                response.map_err(|error| error.into_fatal().unwrap_or(Fatal::Stopped))?;
+            if response.vote_granted || response.vote == current {
+                return Ok(());
+            }
+            current = response.vote;
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use bytes::Bytes;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::AppendEntriesRequest;
 use openraft::{EntryPayload, Membership, Raft};
 use serde::{Deserialize, Serialize};
 use skep_protocol::EntryId;
@@ -162,9 +162,9 @@ impl ForcedMembership {
             entries: vec![entry],
             leader_commit: None,
         };
-        match raft.append_entries(request).await.map_err(io::Error::other)? {
-            AppendEntriesResponse::Success => Ok(()),
-            other => Err(io::Error::other(format!("the forced membership was rejected: {other}"))),
-        }
+        let result = raft.append_entries(request).await.map_err(io::Error::other)?;
+        result.map(drop).map_err(|error| {
+            io::Error::other(format!("the forced membership was rejected: {error}"))
+        })
     }
 }

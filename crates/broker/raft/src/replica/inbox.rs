@@ -5,6 +5,7 @@
 //! that were sent together share a flush.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -13,11 +14,10 @@ use futures::{FutureExt, StreamExt};
 use openraft::Raft;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
 
 use crate::limits;
 use crate::replica::admission::Admission;
@@ -27,7 +27,6 @@ use crate::replica::heartbeats::Acknowledged;
 use crate::replica::log_storage::LogReader;
 use crate::replica::snapshot_receive::{PieceAction, SnapshotReceive};
 use crate::replica::state_machine::StateMachine;
-use crate::replica::ticks::LeaderContact;
 use crate::replica::types;
 use crate::replica::types::TypeConfig;
 use crate::replica::wire::{
@@ -52,7 +51,7 @@ pub(crate) struct RaftInbox {
     pub(crate) log: LogReader,
     pub(crate) acknowledged: Acknowledged,
     pub(crate) hold: ElectionHold,
-    pub(crate) contact: Arc<LeaderContact>,
+    pub(crate) has_followed: Arc<AtomicBool>,
     pub(crate) applied: Arc<Mutex<Applied>>,
 }
 
@@ -105,12 +104,12 @@ impl RaftInbox {
             Request::Log(range) => std::future::ready(self.log(range)).boxed(),
             _ if !self.admission.is_started() => refuse("the replica is still bootstrapping"),
             Request::Append(request) => {
-                let (contact, arrived) = (self.contact.clone(), Instant::now());
+                let has_followed = self.has_followed.clone();
                 let reply =
                     append(raft, self.admission.clone(), self.acknowledged.clone(), request);
                 let record = move |reply: &Reply| {
                     if matches!(reply, Reply::Append(AppendReply::Success)) {
-                        contact.record(arrived);
+                        has_followed.store(true, Ordering::Release);
                     }
                 };
                 reply.inspect(record).boxed()
@@ -123,7 +122,13 @@ impl RaftInbox {
                 let reply = Reply::Vote(VoteResponse { vote, vote_granted: false, last_log_id });
                 std::future::ready(reply).boxed()
             }
-            Request::Vote(request) => {
+            Request::Vote(mut request) => {
+                // The wire format has only the term of the leader that transfers, and a term has one leader.
+                let own = self.raft.metrics().borrow_watched().vote;
+                request.leadership_transfer_from = request
+                    .leadership_transfer_from
+                    .filter(|from| own.committed && own.leader_id.term == from.leader_id.term)
+                    .map(|_| own);
                 async move { raft.vote(request).await.map_or_else(stopped, Reply::Vote) }.boxed()
             }
             Request::PreVote(request) => pre_vote(raft, self.hold.clone(), request).boxed(),
@@ -224,7 +229,7 @@ async fn append(
     let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
     let response = raft.append_entries(request).await;
     let reply = match response {
-        Ok(AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)) => {
+        Ok(Ok(_)) => {
             if let Some(last) = last {
                 acknowledged.record(leader, last);
             }
@@ -233,8 +238,8 @@ async fn append(
             }
             AppendReply::Success
         }
-        Ok(AppendEntriesResponse::Conflict) => AppendReply::Conflict,
-        Ok(AppendEntriesResponse::HigherVote(vote)) => AppendReply::HigherVote(vote),
+        Ok(Err(AppendError::Conflict { .. })) => AppendReply::Conflict,
+        Ok(Err(AppendError::HigherVote(vote))) => AppendReply::HigherVote(vote),
         Err(error) => return stopped(error),
     };
     Reply::Append(reply)

@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::metrics::RaftServerMetrics;
 use tokio::time::Instant;
 
 use crate::events::ReplicationEvent;
 use crate::replica::core::Core;
 use crate::replica::status::ReplicaStatus;
 use crate::replica::timing;
+use crate::replica::types::TypeConfig;
 
 /// Watches until openraft ends.
 pub(crate) async fn observe(core: Arc<Core>) {
@@ -20,7 +22,7 @@ pub(crate) async fn observe(core: Arc<Core>) {
     let mut leading_since: Option<(u64, Instant)> = None;
     loop {
         // Marked as seen before it is looked at, so that no change is missed.
-        server.borrow_and_update();
+        let role = role_of(&server.borrow_and_update());
         metrics.borrow_and_update();
         let status = core.look();
         notice_end(&core, &status);
@@ -35,46 +37,49 @@ pub(crate) async fn observe(core: Arc<Core>) {
         {
             return;
         }
-        if watches_quorum && core.raft.trigger().heartbeat().await.is_err() {
+        let sends_heartbeats = status.is_leader && !status.is_alone(core.node_id);
+        if sends_heartbeats && core.raft.trigger().heartbeat().await.is_err() {
             return;
         }
-        let quiet_until =
-            core.contact.quiet_until(core.timeouts.election_min()).filter(|_| !status.is_leader);
-        let needs_ticks =
-            !watches_quorum && quiet_until.is_none() && !status.is_alone(core.node_id);
-        core.raft.runtime_config().tick(needs_ticks);
         let has_changed = core.status.send_if_modified(|known| {
             let changed = *known != status;
             *known = status;
             changed
         });
-        let news = async {
-            if watches_quorum {
+        let progress = async {
+            if sends_heartbeats {
                 tokio::time::sleep(core.timeouts.heartbeat).await;
                 return Ok(());
             }
             // An idle follower waits without this timer, so that only heartbeats wake its thread.
-            if has_changed || quiet_until.is_none() {
+            if has_changed {
                 tokio::time::sleep(Duration::from_millis(timing::STATUS_PAUSE_MS)).await;
             }
             metrics.changed().await
         };
-        let silence = async {
-            match quiet_until {
-                Some(until) => tokio::time::sleep_until(until).await,
-                None => std::future::pending().await,
+        // A follower's server metrics also change with every append.
+        let role_change = async {
+            while server.changed().await.is_ok() {
+                if role_of(&server.borrow_and_update()) != role {
+                    return false;
+                }
             }
+            true
         };
         let ended = tokio::select! {
             biased;
-            changed = server.changed() => changed.is_err(),
-            changed = news => changed.is_err(),
-            () = silence => false,
+            ended = role_change => ended,
+            changed = progress => changed.is_err(),
         };
         if ended {
             return;
         }
     }
+}
+
+/// The changes that are published at once.
+fn role_of(server: &RaftServerMetrics<TypeConfig>) -> impl PartialEq + use<> {
+    (server.vote, server.state, server.current_leader, *server.membership_config.log_id())
 }
 
 /// A leader that is no member any more becomes a learner without a vote for anybody: the partition

@@ -115,10 +115,9 @@ impl RaftReplication {
         };
         let (peers, tasks, random) = (settings.peers.clone(), settings.tasks, settings.random);
         let network = Network { peers, tasks, random, timeouts, hold: hold.clone() };
-        let config = timing::config(name, timeouts, !alone).map_err(refused)?;
+        let config = timing::config(name, timeouts).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
         if let Some(forced) = &settings.forced {
-            raft.runtime_config().elect(false);
             forced.append(&raft).await?;
         }
         let has_data = raft.is_initialized().await.map_err(refused)?;
@@ -130,7 +129,7 @@ impl RaftReplication {
             hard: hard.clone(),
             timeouts,
             hold,
-            contact: Arc::default(),
+            has_followed: Arc::default(),
             refusals,
             admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence)),
             peers: settings.peers,
@@ -148,6 +147,7 @@ impl RaftReplication {
         if !has_data && alone && is_only_node {
             let members = BTreeMap::from([(node_id, BasicNode::default())]);
             replica.core.raft.initialize(members).await.map_err(refused)?;
+            replica.core.raft.runtime_config().elect(true);
         } else {
             replica.take_place(first, has_data).await?;
         }
@@ -169,7 +169,7 @@ impl RaftReplication {
             log: reader.clone(),
             acknowledged: Acknowledged::new(core.hard.clone()),
             hold: core.hold.clone(),
-            contact: core.contact.clone(),
+            has_followed: core.has_followed.clone(),
             applied: core.applied.clone(),
         };
         let tasks = vec![
@@ -192,8 +192,10 @@ impl RaftReplication {
         // One that lost its data may know nothing yet of the members that came after the first.
         let knows_all = has_data && core.admission.may_vote();
         if knows_all && core.look().is_alone(core.node_id) && core.look().voters.len() == 1 {
-            // Nobody else can be the leader of a replica without others: do not wait for a timeout.
-            return core.raft.trigger().elect(false).await.map_err(refused);
+            // The only voter need not wait for an election timeout.
+            core.raft.trigger().elect(false).await.map_err(refused)?;
+            core.raft.runtime_config().elect(true);
+            return Ok(());
         }
         core.raft.runtime_config().elect(knows_all);
         let core = core.clone();

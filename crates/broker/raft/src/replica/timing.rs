@@ -95,7 +95,6 @@ pub(crate) const STATUS_PAUSE_MS: u64 = 50;
 pub(crate) fn config(
     name: String,
     timeouts: RaftTimeouts,
-    ticks: bool,
 ) -> Result<Arc<Config>, openraft::ConfigError> {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let config = Config {
@@ -112,10 +111,11 @@ pub(crate) fn config(
         enable_pre_vote: Some(true),
         // A member that lost its disk comes back empty; `admission` makes that safe.
         allow_log_reversion: Some(true),
-        // Ticks are for heartbeats and election timeouts. A member without others needs neither, and
-        // an idle node should sleep; `observe` turns them on and off from then on.
-        enable_tick: ticks,
-        // A new life is a new term: only so is it known what the life before it proposed.
+        // `observe` wakes at the heartbeat interval anyway, and sends the heartbeats.
+        enable_tick: false,
+        // A replica campaigns only once `admission` lets it vote.
+        enable_elect: false,
+        // It would campaign before that, too.
         enable_leader_restore: Some(false),
         ..Config::default()
     };

@@ -9,6 +9,7 @@ use openraft::raft::{
 };
 
 use super::kind;
+use crate::replica::core::NOBODY;
 use crate::replica::types;
 use crate::replica::types::{LogId, TypeConfig, Vote, new_log_id, new_vote};
 use crate::replica::wire::{
@@ -178,11 +179,10 @@ impl Reader {
     }
 
     fn vote_request(&mut self) -> Result<VoteRequest<TypeConfig>, WireError> {
-        Ok(VoteRequest {
-            vote: self.vote()?,
-            last_log_id: self.log_id()?,
-            leadership_transfer: self.flag()?,
-        })
+        let (vote, last_log_id, is_transfer) = (self.vote()?, self.log_id()?, self.flag()?);
+        // The target of a transfer campaigns in the term after its leader's. The inbox knows that leader.
+        let from = new_vote(vote.leader_id.term.saturating_sub(1), NOBODY, true);
+        Ok(VoteRequest { vote, last_log_id, leadership_transfer_from: is_transfer.then_some(from) })
     }
 
     fn append_entries(&mut self) -> Result<AppendEntriesRequest<TypeConfig>, WireError> {
