@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, sim, mutations, crash, cluster, chaos, upgrade, s3, login, kubernetes, fuzz]
+        step: [advisories, sim, mutations, counts, crash, cluster, chaos, upgrade, s3, login, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -63,6 +63,7 @@ jobs:
           }
           case $STEP in
             advisories) cargo install --locked cargo-deny ;;
+            counts) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
             login) apt-get install --yes --no-install-recommends maven python3-venv ;;
             kubernetes)

@@ -1,9 +1,6 @@
-//! `cargo xtask bench`: the table of `docs/benchmarks.md`, measured here: on Skep, or on whatever serves already.
+//! `cargo xtask bench`: starts, loads and stops servers, and prints Markdown tables. The load generator is `skep bench`.
 //!
-//! Starts, loads, stops and kills the server; the load itself and its figures are those of `skep bench`.
-//! With `--decisions`: expressions and decisions beside a rival, which needs no server. With `--view`: what the view costs.
-//! With `--access`: the cost of access control. With `--sizing` or `--long-running`: the tables of `docs/operating/sizing.md`.
-//! With `--rival` or `--against COMMIT`: ratios to other servers. `--counts`, `--overload` and `--drift` have a table each.
+//! Each option that selects a measurement has a module. `--publish` runs those of `docs/benchmarks.md`.
 
 mod access;
 mod brokers;
@@ -13,6 +10,8 @@ mod endurance;
 mod figures;
 mod load;
 mod long_running;
+mod page;
+mod single_server;
 mod sizing;
 mod system;
 pub(crate) mod training;
@@ -22,16 +21,17 @@ use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{revision, workspace};
-use figures::Figure;
-use load::{Load, Run};
+use load::Load;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
-use system::{Instance, System};
 use view::Measured;
 
 /// What to measure, and for how long.
 #[derive(clap::Args)]
 pub(crate) struct Options {
+    /// Run every measurement of docs/benchmarks.md, and rewrite its results; needs what `--rival`, `--counts` and `--access` need
+    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running",
+                                      "against", "baseline", "binary", "only", "plot", "output"])]
+    publish: bool,
     /// Measure expressions and decisions beside dsntk 0.3 (the crate `benches/decisions`) instead of a server
     #[arg(long, conflicts_with = "against")]
     decisions: bool,
@@ -48,6 +48,9 @@ pub(crate) struct Options {
     /// Count instructions and allocations per instance; needs Valgrind
     #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival"])]
     counts: bool,
+    /// Fail if a count is more than 5 % above that in docs/benchmarks.md
+    #[arg(long, requires = "counts", conflicts_with_all = ["against", "baseline"])]
+    check: bool,
     /// Measure goodput at ten times the server's capacity
     #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "only"])]
     overload: bool,
@@ -62,8 +65,8 @@ pub(crate) struct Options {
     /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
     #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
     baseline: Option<PathBuf>,
-    /// Instances in the history in which `--view` searches
-    #[arg(long, default_value_t = 1_000_000, requires = "view")]
+    /// Instances in the history in which `--view` and `--publish` search
+    #[arg(long, default_value_t = 1_000_000)]
     instances: u64,
     /// Measure this program instead of a release build of the sources; `--view` needs `examples/history` beside it
     #[arg(long, value_name = "FILE", conflicts_with = "decisions")]
@@ -119,7 +122,7 @@ impl Options {
     }
 
     /// Rejects the combinations that depend on the kind of `--against`.
-    fn check(&self) -> Outcome {
+    fn validate(&self) -> Outcome {
         let is_address = self.against.is_some() && self.revision().is_none();
         if is_address && (self.is_comparison() || self.counts || self.overload) {
             return Err("this measurement starts its own servers: give --against a commit".into());
@@ -137,32 +140,6 @@ impl Options {
 /// A name, and a `skep` binary.
 type Build<'a> = (&'a str, PathBuf);
 
-/// A group of figures that one setting gives.
-type Group = (&'static [Figure], fn(&Bench) -> Result<Vec<String>, String>);
-
-const GROUPS: [Group; 7] = [
-    (&figures::ONE_TASK_GRPC, one_task_grpc),
-    (&figures::CREATE_ALONE, create_alone),
-    (&figures::CREATE_TOGETHER, create_together),
-    (&figures::ONE_TASK_REST, one_task_rest),
-    (&figures::IDLE, idle),
-    (&figures::WAITING, waiting),
-    (&figures::KILLED, killed),
-];
-
-/// Starts before the middle one is believed.
-const STARTS: usize = 5;
-
-/// How long an idle server is left alone before its memory is read.
-const IDLE: Duration = Duration::from_secs(3);
-
-/// Everything that a group needs.
-struct Bench {
-    system: System,
-    load: Load,
-    options: Options,
-}
-
 /// Runs the crate that knows the rival; it is none of the workspace, so that nobody else builds it.
 fn decisions(root: &Path, options: &Options) -> Outcome {
     let mut command = shell::cargo(root);
@@ -179,7 +156,7 @@ fn decisions(root: &Path, options: &Options) -> Outcome {
 
 /// Measures and prints a table in Markdown.
 pub(crate) fn run(options: Options) -> Outcome {
-    options.check()?;
+    options.validate()?;
     let root = workspace::root();
     // Before the build, so that a typing error shows at once.
     let commit = options.revision().map(|name| revision::resolve(&root, name)).transpose()?;
@@ -198,6 +175,9 @@ pub(crate) fn run(options: Options) -> Outcome {
     std::fs::create_dir_all(&folder)
         .map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
     let load = Load::new(binary.clone(), folder, options.warm_up_seconds);
+    if options.publish {
+        return page::publish(&root, &target, &binary, &load, options);
+    }
     if options.view {
         let (seconds, instances) = (options.seconds, options.instances);
         let root = options.binary.is_none().then_some(root.as_path());
@@ -234,47 +214,10 @@ pub(crate) fn run(options: Options) -> Outcome {
     } else if options.is_comparison() {
         compare::run(&builds, &target, &load, &options)?
     } else {
-        return single_server(binary, load, options);
+        single_server::run(binary, &load, &options)
     };
-    finish(&table, options.output.as_deref())
-}
-
-/// The default table.
-fn single_server(binary: PathBuf, load: Load, options: Options) -> Outcome {
-    let system = match &options.against {
-        Some(grpc) => System::Running {
-            grpc: grpc.clone(),
-            rest: options.against_rest.clone(),
-            process_id: options.against_pid,
-        },
-        None => System::Skep { binary },
-    };
-    let bench = Bench { system, load, options };
-    let mut table =
-        format!("| figure | must | aim | {} |\n|---|---|---|---|\n", bench.system.name());
-    for (figures, measure) in GROUPS {
-        let wanted: Vec<usize> =
-            (0..figures.len()).filter(|i| bench.options.wants(figures[*i].name)).collect();
-        if wanted.is_empty() {
-            continue;
-        }
-        eprintln!(
-            "measuring {} ...",
-            wanted.iter().map(|i| figures[*i].name).collect::<Vec<_>>().join("; ")
-        );
-        // One figure that cannot be had does not take the others away.
-        let values = measure(&bench).unwrap_or_else(|message| {
-            eprintln!("{message}");
-            vec![format!("- ({})", message.lines().next().unwrap_or("")); figures.len()]
-        });
-        for index in wanted {
-            let Figure { name, must, aim } = figures[index];
-            let row = format!("| {name} | {must} | {aim} | {} |\n", values[index]);
-            eprint!("{row}");
-            table.push_str(&row);
-        }
-    }
-    finish(&table, bench.options.output.as_deref())
+    finish(&table, options.output.as_deref())?;
+    if options.check { counts::check(&table, &page::section(&root, page::COUNTS)?) } else { Ok(()) }
 }
 
 /// Shows a table, and writes it into the file that was asked for.
@@ -285,78 +228,4 @@ fn finish(table: &str, output: Option<&Path>) -> Outcome {
             .map_err(|error| format!("cannot write {}: {error}", file.display())),
         None => Ok(()),
     }
-}
-
-impl Bench {
-    /// A server with an empty data folder.
-    fn start(&self) -> Result<Instance, String> {
-        self.system.start(&self.load.folder, self.options.partitions)
-    }
-
-    fn seconds(&self) -> u32 {
-        self.options.seconds
-    }
-}
-
-fn one_task_grpc(bench: &Bench) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 128, seconds: bench.seconds(), ..Run::default() };
-    let report = bench.load.run(&instance, &run)?;
-    Ok(vec![report.throughput(), report.server_cpu(), report.log_bytes(), report.memory_peak()])
-}
-
-fn create_alone(bench: &Bench) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 1, seconds: bench.seconds(), ..Run::default() };
-    Ok(vec![bench.load.run(&instance, &run)?.create("p50Ms")])
-}
-
-fn create_together(bench: &Bench) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 16, seconds: bench.seconds(), ..Run::default() };
-    Ok(vec![bench.load.run(&instance, &run)?.create("p99Ms")])
-}
-
-fn one_task_rest(bench: &Bench) -> Result<Vec<String>, String> {
-    let instance = bench.start()?;
-    let run = Run { in_flight: 128, seconds: bench.seconds(), rest: true, ..Run::default() };
-    Ok(vec![bench.load.run(&instance, &run)?.throughput()])
-}
-
-fn idle(bench: &Bench) -> Result<Vec<String>, String> {
-    let mut times = Vec::new();
-    for _ in 0..STARTS {
-        times.push(bench.system.start(&bench.load.folder, 3)?.start_time()?);
-    }
-    times.sort();
-    let instance = bench.system.start(&bench.load.folder, 3)?;
-    std::thread::sleep(IDLE);
-    let memory = instance.memory_mb()?;
-    Ok(vec![format!("{} ms", times[STARTS / 2].as_millis()), format!("{memory} MB")])
-}
-
-fn waiting(bench: &Bench) -> Result<Vec<String>, String> {
-    let mut instance = bench.start()?;
-    let probe = Run { in_flight: 16, seconds: bench.seconds(), ..Run::default() };
-    let empty = bench.load.run(&instance, &probe)?;
-    bench.load.run(&instance, &Run::filling(bench.options.waiting))?;
-    // What filling left for the disk to write would slow down whoever comes next, waiting or not.
-    let _ = std::process::Command::new("sync").status();
-    let full = bench.load.run(&instance, &probe)?;
-    let slower = (empty.number("instancesPerS")? / full.number("instancesPerS")? - 1.0) * 100.0;
-    instance.stop()?;
-    let restarted = bench.system.start_again(instance)?;
-    let count = bench.options.waiting;
-    Ok(vec![
-        format!("{:.0} % ({count} waiting)", slower.max(0.0)),
-        format!("{:.2} s ({count} waiting)", restarted.start_time()?.as_secs_f64()),
-    ])
-}
-
-fn killed(bench: &Bench) -> Result<Vec<String>, String> {
-    let mut instance = bench.start()?;
-    bench.load.run(&instance, &Run::filling(bench.options.waiting_killed))?;
-    instance.kill()?;
-    let time = bench.system.time_to_first_create(instance, &bench.load)?;
-    Ok(vec![format!("{:.2} s ({} waiting)", time.as_secs_f64(), bench.options.waiting_killed)])
 }

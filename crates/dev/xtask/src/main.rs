@@ -138,7 +138,7 @@ enum Task {
     BackupTest(backup_test::Options),
     /// Upgrade a cluster from the previous release under load, node by node and with rollbacks
     UpgradeTest(upgrade_test::Options),
-    /// Run the cluster benchmarks of docs/benchmarks.md
+    /// Measure throughput and failover of a cluster
     ClusterBench(cluster_test::BenchOptions),
     /// Install the Helm chart on a real Kubernetes control plane, then restart, scale and restore it
     KubeTest(kube_test::Options),
@@ -153,7 +153,7 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the single-server benchmarks of docs/benchmarks.md, or compare with another engine or commit
+    /// Run the benchmarks of docs/benchmarks.md, or compare with another engine or commit
     Bench(bench::Options),
     /// Run the libFuzzer targets; needs a nightly compiler and cargo-fuzz
     Fuzz(fuzz::Options),

@@ -21,6 +21,7 @@ enum Step {
     Advisories,
     Sim,
     Mutations,
+    Counts,
     Crash,
     Cluster,
     Chaos,
@@ -44,6 +45,7 @@ impl Step {
             Self::Sim => vec![format!("sim --seed {seed} --seeds {SEEDS}")],
             // The seed budget of the mutations is measured from the default seed.
             Self::Mutations => vec!["sim --mutations".to_owned()],
+            Self::Counts => vec!["bench --counts --check".to_owned()],
             Self::Crash => vec![format!("crash-test --seed {seed}")],
             Self::Cluster => vec![format!("cluster-test --seed {seed}")],
             Self::Chaos => vec!["chaos-test".to_owned()],
@@ -60,6 +62,7 @@ impl Step {
     /// Programs whose absence its tasks would notice only after a long build.
     fn programs(self) -> &'static [&'static str] {
         match self {
+            Self::Counts => &["valgrind"],
             Self::S3 => &["weed"],
             Self::Kubernetes => &[
                 "etcd",

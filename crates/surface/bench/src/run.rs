@@ -46,6 +46,8 @@ pub struct RunOptions {
     pub workload: Workload,
     /// The variables of each instance.
     pub payload: Payload,
+    /// The variables of each job completion.
+    pub result: Payload,
     /// The protocol to use.
     pub api: Api,
     /// Job streaming or polling.
@@ -100,7 +102,7 @@ async fn measure(options: &RunOptions, process_definition_key: i64) -> Result<Re
     // A wrong process id shall not be found out at the end.
     process::usage(&options.pids)?;
     let started_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-    let (variables, result) = options.workload.payloads(options.payload);
+    let (variables, result) = options.workload.payloads(options.payload, options.result);
     let plan = Plan {
         start: options.workload.start(),
         process_definition_key,
@@ -229,7 +231,7 @@ fn report(
     let tracker = load.tracker();
     let measured = &tracker.measured;
     let has_work = options.workload.jobs_per_instance() > 0;
-    let (payload, _) = options.workload.payloads(options.payload);
+    let (payload, _) = options.workload.payloads(options.payload, options.result);
     Report {
         workload: options.workload.name(),
         payload: payload.name(),

@@ -68,12 +68,12 @@ impl Workload {
         format!("bench_{}", if self == Self::CreateOnly { "waiting" } else { self.name() })
     }
 
-    /// The variables of a new instance and of a job's result, when the user has chosen `payload`.
-    pub(crate) fn payloads(self, payload: Payload) -> (Payload, Payload) {
+    /// The variables of a new instance and of a job's result, when the user has chosen these.
+    pub(crate) fn payloads(self, payload: Payload, result: Payload) -> (Payload, Payload) {
         if self == Self::Realistic {
             (Payload::Realistic, Payload::None)
         } else {
-            (payload, payload)
+            (payload, result)
         }
     }
 

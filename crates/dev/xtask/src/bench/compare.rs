@@ -15,7 +15,7 @@ use super::Build;
 use super::load::{Load, Report};
 use crate::package::files;
 use contender::Contender;
-use results::{Results, Row, Sample};
+use results::{Results, Row, Sample, Samples};
 use scenario::{SCENARIOS, Scenario};
 
 /// The options of a comparison.
@@ -30,7 +30,8 @@ pub(super) struct Options {
     rounds: u32,
 }
 
-/// Measures, and returns a table in Markdown for each other server. The first build is this one.
+/// Measures, and returns a table in Markdown for each other server, and one of the workloads that none of them runs.
+/// The first build is this one.
 pub(super) fn run(
     builds: &[Build<'_>],
     target: &Path,
@@ -49,15 +50,16 @@ pub(super) fn run(
         others.insert(0, Contender::Nano(nano::install(&target.join("rival"))?));
     }
     let mut results: Vec<Results> = others.iter().map(Results::new).collect();
+    let mut uncompared = Vec::new();
     for scenario in scenarios {
         let mut compared: Vec<_> =
             others.iter().zip(&mut results).filter(|(other, _)| scenario.suits(other)).collect();
-        if compared.is_empty() {
-            continue;
-        }
         let contenders: Vec<_> = [&own].into_iter().chain(compared.iter().map(|it| it.0)).collect();
         let mut samples = alternate(scenario, &contenders, load, options).into_iter();
         let own = samples.next().unwrap_or(Ok(Vec::new()));
+        if compared.is_empty() {
+            uncompared.push((scenario.name, own.clone()));
+        }
         for ((_, results), other) in compared.iter_mut().zip(samples) {
             results.rows.push(Row { workload: scenario.name, own: own.clone(), other });
         }
@@ -65,7 +67,11 @@ pub(super) fn run(
     if let (Some(plot), Some(first)) = (&options.plot, results.first()) {
         files::write(plot, chart::svg(first))?;
     }
-    Ok(results.iter().map(Results::table).collect::<Vec<_>>().join("\n"))
+    let mut tables: Vec<String> = results.iter().map(Results::table).collect();
+    if !uncompared.is_empty() {
+        tables.push(results::uncompared_table(&uncompared));
+    }
+    Ok(tables.join("\n"))
 }
 
 /// The samples of each contender, one per round. A contender that fails sits out the remaining rounds.
@@ -74,7 +80,7 @@ fn alternate(
     contenders: &[&Contender],
     load: &Load,
     options: &super::Options,
-) -> Vec<Result<Vec<Sample>, String>> {
+) -> Vec<Samples> {
     let mut all = vec![Ok(Vec::new()); contenders.len()];
     for round in 0..options.compare.rounds as usize {
         // Each round starts with another one.

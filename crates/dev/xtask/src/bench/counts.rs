@@ -13,7 +13,7 @@ use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
 use crate::package::files;
-use crate::shell;
+use crate::shell::{self, Outcome};
 use skep_system_tests::http::Http;
 use skep_system_tests::server::Ports;
 
@@ -29,6 +29,9 @@ const IN_FLIGHT: u32 = 16;
 
 /// How long the view may take to catch up.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Growth of a count at which `--check` fails, in percent.
+const GROWTH_MAX_PERCENT: u64 = 5;
 
 /// Callgrind's totals for one process.
 #[derive(Debug, PartialEq, Eq)]
@@ -65,6 +68,45 @@ pub(super) fn run(
         }
     }
     Ok(table)
+}
+
+/// Compares a table of [`run`] with the published one.
+pub(super) fn check(measured: &str, published: &str) -> Outcome {
+    let mut problems = Vec::new();
+    for (workload, now) in rows(measured) {
+        let Some((_, before)) = rows(published).find(|(name, _)| *name == workload) else {
+            problems.push(format!("{workload}: nothing is published"));
+            continue;
+        };
+        for (what, now, before) in [
+            ("instructions", now.instructions, before.instructions),
+            ("allocations", now.allocations, before.allocations),
+        ] {
+            if now * 100 > before * (100 + GROWTH_MAX_PERCENT) {
+                problems.push(format!("{workload}: {now} {what} instead of {before}"));
+            }
+        }
+    }
+    if rows(measured).next().is_none() {
+        problems.push("--only matches no workload".to_owned());
+    }
+    if problems.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "{}\nA count may grow by {GROWTH_MAX_PERCENT} %. Profile the change, or accept it with \
+         `cargo xtask bench --publish`.",
+        problems.join("\n")
+    ))
+}
+
+fn rows(table: &str) -> impl Iterator<Item = (&str, Counts)> {
+    table.lines().filter_map(|line| {
+        let cells: Vec<&str> = line.split('|').map(str::trim).collect();
+        let [_, workload, _, instructions, allocations, _] = cells[..] else { return None };
+        let (instructions, allocations) = (instructions.parse().ok()?, allocations.parse().ok()?);
+        Some((workload, Counts { instructions, allocations }))
+    })
 }
 
 fn count(binary: &Path, load: &Load, run: &Run) -> Result<Counts, String> {
@@ -118,6 +160,21 @@ fn allocates(function: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn growth_beyond_the_limit_fails_the_check() {
+        let published =
+            "| workload | build | a | b |\n|---|---|---|---|\n| one | Skep | 1000 | 100 |\n";
+        assert_eq!(check("| one | Skep | 1050 | 80 |", published), Ok(()));
+        for (measured, problem) in [
+            ("| one | Skep | 1051 | 100 |", "1051 instructions instead of 1000"),
+            ("| one | Skep | 900 | 106 |", "106 allocations instead of 100"),
+            ("| ten | Skep | 1 | 1 |", "nothing is published"),
+            ("", "no workload"),
+        ] {
+            assert!(check(measured, published).unwrap_err().contains(problem), "{problem}");
+        }
+    }
 
     #[test]
     fn calls_within_an_allocator_and_frees_are_no_allocations() {

@@ -21,6 +21,8 @@ pub(super) struct Load {
 pub(super) struct Run {
     pub(super) workload: &'static str,
     pub(super) payload: &'static str,
+    /// Jobs are completed with the payload, too.
+    pub(super) has_result: bool,
     pub(super) in_flight: u32,
     /// Instances per second of an open loop, instead of `in_flight`.
     pub(super) rate: Option<f64>,
@@ -41,6 +43,7 @@ impl Default for Run {
         Self {
             workload: "one_task",
             payload: "typical",
+            has_result: true,
             in_flight: 1,
             rate: None,
             connections: None,
@@ -83,6 +86,7 @@ impl Load {
             "bench",
         ]);
         command.args(["--workload", run.workload, "--payload", run.payload, "--no-probes"]);
+        command.args((!run.has_result).then_some("--no-result"));
         match run.rate {
             Some(rate) => command.args(["--rate", &format!("{rate:.0}")]),
             None => command.args(["--in-flight", &run.in_flight.to_string()]),

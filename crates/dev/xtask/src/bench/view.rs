@@ -96,8 +96,9 @@ impl Measured<'_> {
     fn history(&self) -> Result<PathBuf, String> {
         if let Some(root) = self.root {
             let mut build = shell::cargo(root);
-            build.args(["build", "--release", "--locked", "--package", "skep-view"]);
-            shell::run(build.args(["--example", "history"]))?;
+            // With the features of the server, most of its artifacts are reused.
+            build.args(["build", "--release", "--locked", "--package", "skep-cli"]);
+            shell::run(build.args(["--package", "skep-view", "--example", "history"]))?;
         }
         Ok(self.binary.with_file_name("examples").join("history"))
     }

@@ -28,6 +28,10 @@ pub(crate) struct BenchArgs {
     #[arg(long, value_enum, default_value_t = Payload::Typical)]
     payload: Payload,
 
+    /// Send the payload only with the instance creation, and complete jobs without variables
+    #[arg(long)]
+    no_result: bool,
+
     /// Closed loop: number of instances in flight
     #[arg(long, value_name = "N", default_value_t = 128, conflicts_with = "rate",
         value_parser = clap::value_parser!(u32).range(1..=100_000))]
@@ -193,6 +197,7 @@ impl BenchArgs {
         Ok(RunOptions {
             workload: self.workload,
             payload: self.payload,
+            result: if self.no_result { Payload::None } else { self.payload },
             api: self.api,
             delivery,
             pace: match self.rate {

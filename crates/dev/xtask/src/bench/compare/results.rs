@@ -16,11 +16,14 @@ pub(super) struct Sample {
     pub(super) has_rejections: bool,
 }
 
-/// A workload on this build and on another server: a sample per round, or why it failed.
+/// A sample per round, or why the server failed.
+pub(super) type Samples = Result<Vec<Sample>, String>;
+
+/// A workload on this build and on another server.
 pub(super) struct Row {
     pub(super) workload: &'static str,
-    pub(super) own: Result<Vec<Sample>, String>,
-    pub(super) other: Result<Vec<Sample>, String>,
+    pub(super) own: Samples,
+    pub(super) other: Samples,
 }
 
 /// The comparison with one other server.
@@ -77,11 +80,7 @@ impl Row {
 
     /// The medians of both servers.
     fn medians(&self, of: fn(&Sample) -> Option<f64>) -> String {
-        let median = |samples: &Result<Vec<Sample>, String>| {
-            let spread = Spread::of(samples.iter().flatten().filter_map(of));
-            spread.map_or("-".to_owned(), |it| format!("{:.0}", it.median))
-        };
-        format!("{} / {}", median(&self.own), median(&self.other))
+        format!("{} / {}", median(&self.own, of), median(&self.other, of))
     }
 }
 
@@ -117,16 +116,43 @@ impl Results {
             cells.extend(has_log.then(|| row.medians(|it| it.log_bytes)));
             table += &format!("| {} |\n", cells.join(" | "));
             for (name, samples) in [("Skep", &row.own), (self.other.as_str(), &row.other)] {
-                let note = match samples {
-                    Err(error) => format!("failed: {}", error.lines().next().unwrap_or_default()),
-                    Ok(all) if all.iter().any(|it| it.has_rejections) => "rejected requests".into(),
-                    Ok(_) => continue,
-                };
-                notes += &format!("\n- {}: {name} {note}", row.workload);
+                notes.extend(note(row.workload, name, samples));
             }
         }
         table + &notes + if notes.is_empty() { "" } else { "\n" }
     }
+}
+
+/// A table of the workloads that only this build runs, with the same notes.
+pub(super) fn uncompared_table(rows: &[(&str, Samples)]) -> String {
+    let mut table =
+        "| workload | CPU us per instance | PI/s | log bytes per instance |\n|---|---|---|---|\n"
+            .to_owned();
+    for (workload, samples) in rows {
+        table += &format!(
+            "| {workload} | {} | {} | {} |\n",
+            median(samples, |it| Some(it.cpu_us)),
+            median(samples, |it| Some(it.throughput)),
+            median(samples, |it| it.log_bytes)
+        );
+    }
+    let notes: String = rows.iter().filter_map(|(name, it)| note(name, "Skep", it)).collect();
+    table + &notes + if notes.is_empty() { "" } else { "\n" }
+}
+
+fn median(samples: &Samples, of: fn(&Sample) -> Option<f64>) -> String {
+    let spread = Spread::of(samples.iter().flatten().filter_map(of));
+    spread.map_or("-".to_owned(), |it| format!("{:.0}", it.median))
+}
+
+/// A list item for a server that failed or rejected requests.
+fn note(workload: &str, server: &str, samples: &Samples) -> Option<String> {
+    let note = match samples {
+        Err(error) => format!("failed: {}", error.lines().next().unwrap_or_default()),
+        Ok(all) if all.iter().any(|it| it.has_rejections) => "rejected requests".into(),
+        Ok(_) => return None,
+    };
+    Some(format!("\n- {workload}: {server} {note}"))
 }
 
 #[cfg(test)]
@@ -164,6 +190,20 @@ pub(super) mod tests {
                 "| large | - | - | 100 / - | 900 / - |",
                 "",
                 "- large: Nano failed: no instance completed",
+            ]
+        );
+    }
+
+    #[test]
+    fn a_workload_without_another_server_has_medians() {
+        let rows: Vec<_> = example().rows.into_iter().map(|it| (it.workload, it.other)).collect();
+        assert_eq!(
+            uncompared_table(&rows).lines().skip(2).collect::<Vec<_>>(),
+            [
+                "| small | 300 | 400 | - |",
+                "| large | - | - | - |",
+                "",
+                "- large: Skep failed: no instance completed",
             ]
         );
     }

@@ -15,6 +15,8 @@ pub(super) struct Scenario {
     pub(super) name: &'static str,
     workload: &'static str,
     payload: &'static str,
+    /// Jobs are completed with the payload, too.
+    has_result: bool,
     in_flight: u32,
     setup: Setup,
 }
@@ -35,17 +37,20 @@ const DEFAULT: Scenario = Scenario {
     name: "one task, 128 in flight",
     workload: "one_task",
     payload: "typical",
+    has_result: false,
     in_flight: 128,
     setup: Setup::Single,
 };
 
-pub(super) const SCENARIOS: [Scenario; 10] = [
+pub(super) const SCENARIOS: [Scenario; 12] = [
     DEFAULT,
     Scenario { name: "one task, 16 in flight", in_flight: 16, ..DEFAULT },
     Scenario { name: "one task, 1 in flight", in_flight: 1, ..DEFAULT },
     Scenario { name: "ten tasks", workload: "ten_tasks", ..DEFAULT },
     Scenario { name: "46 KB in 770 variables", payload: "wide", ..DEFAULT },
-    Scenario { name: "46 KB nested", payload: "big", ..DEFAULT },
+    Scenario { name: "one task, with a result", has_result: true, ..DEFAULT },
+    Scenario { name: "770 variables, with a result", payload: "wide", has_result: true, ..DEFAULT },
+    Scenario { name: "46 KB nested, with a result", payload: "big", has_result: true, ..DEFAULT },
     Scenario {
         name: "realistic process",
         workload: "realistic",
@@ -82,6 +87,7 @@ impl Scenario {
         let mut run = Run {
             workload: self.workload,
             payload: self.payload,
+            has_result: self.has_result,
             in_flight: self.in_flight,
             seconds: options.seconds,
             rest: self.is_rest(),
