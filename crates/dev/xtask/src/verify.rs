@@ -98,6 +98,10 @@ fn run_step(step: Step, quick: bool) -> Outcome {
     let mut cargo = shell::cargo(&root);
     match step {
         Step::Fmt => shell::run(cargo.args(["fmt", "--all", "--check"])),
+        // The other steps build, and so lint, the remaining targets.
+        Step::Clippy if are_builds_linted() => {
+            build(&["--workspace", "--examples"]).and_then(|()| build(&demo::SELECTION))
+        }
         Step::Clippy => {
             clippy(&["--workspace", "--all-targets"]).and_then(|()| clippy(&demo::SELECTION))
         }
@@ -121,6 +125,16 @@ fn run_step(step: Step, quick: bool) -> Outcome {
         Step::ChaosCompat => chaos_compat::run(None, false),
         Step::Test => suite::run(quick),
     }
+}
+
+/// Whether Clippy is the compiler of the workspace, and its warnings are errors, as in `.ci/run`.
+fn are_builds_linted() -> bool {
+    let has = |name, text| std::env::var(name).is_ok_and(|value| value.contains(text));
+    has("RUSTC_WORKSPACE_WRAPPER", "clippy-driver") && has("RUSTFLAGS", "-D warnings")
+}
+
+fn build(selection: &[&str]) -> Outcome {
+    shell::run(shell::cargo(&workspace::root()).args(["build", "--locked"]).args(selection))
 }
 
 fn clippy(selection: &[&str]) -> Outcome {
