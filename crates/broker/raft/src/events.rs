@@ -10,11 +10,11 @@ use tokio::sync::Notify;
 
 use crate::limits;
 
-/// Events in order. Whoever replays entries into it waits for room; events of the leader's own
-/// entries never wait, their number is bounded by the rounds in flight.
+/// A FIFO queue of events. Replayed entries are subject to backpressure. The leader's own entries
+/// are not, because its in-flight proposals bound them.
 ///
-/// A replaced state overtakes the entries before it, which are in it: nothing may be applied to the
-/// new state that the old one still lacked.
+/// An installed snapshot discards the queued entries, which it already contains, and is delivered
+/// first. Otherwise they would be applied twice.
 pub struct EventQueue {
     state: Mutex<State>,
     wake: Arc<Notify>,
@@ -26,7 +26,7 @@ pub struct EventQueue {
 struct State {
     is_held: bool,
     replaced: Option<EntryId>,
-    /// The last entry that was reported as committed, or as part of a replaced state.
+    /// The last entry reported as committed, or covered by an installed snapshot.
     committed: Option<EntryId>,
     events: VecDeque<ReplicationEvent>,
     bytes: usize,
@@ -50,7 +50,7 @@ impl EventQueue {
         FailOnPanic(self)
     }
 
-    /// Adds an event.
+    /// Enqueues an event without blocking.
     pub fn push(&self, event: ReplicationEvent) {
         let mut state = self.state.lock();
         if let ReplicationEvent::Committed { entry, .. }
@@ -71,7 +71,7 @@ impl EventQueue {
         self.wake.notify_one();
     }
 
-    /// The entry as of which the state was replaced, if it was and nobody has heard.
+    /// Takes the pending snapshot notification: the last entry that the snapshot covers.
     pub fn take_replaced(&self) -> Option<EntryId> {
         self.state.lock().replaced.take()
     }
@@ -96,8 +96,7 @@ impl EventQueue {
         Some(event)
     }
 
-    /// Gives nothing out while the state in the store is replaced, which may take more than one
-    /// attempt.
+    /// Pauses delivery during a snapshot installation, which may take several attempts.
     pub fn hold(&self, is_held: bool) {
         self.state.lock().is_held = is_held;
         self.wake.notify_one();
@@ -110,13 +109,13 @@ impl EventQueue {
         }
     }
 
-    /// Nothing waits.
+    /// Whether [`EventQueue::pop`] would return nothing.
     pub fn is_empty(&self) -> bool {
         let state = self.state.lock();
         state.is_held || (state.events.is_empty() && state.replaced.is_none())
     }
 
-    /// Waits until what waits is less than one read of the log.
+    /// Backpressure: waits until the queued entries are smaller than one log read.
     pub async fn wait_for_room(&self) {
         while self.state.lock().bytes >= skep_env::knob!(limits::REPLAY_READ_BYTES) {
             self.room.notified().await;
@@ -151,43 +150,43 @@ impl std::fmt::Debug for EventQueue {
     }
 }
 
-/// What a replica hears, in this order.
+/// An ordered notification from a replica to its stream processor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplicationEvent {
     /// The next entry is committed.
     Committed {
-        /// Its place.
+        /// Its term and index.
         entry: EntryId,
-        /// The batch; empty for entries of the replication itself.
+        /// The payload; empty for no-op entries, membership entries and skipped batches.
         batch: Bytes,
-        /// Proposed by this replica since it leads: its events are applied already.
+        /// This replica proposed it in its current leadership, so its events are already applied.
         own: bool,
     },
-    /// This replica leads, and every entry of earlier terms was heard before this.
+    /// This replica is the leader, and all entries of earlier terms have been delivered.
     Leading {
         /// The term.
         term: u64,
     },
-    /// This replica does not lead the term any more, nor one before it: what it proposed and did not
-    /// hear of may be lost.
+    /// This replica no longer leads this term or an earlier one. Proposals that have not been
+    /// delivered as committed may be lost.
     Following {
         /// The term.
         term: u64,
     },
-    /// Leadership is about to go to another replica: nothing should be proposed until it has, or
-    /// until this is taken back.
+    /// A leadership transfer starts (`true`) or is aborted (`false`). Nothing should be proposed
+    /// while it is in progress.
     HandingOver(bool),
-    /// The state in the store was replaced by that of the leader, as of this entry.
+    /// A snapshot from the leader has replaced the state in the store.
     StateReplaced {
-        /// The last entry in it.
+        /// The last entry that the snapshot covers.
         entry: EntryId,
     },
-    /// The log cannot be written for this reason, which passes (appends are repeated until it has), or can
-    /// be written again.
+    /// Appends fail for this transient reason and are being retried. `None` means that they succeed
+    /// again.
     Stalled(Option<String>),
-    /// The replica has stopped for good.
+    /// The replica has stopped permanently.
     Failed {
-        /// Why, for people.
+        /// The cause, as a message for the operator.
         reason: String,
     },
 }

@@ -1,38 +1,37 @@
 //! Limits, each with its unit and its reason.
 
-/// Pause between two attempts to write when the disk is full, in milliseconds.
+/// Retry interval for writes while the disk is full, in milliseconds.
 pub const DISK_FULL_PROBE_MS: u64 = 200;
 
-/// Bytes that one read of the log takes during replay.
+/// Size of one log read during replay, in bytes.
 pub const REPLAY_READ_BYTES: usize = 4 * 1024 * 1024;
 
-/// Bytes of a snapshot that are read, sent and written at a time: large enough that a round trip for
-/// each costs little, small enough that heartbeats behind it are not late.
+/// Size of a snapshot chunk, in bytes: large enough to amortise its round trip, small enough not to
+/// delay the heartbeats queued behind it.
 pub const SNAPSHOT_PIECE_BYTES: usize = 1024 * 1024;
 
-/// Longest wait for the acknowledgement of a piece of a snapshot before it is sent again, in
-/// milliseconds: a piece has to be sent and written, on a slow disk too. When
-/// the waits for one piece together were as long, the transfer begins again; the last piece has more
-/// time.
+/// Longest timeout for the acknowledgement of a snapshot chunk, in milliseconds: enough to send it
+/// and write it to a slow disk. The transfer restarts when the timeouts of one chunk add up to
+/// this, except for the last chunk.
 pub const SNAPSHOT_PIECE_TIMEOUT_MS: u64 = 10_000;
 
-/// Longest wait for the acknowledgement of the last piece, however often it is sent, in milliseconds:
-/// the follower installs the whole state before it.
+/// Total timeout for the last snapshot chunk, including retries, in milliseconds: the follower
+/// installs the whole snapshot before it acknowledges.
 pub const SNAPSHOT_INSTALL_TIMEOUT_MS: u64 = 300_000;
 
-/// Wait for the acknowledgement of a piece of a snapshot before it is sent for the second time, in
-/// milliseconds; four times as long after each reply that did not come, up to the longest wait.
+/// Initial timeout for the acknowledgement of a snapshot chunk, in milliseconds. It quadruples
+/// after each timeout, up to the longest timeout.
 pub const SNAPSHOT_REPLY_FIRST_MS: u64 = 1_250;
 
-/// How often a piece of a snapshot can fail at once, without a connection, before the whole transfer
-/// begins again. The connection may break and come back in between.
+/// Connection failures per snapshot chunk before the transfer restarts: several, so that a transfer
+/// survives a reconnect.
 pub const SNAPSHOT_PIECE_ATTEMPTS: u32 = 5;
 
-/// Appends to one follower that have no reply yet, in bytes: fills a link of 1 Gbit/s with a round
-/// trip of 60 ms, and is all that a leader holds in memory for a slow follower.
+/// In-flight appends to one follower, in bytes: fills a 1 Gbit/s link with a 60 ms round trip, and
+/// bounds the leader's memory for a slow follower.
 pub const RAFT_WINDOW_BYTES: usize = 8 * 1024 * 1024;
 
-/// Bytes of an append from which the leader counts as saturated: some fifteen usual commands.
+/// Append size from which the leader counts as saturated, in bytes: about fifteen typical commands.
 pub(crate) const RAFT_APPEND_LARGE_BYTES: usize = 12 * 1024;
 
 /// [`RAFT_COMMIT_NOTICE_DELAY`] between such appends, which may be a linger and a round apart.
@@ -44,30 +43,30 @@ pub(crate) const RAFT_COMMIT_NOTICE_DELAY_LARGE: std::time::Duration =
 pub(crate) const RAFT_COMMIT_NOTICE_DELAY: std::time::Duration =
     std::time::Duration::from_millis(20);
 
-/// Appends to one follower that have no reply yet: small ones are bounded by their number.
+/// Number of in-flight appends to one follower: bounds the window when appends are small.
 pub const RAFT_WINDOW_REQUESTS: usize = 256;
 
-/// Bytes of entries in one append: some rounds, so that a follower that is behind catches up with
-/// few requests, and one request does not hold up heartbeats.
+/// Size of the entries in one append, in bytes: several batches, so that a lagging follower catches
+/// up in few requests, but not enough to delay heartbeats.
 pub const RAFT_APPEND_BYTES: usize = 1024 * 1024;
 
 /// Entries in one append, for the same reasons.
 pub const RAFT_APPEND_ENTRIES: u64 = 512;
 
-/// First pause before a node that cannot be reached is tried again, in milliseconds.
+/// Initial backoff for an unreachable node, in milliseconds.
 pub const RAFT_BACKOFF_MIN_MS: u64 = 10;
 
-/// Longest pause before a node that cannot be reached is tried again, in milliseconds: trying costs
-/// nothing while it is not connected, and waiting costs availability when it is.
+/// Maximum backoff for an unreachable node, in milliseconds: retries are free while it is
+/// disconnected, and waiting costs availability once it is back.
 pub const RAFT_BACKOFF_MAX_MS: u64 = 160;
 
 /// Queued requests of other replicas. Beyond it they are rejected; leaders have windows, so only a broken peer sends
 /// more.
 pub const RAFT_INBOX_REQUESTS: usize = 4_096;
 
-/// Entries that a reader of the log gets at a time, in bytes, or one.
+/// Size of one read for a log reader, in bytes; a larger entry is returned alone.
 pub const FEED_READ_BYTES: usize = 1024 * 1024;
 
-/// Log of a backup that is read and written at a time, in bytes: the partition's log is not held up
-/// by one large read.
+/// Size of one log read or write for a backup, in bytes: a larger read would block the partition's
+/// log.
 pub const BACKUP_READ_BYTES: usize = 1024 * 1024;

@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 use crate::events::{EventQueue, ReplicationEvent};
 use crate::replication::{Replication, ReplicationError};
 
-/// A replica that leads from the start and keeps its log in memory, up to the last checkpoint.
+/// A replica that is always the leader and keeps the log since the last checkpoint in memory.
 pub struct MemoryReplication {
     events: EventQueue,
     state: Mutex<State>,
@@ -32,7 +32,8 @@ impl MemoryReplication {
         Self::with(wake, None)
     }
 
-    /// Commits when it is told to: tests see what happens in between.
+    /// Commits only on [`MemoryReplication::commit`], so that tests can observe uncommitted
+    /// proposals.
     #[must_use]
     pub fn held(wake: Arc<Notify>) -> Self {
         Self::with(wake, Some(VecDeque::new()))
@@ -45,7 +46,7 @@ impl MemoryReplication {
         Self { events, state: Mutex::new(state) }
     }
 
-    /// Commits up to `count` held proposals; says how many.
+    /// Commits up to `count` held proposals and returns their number.
     pub fn commit(&self, count: usize) -> usize {
         let mut committed = 0;
         while committed < count {
@@ -62,12 +63,12 @@ impl MemoryReplication {
         self.append(Bytes::new());
     }
 
-    /// Proposals that are held.
+    /// The number of held proposals.
     pub fn proposals_held(&self) -> usize {
         self.state.lock().held.as_ref().map_or(0, VecDeque::len)
     }
 
-    /// Loses what is held and the leadership, and gets the leadership back in the next term.
+    /// Simulates a lost leadership: drops the held proposals and is re-elected in the next term.
     pub fn lose_leadership(&self) {
         let mut state = self.state.lock();
         state.term += 1;

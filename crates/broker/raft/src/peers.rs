@@ -5,14 +5,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
-/// Why a request to another node has no reply.
+/// Why a request to a peer got no response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PeerError {
     /// There is no connection: the request was not sent.
     #[error("node {0} is not connected")]
     NotConnected(u64),
-    /// It is there and has no replica that could answer: it never had one, gave it up, or does not
-    /// run it yet.
+    /// The node is reachable but runs no replica: it never had one, removed it, or has not started
+    /// it yet.
     #[error("node {0} has no replica of the partition")]
     NoReplica(u64),
     /// The connection broke: the request may have arrived.
@@ -23,10 +23,10 @@ pub enum PeerError {
     TimedOut(u64),
 }
 
-/// Brings the messages of a replica to the replicas of its partition on other nodes.
+/// Carries a replica's requests to the other replicas of its partition.
 pub trait Peers: Send + Sync + 'static {
-    /// Sends a request; requests to one node are handed over in the order of calls, which is when
-    /// they are queued, not when the future is first polled. The reply comes when it comes.
+    /// Sends a request. It is queued by this call, not by the first poll of the future, and
+    /// requests to one node are delivered in call order. Responses may arrive in any order.
     ///
     /// The future fails with a [`PeerError`] when the node is not connected, the connection is lost,
     /// or the reply does not come within `timeout`.
@@ -37,8 +37,8 @@ pub trait Peers: Send + Sync + 'static {
         timeout: Duration,
     ) -> BoxFuture<'static, Result<Bytes, PeerError>>;
 
-    /// Nodes that are to have a replica, as far as is known now and by other ways than the replica
-    /// itself. It is for finding them: some may have none, and others may have one.
+    /// The nodes that the cluster configuration assigns a replica to. These are only contact
+    /// points: they may differ from the Raft membership in both directions.
     fn known(&self) -> Vec<u64> {
         Vec::new()
     }
@@ -49,14 +49,13 @@ pub trait Peers: Send + Sync + 'static {
         true
     }
 
-    /// All nodes that could have a replica, whether they are to have one or not; none when there is only
-    /// this one.
+    /// All nodes of the cluster, with or without an assigned replica; empty for a single node.
     fn possible(&self) -> Vec<u64> {
         Vec::new()
     }
 }
 
-/// The peers of a replica that has no others.
+/// The transport of a single-replica group.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoPeers;
 

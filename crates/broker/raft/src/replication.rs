@@ -1,9 +1,8 @@
 //! The replication interface: proposed batches are committed in one order on every replica.
 //!
-//! The stream processor proposes batches and hears what became of them as [`ReplicationEvent`]s. It
-//! never waits for one batch before it proposes the next. [`RaftReplication`] is the real thing for
-//! one replica and for many; [`MemoryReplication`] keeps everything in memory, for tests and for
-//! nodes without a data folder.
+//! The stream processor pipelines its proposals and receives their outcomes as
+//! [`ReplicationEvent`]s. [`crate::RaftReplication`] is the durable implementation, for any number
+//! of replicas. [`crate::MemoryReplication`] is for tests and for nodes without a data folder.
 
 use std::future::Future;
 
@@ -12,16 +11,16 @@ use skep_protocol::EntryId;
 
 use crate::events::EventQueue;
 
-/// A proposal was not taken, or the replica has stopped.
+/// A request was rejected, or the replica has stopped.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("replication has stopped: {0}")]
 pub struct ReplicationError(pub String);
 
 /// One replica of a partition.
 pub trait Replication: Send + Sync + 'static {
-    /// Hands over a batch that was decided while leading `term`; returns when it is taken, not when
-    /// it is committed. Batches are committed in the order in which they were proposed, or dropped together with all later ones
-    /// when leadership is lost.
+    /// Proposes a batch that was produced as the leader of `term`. Returns when it is queued, not
+    /// when it is committed. Batches commit in proposal order; a lost leadership may drop a batch,
+    /// and then drops all later ones.
     ///
     /// # Errors
     /// When the replica has stopped.
@@ -31,14 +30,14 @@ pub trait Replication: Send + Sync + 'static {
         batch: Bytes,
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send;
 
-    /// Says before a proposal whether the caller's thread has nothing to do until the commit.
+    /// Hints, before a proposal, that the caller's thread is idle until the commit.
     fn set_idle(&self, _is_idle: bool) {}
 
-    /// What has happened.
+    /// The queue of this replica's events.
     fn events(&self) -> &EventQueue;
 
-    /// Committed batches after `after` (from the beginning of the log without it), in order: at
-    /// least one, when there is one, and about `max_bytes`.
+    /// Reads the committed batches in `(after, up_to]`: about `max_bytes`, and at least one if any
+    /// exists. `None` starts at the beginning of the log.
     ///
     /// # Errors
     /// When the log cannot be read, or the entries were purged.
@@ -49,9 +48,9 @@ pub trait Replication: Send + Sync + 'static {
         max_bytes: usize,
     ) -> Result<Vec<(EntryId, Bytes)>, ReplicationError>;
 
-    /// Entries of the log from this index up to another one, which is committed: at least one, and about
-    /// `max_bytes`. None when the log begins later. Unlike with [`Replication::read`], before the last checkpoint
-    /// there may be batches that were not taken: their records do not follow those before them.
+    /// Reads the committed range `[from, to_exclusive)`: about `max_bytes`, and at least one entry.
+    /// Returns `None` if `from` is purged. Unlike [`Replication::read`], it can return batches that
+    /// the state machine skipped; their records do not continue the preceding ones.
     ///
     /// # Errors
     /// When the log cannot be read.
@@ -73,8 +72,8 @@ pub trait Replication: Send + Sync + 'static {
         std::future::ready(Some(Vec::new()))
     }
 
-    /// State as of this entry is durable in the state store: the log before it may go, but for what readers need
-    /// from the entry with the index `needed` on.
+    /// Reports a durable checkpoint at `entry`. The log up to it may be purged, except that readers
+    /// still need the entries from index `needed` on.
     ///
     /// # Errors
     /// When the replica has stopped.
@@ -84,19 +83,19 @@ pub trait Replication: Send + Sync + 'static {
         needed: u64,
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send;
 
-    /// What has to be stored with a checkpoint as of this entry, besides the state.
+    /// The replication metadata to store with a checkpoint at this entry.
     fn checkpoint_meta(&self, entry: EntryId) -> Vec<u8>;
 
-    /// Hands leadership to another node; returns when that node leads.
+    /// Transfers leadership; returns when the target is the leader.
     ///
     /// # Errors
-    /// When this replica does not lead, the other is no voter or too far behind, or the replica has
-    /// stopped. Leadership stays here then, or goes to whoever is elected.
+    /// When this replica is not the leader or has stopped, or the target is not a voter or lags too
+    /// far. Leadership then stays here, or an election decides.
     fn transfer_leader(
         &self,
         node_id: u64,
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send;
 
-    /// Ends the replica; appends under way are finished or dropped.
+    /// Stops the replica; in-flight appends complete or are dropped.
     fn shutdown(&self) -> impl Future<Output = ()> + Send;
 }

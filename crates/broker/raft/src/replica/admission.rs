@@ -1,25 +1,25 @@
 //! Voting rules for a replica that is new or has lost its disk.
 //!
-//! A new group begins with the same first entry on every member. But a node without data may also be
-//! a member that lost its disk: it may have voted in a term, or made an entry durable that was
-//! committed with its help, and know nothing of it. If it voted again, a leader could be elected
-//! that lacks committed entries, or two in one term. So a node without data first asks the others
-//! (see `bootstrap`), and when their group exists it takes part in this order:
+//! A new group starts with the same first entry on every member. But an empty node may also be a
+//! member that lost its disk, and with it its votes and the entries that it acknowledged. If it
+//! voted again, the group could elect two leaders in one term, or a leader that lacks committed
+//! entries. So an empty node first probes its peers (`bootstrap`). If the group exists, it recovers
+//! in three steps:
 //!
-//! 1. It waits until replies from its earlier life are not under way any more. Then it takes over the
-//!    newest vote that so many others know that every quorum it may have been part of is among them
-//!    (`vote_recovery` says how many and whose): leaders and candidates of terms in which it may have voted
-//!    are refused, and so is whoever leads an older term.
-//! 2. It follows: entries and snapshots are taken and acknowledged, which is true of what it stores
-//!    now. It grants no vote and does not campaign.
-//!    Except in a group of two, which has no leader without it: there it may help to elect who has at least
-//!    the log of the other one (`vote_recovery` says why).
-//! 3. When it has everything that a leader says is committed, in the leader's own term, it is a member
-//!    like every other. In a group of two the log of the other one is enough: from then on it would vote for the
-//!    same candidates anyway, and it has to campaign when its log is the longer one.
+//! 1. It waits until no response from before the disk loss can be in flight. Then it adopts the
+//!    highest vote among enough peers to intersect every quorum that it may have been part of
+//!    (`vote_recovery`). It thus rejects candidates of terms in which it may have voted, and
+//!    leaders of older terms.
+//! 2. It follows the leader, and acknowledges the entries and snapshots that it now stores. It
+//!    neither votes nor campaigns. The exception is a group of two, which cannot elect a leader
+//!    without it: there it may vote for a candidate whose log is at least as up to date as the
+//!    other member's (`vote_recovery` has the proof).
+//! 3. It becomes a full member once its log reaches a leader's commit index, and that entry is of
+//!    the leader's term. In a group of two, reaching the other member's log is enough: it would
+//!    then vote for the same candidates anyway, and it must campaign if its own log is longer.
 //!
-//! When more members lose their data at a time than the group can spare, step 1 never ends and the group has no leader.
-//! An operator then forces a reconfiguration (`forced`), or restores a backup.
+//! If more members lose their data at once than the group tolerates, step 1 never ends and the
+//! group has no leader. An operator then forces a reconfiguration (`forced`), or restores a backup.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -36,16 +36,17 @@ pub(crate) struct Admission {
     hard: HardStateStore,
     started: AtomicBool,
     recovering: watch::Sender<bool>,
-    /// From then on no reply of a life before the loss of the data is in flight, because its links have timed out. Such a
-    /// vote could otherwise elect a leader that nobody whom this node asked has heard of.
+    /// By this time the connections from before the disk loss have timed out, so none of their
+    /// responses is in flight. A late vote could otherwise elect a leader that no queried peer
+    /// knows of.
     settled_at: Instant,
 }
 
-/// An append that completes what is committed.
+/// Evidence that a recovering replica has caught up.
 pub(crate) struct Complete;
 
 impl Admission {
-    /// Of a node that has data, or will be told by [`Admission::start`] what it is.
+    /// `started` is false for an empty node, until bootstrap calls [`Admission::start`].
     pub(crate) fn new(hard: HardStateStore, started: bool, link_silence: Duration) -> Self {
         let recovering = watch::Sender::new(hard.read().recovering);
         Self {
@@ -56,7 +57,7 @@ impl Admission {
         }
     }
 
-    /// Whether it is known to which group the node belongs.
+    /// Whether bootstrap has finished, or was not needed.
     pub(crate) fn is_started(&self) -> bool {
         self.started.load(Ordering::Acquire)
     }
@@ -65,8 +66,8 @@ impl Admission {
         self.started.store(true, Ordering::Release);
     }
 
-    /// The group is new, and this node takes part from the beginning; durable when it returns.
-    pub(crate) async fn found(&self) -> std::io::Result<()> {
+    /// Durably records that this node is a founding member of a new group, and starts it.
+    pub(crate) async fn mark_founder(&self) -> std::io::Result<()> {
         self.hard.save(|hard| hard.founder = true).await?;
         self.start();
         Ok(())
@@ -78,15 +79,15 @@ impl Admission {
         hard.founder && !hard.recovering
     }
 
-    /// The group exists, and this node knows nothing of it; durable when it returns.
+    /// Durably records that this node is recovering into an existing group.
     pub(crate) async fn recover(&self) -> std::io::Result<()> {
         self.recovering.send_replace(true);
         self.hard.save(|hard| hard.recovering = true).await
     }
 
-    /// It may help to elect who has at least this log, or nobody, before it has caught up; durable when it
-    /// returns.
-    pub(crate) async fn help(&self, log: Option<LogId>) -> std::io::Result<()> {
+    /// Durably records the last log id that a candidate needs to get this replica's vote during
+    /// recovery. With `None`, no candidate gets it.
+    pub(crate) async fn allow_votes_for(&self, log: Option<LogId>) -> std::io::Result<()> {
         self.hard.save(|hard| hard.helps = log).await
     }
 
@@ -99,28 +100,29 @@ impl Admission {
         self.may_vote() || self.is_started() && self.covers_the_pair(last)
     }
 
-    /// In a group of two: whether a log that ends here has all that the other one had.
+    /// In a group of two: whether a log that ends at `last` is at least as up to date as the other
+    /// member's was.
     fn covers_the_pair(&self, last: Option<LogId>) -> bool {
         self.hard.read().helps.is_some_and(|log| last >= Some(log))
     }
 
-    /// Whether its own durable log, which ends here, leaves nothing to catch up with.
+    /// Whether the durable local log, which ends at `last`, completes the recovery.
     pub(crate) fn stored(&self, last: Option<LogId>) -> Option<Complete> {
         self.covers_the_pair(last).then_some(Complete)
     }
 
-    /// Resolves when replies from an earlier life are not under way any more.
+    /// Resolves when no response from before the disk loss can be in flight.
     pub(crate) async fn settled(&self) {
         tokio::time::sleep_until(self.settled_at).await;
     }
 
-    /// Resolves when the node is a member like every other.
+    /// Resolves when the replica is not recovering.
     pub(crate) async fn caught_up(&self) {
         let mut recovering = self.recovering.subscribe();
         let _ = recovering.wait_for(|recovering| !recovering).await;
     }
 
-    /// Whether this append, once it has succeeded, leaves nothing to catch up with.
+    /// Whether this append completes the recovery if it succeeds.
     pub(crate) fn progress(&self, request: &AppendEntriesRequest<TypeConfig>) -> Option<Complete> {
         if !*self.recovering.borrow() {
             return None;
@@ -135,8 +137,8 @@ impl Admission {
         (of_this_term && last >= committed && settled).then_some(Complete)
     }
 
-    /// The node has caught up.
-    pub(crate) async fn followed(&self, _: Complete) {
+    /// Ends the recovery: the replica may vote once that is durable.
+    pub(crate) async fn finish_recovery(&self, _: Complete) {
         if let Err(error) = self.hard.save(HardState::caught_up).await {
             tracing::warn!(%error, "cannot persist that this replica has caught up");
             return;

@@ -1,8 +1,8 @@
 //! Pipelined AppendEntries requests to one follower.
 //!
-//! Every append is sent as soon as openraft makes it, until the window is full; replies are handed
-//! over in the order of the appends, whatever the order in which they come. The first reply that is
-//! no success ends the stream: openraft looks what it means and begins another one.
+//! Each request is sent as soon as openraft produces it, until the window is full. Responses are
+//! yielded in request order, whatever their arrival order. The first failure ends the stream;
+//! openraft handles it and opens a new one.
 
 use std::collections::VecDeque;
 
@@ -29,7 +29,7 @@ struct InFlight {
 
 struct Pipeline<S> {
     target: Target,
-    /// None when openraft has nothing more.
+    /// `None` once openraft's request stream has ended.
     input: Option<S>,
     in_flight: VecDeque<InFlight>,
     bytes: usize,
@@ -66,7 +66,7 @@ impl<S> Pipeline<S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
-    /// Sends what may be sent until a reply is there.
+    /// Sends requests, as far as the window allows, until the next response arrives.
     async fn next(&mut self) -> Option<Outcome> {
         if self.ended {
             return None;
@@ -97,12 +97,12 @@ where
                 && self.bytes < skep_env::knob!(limits::RAFT_WINDOW_BYTES))
     }
 
-    /// What happens next; None when everything has happened.
+    /// Waits for the next response or request to send; `None` when neither can come.
     async fn step(&mut self) -> Option<Step> {
         let has_room = self.has_room();
         let input = self.input.as_mut().filter(|_| has_room);
         let reply = self.in_flight.front_mut().map(|first| &mut first.reply);
-        // Replies first: they are what commits entries.
+        // Responses have priority, because they advance the commit index.
         tokio::select! {
             biased;
             Some(reply) = OptionFuture::from(reply) => Some(Step::Replied(reply)),

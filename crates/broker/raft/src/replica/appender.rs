@@ -1,8 +1,8 @@
 //! Journal appends that are retried while the disk is full or file descriptors are exhausted.
 //!
-//! openraft gives a node up when an append fails. What passes is no reason for that: appends that
-//! failed for such a cause are kept, in order, and repeated until it has gone. They were never
-//! acknowledged, so nothing is lost or done twice; the partition refuses new work meanwhile.
+//! openraft treats a failed append as fatal. So appends that fail with a transient error are queued
+//! and retried in order. They were never acknowledged, so nothing is lost or duplicated. The
+//! partition rejects new commands meanwhile.
 
 #[cfg(test)]
 mod tests;
@@ -25,8 +25,8 @@ use crate::replica::types::TypeConfig;
 
 type Flushed = IOFlushed<TypeConfig>;
 
-/// Appends of one stream. Everything but the callbacks runs on one thread: that of a
-/// `current_thread` runtime.
+/// Appends to one journal stream. Everything except the journal's callbacks runs on the thread of
+/// one `current_thread` runtime.
 #[derive(Clone)]
 pub(crate) struct Appender(Arc<Shared>);
 
@@ -35,7 +35,7 @@ struct Shared {
     events: Arc<EventQueue>,
     runtime: tokio::runtime::Handle,
     state: Mutex<State>,
-    /// Nothing is pending any more.
+    /// Signalled when `pending` becomes empty.
     settled: Notify,
 }
 
@@ -43,11 +43,11 @@ struct Shared {
 struct State {
     /// Appends that are not durable, in order.
     pending: VecDeque<Pending>,
-    /// How many of them the journal has not reported on.
+    /// How many of them await the journal's callback.
     in_flight: usize,
-    /// The journal cannot take any for now.
+    /// The journal rejects appends with a transient error.
     stalled: bool,
-    /// A repetition is scheduled.
+    /// A retry is scheduled.
     probing: bool,
     /// The next append may block this thread.
     is_inline: bool,
@@ -60,7 +60,7 @@ struct Pending {
 }
 
 impl Appender {
-    /// Must be made inside the runtime that repetitions shall run in.
+    /// Must be called inside the runtime that will run the retries.
     pub(crate) fn new(stream: StreamHandle, events: Arc<EventQueue>) -> Self {
         let runtime = tokio::runtime::Handle::current();
         let (state, settled) = Default::default();
@@ -80,7 +80,7 @@ impl Appender {
         if is_inline {
             self.0.stream.append_inline(first_index, entries, self.when_done(first_index));
         } else {
-            self.hand_over(first_index, entries);
+            self.submit(first_index, entries);
         }
     }
 
@@ -89,8 +89,8 @@ impl Appender {
         self.0.state.lock().is_inline = is_inline;
     }
 
-    /// Waits until every append is durable, or has failed for good. openraft takes a vote that is
-    /// durable for the proof that the appends before it are.
+    /// Waits until every append is durable or has failed permanently. openraft assumes that a
+    /// durable vote implies that all earlier appends are durable.
     pub(crate) async fn settled(&self) {
         loop {
             let settled = self.0.settled.notified();
@@ -113,7 +113,7 @@ impl Appender {
         pending
     }
 
-    /// Entries of `[from, to)` that wait, at least one when there is one.
+    /// Reads pending entries in `[from, to)`: at least one if `from` is pending.
     pub(crate) fn read(&self, from: u64, to: u64) -> Vec<(u64, Bytes)> {
         let state = self.0.state.lock();
         let waits = |pending: &&Pending| {
@@ -125,7 +125,7 @@ impl Appender {
         entries.map(|(index, bytes)| (index, bytes.clone())).collect()
     }
 
-    /// Forgets appends from `index` on that wait: another leader has overruled them.
+    /// Drops the stalled appends from `index` on, because a new leader truncates them.
     pub(crate) fn forget_from(&self, index: u64) {
         let mut state = self.0.state.lock();
         if state.stalled && state.in_flight == 0 {
@@ -136,7 +136,7 @@ impl Appender {
         }
     }
 
-    fn hand_over(&self, first_index: u64, entries: Vec<Bytes>) {
+    fn submit(&self, first_index: u64, entries: Vec<Bytes>) {
         self.0.stream.append(first_index, entries, self.when_done(first_index));
     }
 
@@ -145,7 +145,7 @@ impl Appender {
         Box::new(move |result| appender.done(first_index, result))
     }
 
-    /// Runs on the thread that has written, in the order of the appends.
+    /// The journal's callback. It runs on the writing thread, in append order.
     fn done(&self, first_index: u64, result: io::Result<()>) {
         let mut state = self.0.state.lock();
         state.in_flight -= 1;
@@ -165,7 +165,7 @@ impl Appender {
                 }
             }
             Err(error) if is_passing(&error) || !is_front => {
-                // Behind an append that failed, the next ones find a gap.
+                // The appends after a failed one fail too, because they would leave a gap.
                 let first_to_see = !std::mem::replace(&mut state.stalled, true);
                 let probe = state.in_flight == 0 && !std::mem::replace(&mut state.probing, true);
                 drop(state);
@@ -198,7 +198,7 @@ impl Appender {
         });
     }
 
-    /// Repeats the first append that failed; the others follow when it succeeds.
+    /// Retries the first failed append; the others are resubmitted when it succeeds.
     fn probe(&self) {
         let mut state = self.0.state.lock();
         state.probing = false;
@@ -212,14 +212,14 @@ impl Appender {
             flushed.io_completed(Ok(()));
         }
         match next {
-            Some((first_index, entries)) => self.hand_over(first_index, entries),
+            Some((first_index, entries)) => self.submit(first_index, entries),
             None => self.resume(),
         }
     }
 
-    /// Drops what the stream does not want any more: pieces of an append that were durable before
-    /// the next piece found no space, and entries that others have made durable and a checkpoint
-    /// holds, so that they were purged before they were written. Nothing may be in flight.
+    /// Drops the pending entries below the stream's next index. They are either the durable prefix
+    /// of a partially written append, or were committed by other replicas, checkpointed and purged
+    /// before this one wrote them. No append may be in flight.
     fn drop_written(&self, state: &mut State) -> Vec<Flushed> {
         let next_index = self.0.stream.next_index();
         let mut done = Vec::new();
@@ -236,8 +236,8 @@ impl Appender {
         done
     }
 
-    /// The journal takes appends: hands over what waited. Runs on the runtime's thread, which is the one that
-    /// appends, so that nothing can come in between.
+    /// Ends the stall and resubmits the pending appends. It runs on the appending thread, so no new
+    /// append can overtake them.
     fn resume(&self) {
         let waiting: Vec<_> = {
             let mut state = self.0.state.lock();
@@ -248,12 +248,12 @@ impl Appender {
         tracing::info!("the log can be written again");
         self.0.events.push(ReplicationEvent::Stalled(None));
         for (first_index, entries) in waiting {
-            self.hand_over(first_index, entries);
+            self.submit(first_index, entries);
         }
     }
 }
 
-/// Why the log cannot be written, for people.
+/// The cause of a stall, as a message for the operator.
 fn reason(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {

@@ -9,13 +9,13 @@ use skep_protocol::EntryId;
 use crate::replica::types;
 use crate::replica::types::{Batch, LogId, StoredMembership};
 
-/// What is applied.
+/// Raft's view of the state machine.
 pub(crate) struct Applied {
     pub(crate) last: Option<LogId>,
     /// The membership as of the checkpoint, and the later ones, in order.
     memberships: VecDeque<StoredMembership>,
     counts: Counts,
-    /// The term that this node leads and has said so.
+    /// The term for which `Leading` was reported.
     pub(crate) leading_term: Option<u64>,
 }
 
@@ -24,20 +24,20 @@ pub(crate) struct Applied {
 pub(crate) struct CheckpointMeta {
     pub(crate) log_id: LogId,
     pub(crate) membership: StoredMembership,
-    /// Batches of the term of `log_id` up to it.
+    /// The number of batches applied in the term of `log_id`, up to that entry.
     #[serde(default)]
     batches: u64,
 }
 
 impl CheckpointMeta {
-    /// That of a checkpoint as of this entry, before any batch of its term.
+    /// The metadata of a checkpoint that precedes all batches of its term.
     pub(crate) fn new(log_id: LogId, membership: StoredMembership) -> Self {
         Self { log_id, membership, batches: 0 }
     }
 }
 
 impl Applied {
-    /// As of the checkpoint with this meta.
+    /// Restores it from a checkpoint's metadata.
     pub(crate) fn load(meta: Option<&[u8]>) -> io::Result<Self> {
         let meta: Option<CheckpointMeta> = meta.map(serde_json::from_slice).transpose()?;
         let last = meta.as_ref().map(|meta| meta.log_id);
@@ -50,12 +50,12 @@ impl Applied {
         Ok(Self { last, memberships, counts, leading_term: None })
     }
 
-    /// The next entry is applied.
     pub(crate) fn advance(&mut self, log_id: LogId) {
         self.last = Some(log_id);
     }
 
-    /// The next entry is a batch; says whether it stands on what was applied.
+    /// Counts the next entry, a batch. Returns false if it must be skipped, because it was proposed
+    /// in another term or is out of sequence.
     pub(crate) fn take_batch(&mut self, entry: EntryId, batch: &Batch) -> bool {
         let before = self.batches_in(entry.term);
         let follows = batch.sequence == 0 || batch.sequence == before + 1;
@@ -69,20 +69,20 @@ impl Applied {
         false
     }
 
-    /// The next entry is no batch.
+    /// Counts the next entry, a no-op or membership entry.
     pub(crate) fn take_other(&mut self, entry: EntryId) {
         let before = self.batches_in(entry.term);
         self.counts.mark(entry, before);
     }
 
-    /// Batches of this term that are applied.
+    /// The number of applied batches of this term.
     pub(crate) fn batches_in(&self, term: u64) -> u64 {
         let Some(last) = &self.last else { return 0 };
         let (counted, count) = self.counts.at(last.index());
         if counted == term { count } else { 0 }
     }
 
-    /// Whether a batch that is applied was taken, not skipped.
+    /// Whether a batch at or below the applied index was applied rather than skipped.
     pub(crate) fn was_taken(&self, entry: EntryId, batch: &Batch) -> bool {
         let counted = self.counts.at(entry.index);
         let follows = batch.sequence == 0 || counted == (entry.term, batch.sequence);
@@ -106,7 +106,7 @@ impl Applied {
         serde_json::to_vec(&CheckpointMeta { log_id, membership, batches }).unwrap_or_default()
     }
 
-    /// A checkpoint as of `entry` is in the store: what was before is not asked for any more.
+    /// Drops the history before a durable checkpoint at `entry`.
     pub(crate) fn forget_before(&mut self, entry: EntryId) {
         let log_id = types::log_id(entry);
         while self.memberships.get(1).is_some_and(|next| next.log_id().as_ref() <= Some(&log_id)) {
@@ -116,8 +116,8 @@ impl Applied {
     }
 }
 
-/// How many batches of its term come up to and with each entry. Most entries are batches, each one
-/// more than the one before, so only the others are kept.
+/// The running count of batches per term, by index. Most entries add one, so only the exceptions
+/// are stored.
 #[derive(Default)]
 struct Counts(VecDeque<Mark>);
 

@@ -1,24 +1,22 @@
 //! Bootstrap: an empty replica probes its peers, then initialises the group or recovers into it.
 //!
-//! See `admission` for why it matters. It asks all others until it knows:
-//! - one of them has a leader, or entries: the group exists, and this node recovers;
-//! - so many are new, on the disks that the cluster formed with, that no quorum of an earlier group can have
-//!   been without one of them: the group is new. The member with the highest priority begins it, as
-//!   soon as enough others take part to elect it; the others wait for it, for a while.
+//! `admission` explains the risk. The replica probes until one of these holds:
+//! - A peer has a term or entries. The group exists, and this node recovers.
+//! - Enough members are empty, on the disks that the cluster formed with, to intersect every quorum
+//!   of an earlier group. The group is new. The member with the highest priority initialises it
+//!   once a quorum is ready to vote; the others do so after a delay.
 //!
-//! A member stores that it takes part before it says so. Otherwise a crash during the first election would leave a
-//! group whose other members take themselves for replicas that lost their data, and never vote.
+//! A member persists that it is a founder before it reports itself ready. Otherwise, after a crash
+//! during the first election, the members would conclude that they lost their data, and never vote.
 //!
-//! The others are those that the group begins with, and those that the configuration of the cluster
-//! names meanwhile. The second answer counts the former only, and only while all of them are to have
-//! a replica: one that is there and has none was a member and has left, so the group is not new, and
-//! who had its votes since is not known.
+//! It probes the initial members and those in the current cluster configuration. Only the initial
+//! members count towards a new group, and only while none of them responds that it has no replica.
+//! Such a node has left the group, so the group is not new and its current voters are unknown.
 //!
-//! One that would be the only member asks every node of the cluster: its group may have got others since, which
-//! only they know. It begins when most of them say that they have no replica.
+//! A sole initial member probes every node of the cluster, because its group may have grown since.
+//! It initialises the group when a majority reports that it has no such group.
 //!
-//! A node that recovers asks those that are members now, whoever was at the beginning: see
-//! `vote_recovery`.
+//! A recovering node queries the current members, not the initial ones: see `vote_recovery`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -36,53 +34,53 @@ use crate::replica::types::{LogId, TypeConfig, Vote};
 use crate::replica::vote_recovery::VoteRecovery;
 use crate::replica::wire::{ProbeReply, Reply, Request};
 
-/// The members that a new group begins with, and whether it may be new at all.
+/// The initial members with their priorities. `joins` means that the group is known to exist.
 pub(crate) struct FirstMembers {
     pub(crate) members: BTreeMap<u64, u32>,
     pub(crate) joins: bool,
 }
 
-/// A node without data has not found its place: its replica ends, and looks for it again when the node is restarted.
+/// Bootstrap failed. The replica stops, and tries again when the node restarts.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BootstrapError {
-    /// What it has to remember cannot be stored.
+    /// The hard state cannot be written.
     #[error(transparent)]
     Log(#[from] std::io::Error),
     /// openraft has stopped.
     #[error(transparent)]
     Stopped(#[from] Fatal<TypeConfig>),
-    /// openraft does not begin the group.
+    /// openraft refused to initialise the group.
     #[error(transparent)]
     Refused(RaftError<TypeConfig, InitializeError<TypeConfig>>),
 }
 
-/// What a node without data has to keep to.
+/// The result of vote recovery.
 struct RecoveredVote {
-    /// As new as all that it may have given before it lost its data.
+    /// At least as high as every vote that counted before the disk loss.
     vote: Vote,
     /// See [`VoteRecovery::helps`].
     helps: Option<LogId>,
 }
 
 impl ProbeReply {
-    /// It has a leader or entries of one: not only the first entry, which every member begins with.
+    /// Whether the peer has seen an election, or has more than the initial membership entry.
     fn has_group(&self) -> bool {
         self.vote.leader_id.term > 0 || self.last_index.is_some_and(|index| index > 0)
     }
 }
 
 impl Core {
-    /// Finds the place of a node without data; returns when it takes part in its group.
+    /// Bootstraps an empty node; returns when it can serve Raft requests.
     pub(crate) async fn bootstrap(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
         let others: Vec<u64> =
             first.members.keys().copied().filter(|node| *node != self.node_id).collect();
         let exists = first.joins
             || match others.is_empty() {
-                true => self.has_company().await,
+                true => self.exists_elsewhere().await,
                 false => self.group_exists(&others).await,
             };
         if !exists {
-            return self.begin(first, &others).await;
+            return self.initialize(first, &others).await;
         }
         if self.admission.is_founder() {
             self.admission.start();
@@ -97,23 +95,25 @@ impl Core {
                  replicas"
             );
         }
-        let promised = self.promised(&others).await;
-        // Before the vote: a node with a vote has data, and does not ask again when it is started again.
-        self.admission.help(promised.helps).await?;
-        self.adopt(promised.vote).await?;
+        let recovered = self.recover_vote(&others).await;
+        // Persisted before the vote: a node with a vote counts as initialised, and does not repeat
+        // this after a restart.
+        self.admission.allow_votes_for(recovered.helps).await?;
+        self.adopt(recovered.vote).await?;
         self.admission.start();
         Ok(())
     }
 
-    /// Whether the group that began with this node alone has others. Waits until all nodes have said so, or after a
-    /// while most of them and all that are to have a replica: which those are, the others have told by then.
-    async fn has_company(&self) -> bool {
+    /// Whether a group that started with only this node exists elsewhere. "No" needs that response
+    /// from all nodes or, after a timeout, from a majority. It also needs it from every configured
+    /// replica; the timeout lets the current configuration arrive.
+    async fn exists_elsewhere(&self) -> bool {
         let started = Instant::now();
         loop {
-            let nodes = self.and_known(self.peers.possible().into_iter());
+            let nodes = self.with_known_peers(self.peers.possible().into_iter());
             let all = nodes.len() + 1;
             let mut without = BTreeSet::from([self.node_id]);
-            for (node, answer) in self.ask(Request::Probe, nodes).await {
+            for (node, answer) in self.broadcast(Request::Probe, nodes).await {
                 match answer {
                     Ok(Reply::Probe(reply)) if reply.has_group() => return true,
                     Ok(Reply::Probe(_)) | Err(PeerError::NoReplica(_)) => {
@@ -132,11 +132,12 @@ impl Core {
         }
     }
 
-    /// Whether this node is the only one without data, or they all are; waits until it is known.
+    /// Probes until it is certain whether the group exists or is new.
     async fn group_exists(&self, others: &[u64]) -> bool {
         let started = Instant::now();
         loop {
-            let answers = self.ask(Request::Probe, self.and_known(others.iter().copied())).await;
+            let answers =
+                self.broadcast(Request::Probe, self.with_known_peers(others.iter().copied())).await;
             let mut new = 0;
             let mut original = usize::from(self.peers.has_original_disk(self.node_id));
             let mut has_left = false;
@@ -152,7 +153,7 @@ impl Core {
                 }
             }
             let waited = started.elapsed() >= Duration::from_millis(timing::PROBE_ALL_MS);
-            let enough = new >= fewest_new(others.len()) && waited && !has_left;
+            let enough = new >= empty_peers_needed(others.len()) && waited && !has_left;
             let members = others.len() + 1;
             if (new == others.len() || enough) && original + quorum(members) > members {
                 return false;
@@ -161,18 +162,18 @@ impl Core {
         }
     }
 
-    /// What this node has to keep to, as far as others have to tell; waits until it is enough.
-    async fn promised(&self, others: &[u64]) -> RecoveredVote {
+    /// Queries peers until their responses suffice to recover the vote.
+    async fn recover_vote(&self, others: &[u64]) -> RecoveredVote {
         self.admission.settled().await;
         let mut recovery = VoteRecovery::of(self.node_id);
         let started = Instant::now();
-        let mut is_told = false;
-        // Since when each node has said, without a break, that it has no replica.
+        let mut has_warned = false;
+        // Since when each node has continuously responded that it has no replica.
         let mut absent_since = BTreeMap::new();
         loop {
-            let nodes = self.and_known(others.iter().copied().chain(recovery.named()));
+            let nodes = self.with_known_peers(others.iter().copied().chain(recovery.named()));
             let absent_before = std::mem::take(&mut absent_since);
-            for (node, answer) in self.ask(Request::Standing, nodes).await {
+            for (node, answer) in self.broadcast(Request::Standing, nodes).await {
                 match answer {
                     Ok(Reply::Standing(reply)) => recovery.add_reply(node, reply),
                     Err(PeerError::NoReplica(_)) => {
@@ -182,17 +183,17 @@ impl Core {
                     _ => {}
                 }
             }
-            // By then this node has their configuration, or a newer one.
+            // After this long, this node's cluster configuration is at least as new as theirs.
             let settled = Duration::from_millis(timing::PROBE_ALL_MS);
             let left = absent_since.iter().filter(|(_, since)| since.elapsed() >= settled);
             let left = left.map(|(node, _)| *node).collect();
-            recovery.confirm_pair(&self.and_known(std::iter::empty()), &left);
+            recovery.confirm_pair(&self.with_known_peers(std::iter::empty()), &left);
             if let Some(vote) = recovery.vote() {
                 return RecoveredVote { vote, helps: recovery.helps() };
             }
             let waited = started.elapsed() >= Duration::from_millis(timing::PROBE_ALL_MS);
-            if waited && !is_told {
-                is_told = true;
+            if waited && !has_warned {
+                has_warned = true;
                 tracing::warn!(
                     missing = ?recovery.missing(),
                     "this replica cannot recover its last vote until more members of its Raft \
@@ -203,15 +204,15 @@ impl Core {
         }
     }
 
-    /// These nodes and those that are to have a replica, without this one.
-    fn and_known(&self, nodes: impl Iterator<Item = u64>) -> BTreeSet<u64> {
+    /// These nodes and the configured replicas, except this node.
+    fn with_known_peers(&self, nodes: impl Iterator<Item = u64>) -> BTreeSet<u64> {
         let all = nodes.chain(self.peers.known());
         all.filter(|node| *node != self.node_id).collect()
     }
 
-    /// The group is new: begins it, or lets another member do so.
-    async fn begin(&self, first: &FirstMembers, others: &[u64]) -> Result<(), BootstrapError> {
-        self.admission.found().await?;
+    /// Initialises a new group, unless another member does so first.
+    async fn initialize(&self, first: &FirstMembers, others: &[u64]) -> Result<(), BootstrapError> {
+        self.admission.mark_founder().await?;
         let own = (std::cmp::Reverse(first.members.get(&self.node_id)), self.node_id);
         let before =
             |(node, priority): (&u64, &u32)| (std::cmp::Reverse(Some(priority)), *node) < own;
@@ -247,13 +248,13 @@ impl Core {
         }
     }
 
-    /// Another member has told this one of the group.
+    /// Whether another member has already sent this one a vote request or entries.
     fn is_known(&self) -> bool {
         let has_voted = self.vote().is_some_and(|vote| vote.leader_id.term > 0);
         has_voted || self.look().last_index.is_some()
     }
 
-    /// Waits until all of these nodes may vote; false when it takes too long.
+    /// Waits until all of these nodes may vote; false on timeout.
     pub(crate) async fn until_they_vote(&self, nodes: &[u64], limit: Duration) -> bool {
         let asking = async {
             while self.voting(nodes).await.len() < nodes.len() {
@@ -263,15 +264,15 @@ impl Core {
         tokio::time::timeout(limit, asking).await.is_ok()
     }
 
-    /// Those of these nodes who say that they may vote.
+    /// The nodes among these that report that they may vote.
     pub(crate) async fn voting(&self, nodes: &[u64]) -> Vec<u64> {
         let known = self.probe(nodes).await;
         known.into_iter().filter(|(_, reply)| reply.votes).map(|(node, _)| node).collect()
     }
 
-    /// Probes all of these at once; those who do not answer are left out.
+    /// Probes these nodes in parallel, and omits those that do not respond.
     async fn probe(&self, others: &[u64]) -> BTreeMap<u64, ProbeReply> {
-        let answers = self.ask(Request::Probe, others.iter().copied()).await;
+        let answers = self.broadcast(Request::Probe, others.iter().copied()).await;
         let known = answers.into_iter().filter_map(|(node, answer)| match answer {
             Ok(Reply::Probe(reply)) => Some((node, reply)),
             _ => None,
@@ -279,8 +280,8 @@ impl Core {
         known.collect()
     }
 
-    /// Asks all of these nodes the same, at once; those whose answer cannot be read are left out.
-    async fn ask(
+    /// Sends a request to these nodes in parallel, and omits undecodable responses.
+    async fn broadcast(
         &self,
         request: Request,
         nodes: impl IntoIterator<Item = u64>,
@@ -304,14 +305,14 @@ async fn pause() {
     tokio::time::sleep(Duration::from_millis(timing::PROBE_PAUSE_MS)).await;
 }
 
-/// The fewest members that are a majority.
+/// The size of a majority.
 pub fn quorum(members: usize) -> usize {
     members / 2 + 1
 }
 
-/// So many others that are new, and this node: every quorum has one of them. One at least, or a
-/// member of two would take its own loss for the beginning.
-fn fewest_new(others: usize) -> usize {
+/// How many peers must be empty so that they and this node intersect every quorum. At least one, or
+/// a member of a group of two would mistake its own disk loss for a new group.
+fn empty_peers_needed(others: usize) -> usize {
     (others + 1 - quorum(others + 1)).max(1)
 }
 
@@ -322,8 +323,8 @@ mod tests {
     #[test]
     fn so_many_new_members_leave_no_place_for_a_quorum() {
         for members in 2..=7_usize {
-            assert!(members - (fewest_new(members - 1) + 1) < quorum(members), "{members}");
+            assert!(members - (empty_peers_needed(members - 1) + 1) < quorum(members), "{members}");
         }
-        assert_eq!((fewest_new(2), fewest_new(1)), (1, 1));
+        assert_eq!((empty_peers_needed(2), empty_peers_needed(1)), (1, 1));
     }
 }

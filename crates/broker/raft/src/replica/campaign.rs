@@ -1,10 +1,9 @@
 //! Fast elections: a broken connection to the leader starts a campaign without waiting for a timeout.
 //!
-//! The node lifts the lease of the lost leader, for itself alone, and asks the others whether they
-//! would elect it (pre-vote, which disturbs nobody). Those who still hear from the leader refuse, so
-//! a node that only lost its own connection changes nothing; those who lost it too have lifted the
-//! lease and agree. Members with a higher placement priority go first, the others after a head start
-//! each, so that they do not compete.
+//! The follower expires the leader's lease locally and starts a pre-vote. Followers that are still
+//! connected to the leader reject it, so a single broken connection changes nothing. Followers that
+//! lost the leader too have also expired the lease, and grant it. Members campaign in priority
+//! order, with a delay between them that avoids split votes.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,14 +16,14 @@ use tokio::time::Instant;
 use crate::replica::core::{Core, NOBODY};
 use crate::replica::timing;
 
-/// What is known about the connection to another node.
+/// A change of the connection to a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LinkEvent {
     Lost(u64),
     Found(u64),
 }
 
-/// Acts on what becomes of connections until nobody tells any more.
+/// Handles connection events until the channel closes.
 pub(crate) async fn watch_links(core: Arc<Core>, mut links: mpsc::Receiver<LinkEvent>) {
     let mut campaign: Option<(u64, tokio::task::JoinHandle<()>)> = None;
     while let Some(link) = links.recv().await {
@@ -54,16 +53,16 @@ pub(crate) async fn watch_links(core: Arc<Core>, mut links: mpsc::Receiver<LinkE
 }
 
 impl Core {
-    /// Whether this node is a leader that this one follows.
+    /// Whether `node` is the leader that this replica follows.
     fn follows(&self, node: u64) -> bool {
         node != self.node_id
             && self.vote().is_some_and(|vote| vote.committed && vote.leader_id.voted_for == node)
     }
 
-    /// Tries to be elected in the place of a leader that is gone.
+    /// Campaigns to replace a disconnected leader.
     async fn replace(&self, leader: u64) {
         let Some(vote) = self.vote().filter(|_| self.follows(leader)) else { return };
-        // A hand-over to nobody: what openraft does about it is to lift the lease.
+        // A leadership transfer to a nonexistent node only makes openraft expire the lease.
         let lift = TransferLeaderRequest::new(vote, NOBODY, None);
         if self.raft.handle_transfer_leader(lift).await.is_err() {
             return;
@@ -74,8 +73,7 @@ impl Core {
         self.campaign(Duration::ZERO, |core| core.vote() == Some(vote)).await;
     }
 
-    /// Tries to be the first leader of the group, or of its new life, if nobody has a higher
-    /// priority.
+    /// Campaigns after bootstrap or a restart, if this voter has the highest priority.
     pub(crate) async fn campaign_first(&self) {
         let before = self.vote();
         if self.rank(None) == Some(0) {

@@ -1,4 +1,4 @@
-//! Lets the next entry carry the commit index.
+//! Piggybacks the commit index on the next append.
 //!
 //! openraft announces each commit with an append without entries, which doubles the messages. While entries follow each
 //! other closely, such a notice is held back, and dropped when the next append supersedes it.
@@ -48,7 +48,7 @@ impl<A> CommitNotices<A> {
         Some(append)
     }
 
-    /// Waits until the held notice passes; `None` at once if there is none. Cancel safe.
+    /// Returns the held notice when it is due; `None` at once if there is none. Cancel safe.
     pub(super) async fn overdue(&mut self) -> Option<A> {
         sleep_until(self.busy_until.filter(|_| self.held.is_some())?).await;
         self.held.take()

@@ -4,20 +4,20 @@ use std::io;
 
 use crate::replica::types::LogId;
 
-/// What a replica begins with.
+/// The log bounds and the applied entry at start-up.
 pub(crate) struct LogAndState {
-    /// The entry as of which the state is.
+    /// The last entry that the checkpoint covers.
     pub(crate) applied: Option<LogId>,
-    /// The last entry that was taken out of the log.
+    /// The last purged entry.
     pub(crate) purged: Option<LogId>,
     /// The last entry of the log.
     pub(crate) last: Option<u64>,
-    /// It has no other members, so its state never comes from one.
+    /// It is the only member, so its state cannot come from a snapshot.
     pub(crate) is_alone: bool,
 }
 
 impl LogAndState {
-    /// Refuses a state that is older than the log, and a log that is older than the state.
+    /// Fails if the state ends before the log starts, or a sole member's log ends before its state.
     pub(crate) fn check(&self) -> io::Result<()> {
         let index = |log_id: &Option<LogId>| log_id.as_ref().map(|log_id| log_id.index());
         let (applied, purged) = (index(&self.applied), index(&self.purged));
@@ -28,7 +28,8 @@ impl LogAndState {
             };
             format!("{state}, but its log starts after entry {}", purged.unwrap_or_default())
         } else if self.is_alone && applied > purged.max(self.last) {
-            // Of several members one may have got its state from another, and not begun a log behind it.
+            // With peers this is legal: a crash may follow a snapshot installation, before the
+            // purge.
             let log = match self.last {
                 Some(last) => format!("its log ends with entry {last}"),
                 None => "its log is empty".to_owned(),

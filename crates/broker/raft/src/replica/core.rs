@@ -23,7 +23,7 @@ use crate::replica::status::ReplicaStatus;
 use crate::replica::timing::RaftTimeouts;
 use crate::replica::types::{TypeConfig, Vote, new_log_id, new_vote};
 
-/// A candidate that does not exist. A vote for it is a vote against everybody else in its term.
+/// A nonexistent candidate. Voting for it denies this node's vote to all others in that term.
 pub(crate) const NOBODY: u64 = u64::MAX;
 
 /// openraft's handle, and the state around it.
@@ -40,33 +40,33 @@ pub(crate) struct Core {
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,
-    /// Who should rather lead than others; the greater number first, then the smaller node.
+    /// Election priorities: the higher priority wins, then the lower node id.
     pub(crate) priorities: Mutex<BTreeMap<u64, u32>>,
     pub(crate) status: watch::Sender<ReplicaStatus>,
-    /// Leadership is being handed over.
+    /// A leadership transfer is in progress.
     pub(crate) transferring: AtomicBool,
-    /// Term and number of the last proposal.
+    /// Term and sequence number of the last proposal.
     pub(crate) proposed: Mutex<(u64, u64)>,
     /// The last entry of the last checkpoint.
     pub(crate) checkpoint: Mutex<Option<u64>>,
-    /// Campaigns that were begun: a newer one ends those before.
+    /// Counts campaigns, so that a new one cancels the previous one.
     pub(crate) campaigns: AtomicU64,
 }
 
 impl Core {
-    /// What openraft tells about itself, now.
+    /// The current status, from openraft's metrics.
     pub(crate) fn look(&self) -> ReplicaStatus {
         ReplicaStatus::of(&self.raft.metrics().borrow_watched(), self.timeouts.quorum_lost())
     }
 
-    /// The vote that this node has given and made durable.
+    /// The durable vote.
     pub(crate) fn vote(&self) -> Option<Vote> {
         self.hard.read().vote
     }
 
-    /// Ends the leadership of this node in this term. openraft has no word for it, but it gives way
-    /// to a candidate of a newer term: one that does not exist. The vote for it is durable like
-    /// every vote, so that nobody is elected in that term with the vote of this node.
+    /// Steps down if this node leads `term`. openraft has no such call, so the node votes for
+    /// [`NOBODY`] in the next term. That vote is durable, so no candidate gets this node's vote in
+    /// that term.
     pub(crate) async fn step_down(&self, term: u64) -> Result<(), Fatal<TypeConfig>> {
         {
             let metrics = self.raft.metrics();
@@ -77,7 +77,8 @@ impl Core {
         }
         tracing::warn!(term, "stepping down");
         self.adopt(new_vote(term + 1, NOBODY, false)).await?;
-        // For a forced reconfiguration. It does not delay the caller, whose disk may be the reason.
+        // A forced reconfiguration needs this. It is written in the background, because a slow disk
+        // may be why the caller steps down.
         let (hard, applied) = (self.hard.clone(), self.applied.lock().last);
         let stepped_down = applied.map(|last| (term, last.index()));
         drop(skep_env::task::spawn(async move {
@@ -88,7 +89,7 @@ impl Core {
         Ok(())
     }
 
-    /// Takes over a vote, if it is newer than the own.
+    /// Adopts a vote as uncommitted, if it is higher than the local one.
     pub(crate) async fn adopt(&self, vote: Vote) -> Result<(), Fatal<TypeConfig>> {
         let vote = new_vote(vote.leader_id.term, vote.leader_id.voted_for, false);
         // A transfer from the current vote overrides the lease. That vote may change before the request is handled.
@@ -107,8 +108,7 @@ impl Core {
         }
     }
 
-    /// How many members should rather lead than this one, without `lost`; None when this node has
-    /// no vote.
+    /// The number of voters, except `lost`, that outrank this node; `None` if it is not a voter.
     pub(crate) fn rank(&self, lost: Option<u64>) -> Option<u64> {
         let voters = self.look().voters;
         if !voters.contains(&self.node_id) {

@@ -1,8 +1,9 @@
-//! Stretches elections to the speed of the disk.
+//! Suppresses pre-votes while an election waits for a slow disk.
 //!
-//! An election is four flushes in a row: the candidate's vote, the voters', and both again once it has won. On a slow
-//! disk the election timeout would start the next election before that, for ever. So a replica neither requests nor grants
-//! pre-votes while it flushes a vote, and for a multiple of that flush afterwards. On a fast disk that is milliseconds.
+//! An election takes four sequential flushes: the candidate's vote, the voters' votes, and both
+//! again as committed votes. On a slow disk the election timeout would expire first every time,
+//! which is a livelock. So a replica neither requests nor grants pre-votes while it flushes a vote,
+//! and for a multiple of that flush time afterwards. On a fast disk that is milliseconds.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,10 +11,10 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// The hold lasts for this many flushes after the own one: the rest of the election.
+/// The flushes of an election that remain after the local one.
 const FLUSHES: u32 = 3;
 
-/// Shared by the log storage, which sets it, and everything that would start an election or end one.
+/// Set by the log storage; read by the pre-vote handlers and the quorum check.
 #[derive(Clone)]
 pub(crate) struct ElectionHold {
     longest: Duration,
@@ -31,7 +32,8 @@ impl ElectionHold {
         Self { longest, state: Arc::default() }
     }
 
-    /// Runs a flush that blocks openraft, which then takes its own deafness for the silence of others.
+    /// Runs a flush under the hold. It blocks openraft's core, whose timers then expire although
+    /// the peers are alive.
     pub(crate) async fn during<T>(&self, flush: impl Future<Output = T>) -> T {
         let started = Instant::now();
         self.state.lock().is_flushing = true;

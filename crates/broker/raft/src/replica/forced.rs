@@ -1,8 +1,10 @@
-//! A Raft group continues without its quorum (`docs/adr/0040-forced-reconfiguration.md`).
+//! Forced reconfiguration of a group that has lost its quorum
+//! (`docs/adr/0040-forced-reconfiguration.md`).
 //!
-//! The survivors are stopped and report their logs. All of them then adopt a new term, in which a leader that does not
-//! exist has appended the new membership to the chosen log. Until they have that entry they recover like replicas that
-//! lost their data, and vote only for a log that has it.
+//! The survivors stop and report their logs, and one log is chosen. All survivors then adopt a new
+//! term, in which a fictitious leader appends the new membership to that log. Until they have this
+//! entry they recover like replicas that lost their data, and vote only for a candidate that has
+//! it.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -27,8 +29,9 @@ use crate::replica::types::{Entry, TypeConfig, new_log_id, new_vote};
 pub struct LogTail {
     /// Its last entry, or that of its checkpoint.
     pub last: Option<EntryId>,
-    /// The last entry to keep, if it has written those after it as a leader without a quorum. They were never
-    /// acknowledged, and its successor may have exported their positions for other commands.
+    /// The last entry to keep, if the replica appended the later ones as a leader without a quorum.
+    /// Those were never acknowledged to clients, and its successor may have exported other commands
+    /// at their positions.
     pub keep: Option<EntryId>,
     /// The replica's role in the term of that entry.
     pub authorship: Authorship,
@@ -38,19 +41,19 @@ pub struct LogTail {
     pub committed: Option<EntryId>,
     /// The term of its vote.
     pub term: u64,
-    /// It has everything that it ever acknowledged.
+    /// It has a log and is not recovering, so it has lost no entry that it acknowledged.
     pub is_intact: bool,
 }
 
 /// A replica's role in the term of its last entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Authorship {
-    /// It got the entry from a leader, who had it too.
+    /// It received the entry from a leader, which therefore had it too.
     #[default]
     Follower,
-    /// It led, and has stored how far it had committed.
+    /// It was the leader, and persisted its applied index when it stepped down.
     SteppedDown,
-    /// It led, and does not know which of its entries were committed.
+    /// It was the leader, and does not know which of its entries were committed.
     Interrupted,
 }
 
@@ -111,12 +114,12 @@ pub fn read_tail(
     Ok((LogTail { last, keep, authorship, last_term_from, committed, term, is_intact }, last_batch))
 }
 
-/// Waits until all that a stopped replica has appended is durable.
+/// Waits until all appends of a stopped replica are durable.
 pub async fn flush(stream: &StreamHandle) -> io::Result<()> {
     HardStateStore::open(stream.clone())?.save(|_| {}).await
 }
 
-/// A replica's part in a forced reconfiguration. Applying it again has no effect.
+/// One replica's instructions in a forced reconfiguration. Applying them is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForcedMembership {
     /// Above the terms of all survivors.
@@ -125,12 +128,12 @@ pub struct ForcedMembership {
     pub voters: BTreeSet<u64>,
     /// This replica's log is the one that is kept.
     pub is_source: bool,
-    /// The entry of that log after which the rest is dropped.
+    /// The entry after which that log is truncated.
     pub keep: Option<EntryId>,
 }
 
 impl ForcedMembership {
-    /// Before openraft reads the hard state.
+    /// Persists the new term and starts recovery. Must run before openraft reads the hard state.
     pub(super) async fn adopt_term(&self, hard: &HardStateStore) -> io::Result<()> {
         if hard.read().vote.is_some_and(|vote| vote.leader_id.term >= self.term) {
             return Ok(());
@@ -141,7 +144,7 @@ impl ForcedMembership {
         hard.save_vote(vote, false, std::future::ready(())).await
     }
 
-    /// Before the replica campaigns.
+    /// Appends the new membership on the source replica. Must run before the replica campaigns.
     pub(super) async fn append(&self, raft: &Raft<TypeConfig, StateMachine>) -> io::Result<()> {
         let last = raft.with_raft_state(|state| state.log_ids.last().copied());
         let last = last.await.map_err(io::Error::other)?;

@@ -13,18 +13,19 @@ use crate::replica::types::{LogId, Vote};
 /// What a replica stores besides its entries.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HardState {
-    /// Who this node voted for, or follows.
+    /// The candidate that this node voted for, or the leader that it follows.
     pub(crate) vote: Option<Vote>,
-    /// The last entry that was purged; its term is nowhere else.
+    /// The last purged entry, whose term is stored nowhere else.
     pub(crate) purged: Option<LogId>,
-    /// This node came new into a group that exists, perhaps with votes and entries of an earlier
-    /// life that it does not know of: until it has caught up it grants no vote.
+    /// This node joined an existing group without data, so it may have forgotten votes and entries.
+    /// It does not vote until it has caught up, except as `helps` allows.
     #[serde(default)]
     pub(crate) recovering: bool,
-    /// While it recovers: it may help to elect who has at least this log.
+    /// During recovery, it may vote for a candidate whose last log id is at least this.
     #[serde(default)]
     pub(crate) helps: Option<LogId>,
-    /// This node found its group to be new. Without a vote it has therefore not voted yet, rather than lost its data.
+    /// This node is a founding member. A missing vote then means that it has not voted yet, not
+    /// that it lost its data.
     #[serde(default)]
     pub(crate) founder: bool,
     /// The last term in which this node stepped down as leader, and the last entry that it had applied by then. It has
@@ -37,28 +38,28 @@ pub(crate) struct HardState {
 }
 
 impl HardState {
-    /// That of a log that is empty behind this entry.
+    /// The hard state of a log that is purged up to this entry.
     pub(crate) fn behind(purged: LogId) -> Self {
         Self { purged: Some(purged), ..Self::default() }
     }
 
-    /// Nothing is left of the loss.
+    /// Ends the recovery.
     pub(crate) fn caught_up(&mut self) {
         self.recovering = false;
         self.helps = None;
     }
 }
 
-/// The hard state of one replica. Clones are the same.
+/// The hard state of one replica. Clones share it.
 #[derive(Clone)]
 pub(crate) struct HardStateStore(Arc<Shared>);
 
 struct Shared {
     stream: StreamHandle,
     state: Mutex<HardState>,
-    /// The last vote that openraft has taken, durable or not.
+    /// The last vote that openraft has accepted, durable or not.
     newest_vote: Mutex<Option<Vote>>,
-    /// One change at a time: each writes the whole.
+    /// Serialises updates, because each one writes the whole state.
     saving: tokio::sync::Mutex<()>,
 }
 
@@ -81,7 +82,7 @@ impl HardStateStore {
         *self.0.newest_vote.lock()
     }
 
-    /// Makes a vote durable once the writes before it are.
+    /// Persists a vote after `before`, which waits for the earlier writes.
     pub(crate) async fn save_vote(
         &self,
         vote: Vote,
@@ -95,7 +96,7 @@ impl HardStateStore {
             .await
     }
 
-    /// The term that this node leads, or tries to.
+    /// The current term, if this node is its leader or candidate.
     pub(crate) fn own_term(&self, node_id: u64) -> Option<u64> {
         let state = self.0.state.lock();
         let vote = state.vote.as_ref()?;

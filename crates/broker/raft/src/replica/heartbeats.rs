@@ -1,8 +1,10 @@
-//! Heartbeat replies that do not wait for the disk.
+//! Heartbeat responses that do not wait for openraft's core.
 //!
-//! openraft replies to a heartbeat only when all earlier appends are durable, so a slow disk looks like a lost follower.
-//! But the reply only states that the follower accepts the leader and has the entry `prev_log_id`. When an earlier reply
-//! to the same leader has stated as much, it is sent at once. openraft still gets the heartbeat, to renew the lease.
+//! The core handles no request while it awaits a vote flush, a truncation or a purge, or while the
+//! state machine's queue is full. A slow follower would then look dead. But the response only
+//! states that the follower accepts the leader and has `prev_log_id`. If an earlier response to the
+//! same leader has stated that, it is sent at once. openraft still gets the heartbeat, to renew the
+//! lease.
 
 use std::sync::Arc;
 
@@ -24,7 +26,7 @@ impl Acknowledged {
         Self { hard, last: Arc::default() }
     }
 
-    /// An append of this leader is durable up to `entry`.
+    /// Records that the log matches this leader's, durably, up to `entry`.
     pub(crate) fn record(&self, leader: Vote, entry: LogId) {
         let mut last = self.last.lock();
         if last.is_none_or(|(vote, known)| leader > vote || leader == vote && entry > known) {

@@ -1,8 +1,8 @@
 //! Serves the requests of other replicas, in arrival order.
 //!
-//! [`crate::replica::RaftReplication::receive`] may be called from any thread; one task of the replica hands
-//! the requests to openraft one after the other and does not wait for the answers, so that appends
-//! that were sent together share a flush.
+//! [`crate::replica::RaftReplication::receive`] may be called from any thread. One task submits the
+//! requests to openraft in order, without awaiting the responses, so that pipelined appends share a
+//! flush.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -36,14 +36,14 @@ use crate::replica::wire::{
 
 type Replica = Raft<TypeConfig, StateMachine>;
 
-/// A request that waits for its turn.
+/// A queued request.
 pub(crate) struct Incoming {
     pub(crate) from: u64,
     pub(crate) request: Bytes,
     pub(crate) reply: oneshot::Sender<Bytes>,
 }
 
-/// Answers requests until nobody can send any more.
+/// Serves requests until the channel closes.
 pub(crate) struct RaftInbox {
     pub(crate) raft: Replica,
     pub(crate) admission: Arc<Admission>,
@@ -75,7 +75,7 @@ impl RaftInbox {
     fn take(&mut self, incoming: Incoming, answering: &FuturesUnordered<PendingReply>) {
         let Incoming { from, request, reply } = incoming;
         let request = Request::decode(request);
-        // A follower that cannot write is of no use to a quorum, and its leader should know.
+        // No early response while appends are stalled: this follower cannot help to commit.
         let is_confirmed = matches!(&request, Ok(Request::Append(append)) if self.acknowledged.confirms(append))
             && !self.log.is_stalled();
         let mut answer = match request {
@@ -85,7 +85,7 @@ impl RaftInbox {
                 refuse(error)
             }
         };
-        // The first poll queues the request at openraft: here, in the order of arrival.
+        // The first poll submits the request to openraft, so polling here preserves arrival order.
         match (&mut answer).now_or_never() {
             Some(answer) => drop(reply.send(answer.encode())),
             None if is_confirmed => {
@@ -123,7 +123,8 @@ impl RaftInbox {
                 std::future::ready(reply).boxed()
             }
             Request::Vote(mut request) => {
-                // The wire format has only the term of the leader that transfers, and a term has one leader.
+                // The wire format identifies the transferring leader only by its term, which has
+                // one leader.
                 let own = self.raft.metrics().borrow_watched().vote;
                 request.leadership_transfer_from = request
                     .leadership_transfer_from
@@ -151,7 +152,7 @@ impl RaftInbox {
         std::future::ready(Reply::Probe(ProbeReply { vote, last_index, started, votes })).boxed()
     }
 
-    /// Entries that are committed here, too: others may be replaced.
+    /// Serves only applied entries, because later ones may still be truncated.
     fn log(&self, range: LogRange) -> Reply {
         let applied = self.applied.lock().last.map_or(0, |last| last.index() + 1);
         let end = range.to_exclusive.min(applied);
@@ -162,7 +163,8 @@ impl RaftInbox {
             return copied.map_or_else(stopped, |entries| Reply::Log(range.from, entries));
         }
         if range.from >= applied {
-            // An empty reply would say that it is gone. After a restart it may only wait for the leader's commit index.
+            // An empty response would mean "purged", but after a restart this replica may only be
+            // waiting for the leader's commit index.
             return stopped("the replica has not applied that entry yet");
         }
         let entries = read.and_then(|entries| entries.iter().map(types::encode).collect());
@@ -234,7 +236,7 @@ async fn append(
                 acknowledged.record(leader, last);
             }
             if let Some(progress) = progress {
-                admission.followed(progress).await;
+                admission.finish_recovery(progress).await;
             }
             AppendReply::Success
         }

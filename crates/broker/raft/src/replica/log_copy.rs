@@ -44,7 +44,7 @@ impl LogCopy {
                     files.insert(first, end);
                     reached = end;
                 }
-                // A crash has interrupted its write or its removal.
+                // Left over from a write or removal that a crash interrupted.
                 None => disk.remove(&folder.join(name))?,
             }
         }
@@ -61,7 +61,7 @@ impl LogCopy {
         self.files.lock().keys().copied().collect()
     }
 
-    /// The first range in `[from, to_exclusive)` that is not here.
+    /// The first range in `[from, to_exclusive)` that is missing.
     pub fn first_missing(&self, mut from: u64, to_exclusive: u64) -> Option<(u64, u64)> {
         let files = self.files.lock();
         while let Some((_, end)) = containing(&files, from) {
@@ -117,7 +117,7 @@ impl LogCopy {
         old.into_iter().try_for_each(|(first, end)| self.remove_file(first, end))
     }
 
-    /// Free bytes on its disk; a disk that does not say has no limit.
+    /// Free bytes on its disk; unlimited if the disk does not report them.
     pub fn free_bytes(&self) -> u64 {
         let home = self.folder.parent().unwrap_or(&self.folder);
         self.disk.free_bytes(home).unwrap_or(u64::MAX)

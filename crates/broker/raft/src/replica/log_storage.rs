@@ -44,7 +44,7 @@ pub(crate) struct LogReader {
 }
 
 impl LogStorage {
-    /// The log in this stream; must be made inside the runtime of the replica.
+    /// Opens the log in this stream. Must be called inside the replica's runtime.
     pub(crate) fn open(
         node_id: u64,
         stream: StreamHandle,
@@ -53,7 +53,7 @@ impl LogStorage {
     ) -> io::Result<Self> {
         let hard = HardStateStore::open(stream.clone())?;
         if let Some(purged) = hard.read().purged {
-            // A crash may have come between the hard state and the purge.
+            // Completes a purge that a crash interrupted after the hard state was written.
             stream.purge_to(purged.index());
         }
         let appender = Appender::new(stream.clone(), events.clone());
@@ -70,8 +70,8 @@ impl LogStorage {
     }
 }
 
-/// Waits for a change of the journal; when it cannot be made for now, until it can: openraft gives a node
-/// up when a vote cannot be saved.
+/// Awaits a journal write, and retries it on transient errors: openraft treats every storage error
+/// as fatal.
 pub(super) async fn durable(change: impl Fn(skep_storage::journal::Done)) -> io::Result<()> {
     loop {
         let (sender, receiver) = oneshot::channel();
@@ -104,7 +104,7 @@ impl LogReader {
         self.appender.set_inline(is_inline);
     }
 
-    /// Index of the first entry that is there, or will be.
+    /// The index of the first entry, or of the next append if the log is empty.
     pub(crate) fn first_index(&self) -> u64 {
         self.stream.first_index()
     }
@@ -132,7 +132,7 @@ impl LogReader {
         let mut entries =
             self.stream.read(from, to_exclusive, max_bytes).map_err(io::Error::other)?;
         if entries.is_empty() {
-            // Committed by others while the disk of this node is full.
+            // A quorum may have committed entries that are still stalled on this node's full disk.
             entries = self.appender.read(from, to_exclusive);
         }
         entries.into_iter().map(|(index, bytes)| types::decode(index, bytes)).collect()
@@ -319,10 +319,11 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             Ok(())
         };
         if self.stream.last_index() < Some(log_id.index()) {
-            // After a snapshot: the next append continues behind the purged entry.
+            // After a snapshot, the next append directly follows the purged entry, so the purge
+            // must finish first.
             return self.hold.during(purge).await;
         }
-        // openraft sends no heartbeats until this returns.
+        // In the background, because openraft sends no heartbeats until this method returns.
         drop(skep_env::task::spawn(async move {
             if let Err(error) = purge.await {
                 tracing::debug!(%error, "the log is not purged: the journal is closed");

@@ -10,11 +10,12 @@ use crate::replica::{RaftReplication, stopped, timing};
 use crate::replication::ReplicationError;
 
 impl RaftReplication {
-    /// Lets a node follow without a vote; returns when that is committed, not when the node has
-    /// caught up: [`crate::replica::status::ReplicaStatus::lag`] tells.
+    /// Adds a learner. Returns when the membership is committed, not when the learner has caught
+    /// up: see [`crate::replica::status::ReplicaStatus::lag`].
     ///
     /// # Errors
-    /// When this node does not lead or stops to lead, or another change is under way.
+    /// When this node is not the leader or loses leadership, has not yet committed an entry in its
+    /// term, or another change is in progress.
     pub async fn add_learner(&self, node_id: u64) -> Result<(), ReplicationError> {
         let status = self.core.look();
         if status.is_leader
@@ -39,14 +40,13 @@ impl RaftReplication {
         removed.map(|_| ()).map_err(stopped)
     }
 
-    /// Gives these nodes, and nobody else, a vote; returns when that is committed. New ones have to
-    /// follow already, and have caught up: a node that lost its data, or may have, cannot vote
-    /// before that. Those that lose their vote leave the group. A leader that is not among them
-    /// hands leadership over and leaves.
+    /// Replaces the voters; returns when that is committed. New voters must be learners that have
+    /// caught up, because a node that may have lost data cannot vote before that. Removed voters
+    /// leave the group. A removed leader transfers leadership and leaves.
     ///
     /// # Errors
-    /// As for [`RaftReplication::add_learner`], and when a new one does not catch up for a while. A
-    /// change that failed half-way goes on when it is asked for again.
+    /// As for [`RaftReplication::add_learner`], and when a new voter does not catch up in time.
+    /// Repeating the call resumes an interrupted change.
     pub async fn change_members(&self, voters: BTreeSet<u64>) -> Result<(), ReplicationError> {
         let status = self.core.look();
         let new: Vec<u64> = voters.difference(&status.voters).copied().collect();
@@ -67,8 +67,8 @@ impl RaftReplication {
         changed.map(|_| ()).map_err(stopped)
     }
 
-    /// Whether these voters could elect a leader. One that recovers from the loss of its data acknowledges entries
-    /// before it may vote.
+    /// Whether these voters could elect a leader. Replication progress does not show that: a
+    /// recovering replica acknowledges entries before it may vote.
     async fn can_elect(&self, voters: &BTreeSet<u64>) -> bool {
         let others: Vec<u64> =
             voters.iter().copied().filter(|node| *node != self.core.node_id).collect();
@@ -76,7 +76,7 @@ impl RaftReplication {
         voting >= quorum(voters.len())
     }
 
-    /// Who should rather lead: the greater number first, then the smaller node.
+    /// Sets the election priorities: the higher priority wins, then the lower node id.
     pub fn set_priorities(&self, priorities: BTreeMap<u64, u32>) {
         *self.core.priorities.lock() = priorities;
     }

@@ -1,14 +1,14 @@
 //! Replication by openraft over the shared journal.
 //!
-//! All tasks of a replica run in the `current_thread` runtime of its partition, so that a proposal
-//! travels to the journal and back with two changes of thread: to the journal's writer, and back. An idle partition
-//! without other replicas needs none.
-//! Entries are applied by telling the partition; the leader has applied its own already.
+//! All tasks of a replica run in its partition's `current_thread` runtime, so a proposal costs two
+//! thread switches: to the journal's writer and back. An idle partition without other replicas
+//! writes inline and needs none. Applying an entry means sending an event to the partition; the
+//! leader has already applied its own entries.
 //!
-//! What goes over the network is in `wire`, how it gets there in `network`, `append_stream` and
-//! `snapshot_send`, what arrives in `inbox`. Who leads, and when a leader is given up, is in `timing`,
-//! `campaign`, `observe` and `transfer`; what a node without data may do in `admission`, `bootstrap`
-//! and `vote_recovery`.
+//! - Messages: `wire` (format), `network`, `append_stream` and `snapshot_send` (client), `inbox`
+//!   (server).
+//! - Elections and leadership: `timing`, `campaign`, `observe`, `transfer`.
+//! - Empty replicas: `admission`, `bootstrap`, `vote_recovery`.
 
 mod admission;
 mod append_stream;
@@ -96,8 +96,8 @@ pub struct RaftReplication {
 }
 
 impl RaftReplication {
-    /// Answers a request of the replica on another node, which came through its `Peers`. Requests
-    /// are taken in the order of the calls, which may come from any thread.
+    /// Serves a request that a peer sent through its `Peers`. Requests are handled in call order,
+    /// and may come from any thread.
     pub fn receive(
         &self,
         from: u64,
@@ -113,34 +113,34 @@ impl RaftReplication {
         .boxed()
     }
 
-    /// The connection to a node broke. If it is the leader, it is most likely gone: this node, or one
-    /// with a higher priority, is elected without waiting for a timeout.
+    /// Reports a broken connection. If the node is the leader, it has probably crashed, so an
+    /// election starts without waiting for the election timeout.
     pub fn peer_lost(&self, node_id: u64) {
-        self.tell(LinkEvent::Lost(node_id));
+        self.send_link_event(LinkEvent::Lost(node_id));
     }
 
-    /// There is a connection to a node again.
+    /// Reports a restored connection.
     pub fn peer_found(&self, node_id: u64) {
-        self.tell(LinkEvent::Found(node_id));
+        self.send_link_event(LinkEvent::Found(node_id));
     }
 
-    fn tell(&self, link: LinkEvent) {
+    fn send_link_event(&self, link: LinkEvent) {
         if self.links.try_send(link).is_err() {
             tracing::debug!(?link, "dropped a connection event; Raft timeouts apply instead");
         }
     }
 
-    /// The replica and its group, and how they change.
+    /// Subscribes to the replica's status.
     pub fn status(&self) -> watch::Receiver<ReplicaStatus> {
         self.core.status.subscribe()
     }
 
-    /// The replica and its group, now: newer than [`RaftReplication::status`].
+    /// The current status, which [`RaftReplication::status`] publishes with a delay.
     pub fn look(&self) -> ReplicaStatus {
         self.core.look()
     }
 
-    /// Whether this node may vote: it does not recover from the loss of its data.
+    /// Whether this node may vote: it is neither bootstrapping nor recovering from a disk loss.
     pub fn may_vote(&self) -> bool {
         self.core.admission.may_vote()
     }
@@ -150,12 +150,12 @@ impl RaftReplication {
         self.core.has_followed.load(Ordering::Acquire) || self.look().is_leader
     }
 
-    /// Those of these other nodes who say that they may vote; one that does not answer does not.
+    /// The peers among these that respond that they may vote.
     pub async fn voting(&self, nodes: &[u64]) -> Vec<u64> {
         self.core.voting(nodes).await
     }
 
-    /// Gives leadership up, to whoever is elected. Does nothing when this node does not lead.
+    /// Steps down without naming a successor. Does nothing when this node is not the leader.
     ///
     /// # Errors
     /// When the replica has stopped.
@@ -176,7 +176,7 @@ impl RaftReplication {
             .map(ToString::to_string)
     }
 
-    /// Ends with an event when openraft gives up.
+    /// Waits until openraft stops, and reports its error as an event.
     pub async fn watch_for_failure(&self) {
         let mut metrics = self.core.raft.metrics();
         loop {
@@ -185,7 +185,7 @@ impl RaftReplication {
                 self.core.events.push(ReplicationEvent::Failed { reason: fatal.to_string() });
                 return;
             }
-            // It changes with every entry.
+            // Throttled, because the metrics change with every entry.
             tokio::time::sleep(Duration::from_millis(timing::STATUS_PAUSE_MS)).await;
             if metrics.changed().await.is_err() {
                 return;
@@ -208,9 +208,8 @@ impl RaftReplication {
         }
     }
 
-    /// Waits until openraft takes proposals of this term: it refuses them while no quorum has
-    /// acknowledged anything for a while, and a refused proposal costs the leadership. Returns too
-    /// when the term is over.
+    /// Waits until the leader lease is valid, or the term is over. openraft rejects proposals
+    /// without a lease, and a rejected proposal forces a step-down.
     async fn wait_for_lease(&self, term: u64) {
         if self.core.status.borrow().is_alone(self.core.node_id) {
             return;
@@ -221,7 +220,7 @@ impl RaftReplication {
             let may_propose = {
                 let metrics = metrics.borrow_and_update();
                 let leads = metrics.state == ServerState::Leader && metrics.current_term == term;
-                // The others may have left meanwhile, and then nobody renews the lease.
+                // The other voters may have been removed meanwhile; a sole voter needs no lease.
                 let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
                 !leads
                     || is_alone
@@ -244,7 +243,7 @@ impl RaftReplication {
     }
 }
 
-/// The batch of an entry; none when it was proposed in another term and not taken.
+/// The payload of an entry; empty if it is no batch, or was proposed in another term.
 fn batch_of(entry: types::Entry) -> (EntryId, Bytes) {
     let id = types::entry_id(&entry.log_id);
     let bytes = match entry.payload {
@@ -303,11 +302,11 @@ impl Replication for RaftReplication {
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError> {
         let read = self.reader.read(from, to_exclusive, max_bytes);
         if from < self.reader.first_index() {
-            // It may have gone while it was read.
+            // Checked after the read, because a purge may run concurrently.
             return Ok(None);
         }
         let entries: Vec<_> = read.map_err(stopped)?.into_iter().map(batch_of).collect();
-        // A state was taken over, and openraft has not purged what was never there.
+        // Empty when an installed snapshot covers the range, and openraft has not purged it yet.
         Ok(Some(entries).filter(|entries| !entries.is_empty()))
     }
 
@@ -336,7 +335,7 @@ impl Replication for RaftReplication {
         let keeps_some =
             !self.core.look().is_alone(self.core.node_id) && !self.reader.needs_space();
         let upto = if keeps_some { before } else { Some(entry.index) };
-        // The last one to go.
+        // The last index to purge.
         let upto = upto.zip(needed.checked_sub(1)).map(|(upto, read)| upto.min(read));
         if let Some(upto) = upto {
             let core = self.core.clone();
@@ -350,7 +349,7 @@ impl Replication for RaftReplication {
     }
 
     async fn transfer_leader(&self, node_id: u64) -> Result<(), ReplicationError> {
-        // On its own: a caller that gives up must not leave the partition waiting.
+        // In its own task, so that a cancelled caller cannot leave the partition paused.
         let core = self.core.clone();
         let transfer = task::spawn(async move { core.transfer(node_id).await });
         transfer.await.map_err(stopped)?

@@ -58,10 +58,10 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     }
 }
 
-/// Why there is no reply.
+/// Maps a transport error to openraft's error.
 pub(crate) fn no_reply(error: &PeerError) -> RPCError<TypeConfig> {
     match error {
-        // Nothing can be sent: openraft waits longer and longer before it tries again.
+        // `Unreachable` makes openraft back off at once.
         PeerError::NotConnected(_) | PeerError::NoReplica(_) => {
             RPCError::Unreachable(Unreachable::new(error))
         }
@@ -69,7 +69,7 @@ pub(crate) fn no_reply(error: &PeerError) -> RPCError<TypeConfig> {
     }
 }
 
-/// A reply that does not help: wait before the next attempt, or it is asked for without a pause.
+/// Maps a refusal or an unexpected response to `Unreachable`, so that openraft backs off.
 pub(crate) fn unusable(node_id: u64, reply: &Reply) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(match reply {
         Reply::Refused(reason) => format!("node {node_id} refused: {reason}"),
@@ -78,7 +78,7 @@ pub(crate) fn unusable(node_id: u64, reply: &Reply) -> RPCError<TypeConfig> {
 }
 
 impl Target {
-    /// Queues a request now; the future is its reply.
+    /// Queues a request immediately; the future yields its response.
     pub(crate) fn send(
         &self,
         request: bytes::Bytes,
@@ -113,7 +113,7 @@ impl Target {
     }
 }
 
-/// What a broken build makes of a reply, which the simulator has to find.
+/// Mutation testing: counts a rejected vote as granted, which the simulator must detect.
 #[cfg(feature = "mutation")]
 fn granted_by_mistake(asked: Vote, response: VoteResponse<TypeConfig>) -> VoteResponse<TypeConfig> {
     if skep_engine::mutation::is("refused votes are counted") {

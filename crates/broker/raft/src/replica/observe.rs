@@ -15,24 +15,24 @@ use crate::replica::status::ReplicaStatus;
 use crate::replica::timing;
 use crate::replica::types::TypeConfig;
 
-/// Watches until openraft ends.
+/// Runs until openraft stops. It also sends the leader's heartbeats.
 pub(crate) async fn observe(core: Arc<Core>) {
     let mut server = core.raft.server_metrics();
     let mut metrics = core.raft.metrics();
     let mut leading_since: Option<(u64, Instant)> = None;
     loop {
-        // Marked as seen before it is looked at, so that no change is missed.
+        // Marked as seen before they are read, so that no change is missed.
         let role = role_of(&server.borrow_and_update());
         metrics.borrow_and_update();
         let status = core.look();
-        notice_end(&core, &status);
+        report_lost_leadership(&core, &status);
         let term = status.is_leader.then_some(status.term);
         if leading_since.map(|(term, _)| term) != term {
             leading_since = term.map(|term| (term, Instant::now()));
         }
         let watches_quorum = status.is_leader && status.voters.len() > 1;
         if let Some((term, since)) = leading_since.filter(|_| watches_quorum)
-            && is_alone(&core, since)
+            && has_lost_quorum(&core, since)
             && core.step_down(term).await.is_err()
         {
             return;
@@ -82,9 +82,9 @@ fn role_of(server: &RaftServerMetrics<TypeConfig>) -> impl PartialEq + use<> {
     (server.vote, server.state, server.current_leader, *server.membership_config.log_id())
 }
 
-/// A leader that is no member any more becomes a learner without a vote for anybody: the partition
-/// hears of it here.
-fn notice_end(core: &Core, status: &ReplicaStatus) {
+/// Reports the end of a leadership within its term. A leader that was removed from the membership
+/// becomes a learner without a new vote, so `save_vote` does not report it.
+fn report_lost_leadership(core: &Core, status: &ReplicaStatus) {
     let mut applied = core.applied.lock();
     let ended = applied.leading_term.filter(|term| !status.is_leader && *term == status.term);
     if let Some(term) = ended {
@@ -94,8 +94,8 @@ fn notice_end(core: &Core, status: &ReplicaStatus) {
     }
 }
 
-/// No quorum has acknowledged anything for too long.
-fn is_alone(core: &Core, leading_since: Instant) -> bool {
+/// CheckQuorum: whether the last quorum acknowledgement is too old.
+fn has_lost_quorum(core: &Core, leading_since: Instant) -> bool {
     let limit = core.timeouts.quorum_lost();
     let metrics = core.raft.metrics();
     let acknowledged = metrics.borrow_watched().last_quorum_acked.map(|at| at.elapsed());
@@ -104,7 +104,7 @@ fn is_alone(core: &Core, leading_since: Instant) -> bool {
         && acknowledged.is_none_or(|ago| ago >= limit)
 }
 
-/// Steps down when a proposal was refused: what was processed since stands on nothing.
+/// Steps down after a rejected proposal, because all later processing depends on it.
 pub(crate) async fn watch_refusals(core: Arc<Core>) {
     loop {
         core.refusals.changed().await;

@@ -29,32 +29,33 @@ use crate::replica::status::ReplicaStatus;
 use crate::replica::timing::RaftTimeouts;
 use crate::replica::{RaftReplication, campaign, consistency_check, observe, runtime, timing};
 
-/// What a replica is made of.
+/// The configuration and dependencies of a replica.
 pub struct RaftSettings {
     /// This node.
     pub node_id: u64,
-    /// Name for people.
+    /// The group's name in log messages.
     pub name: String,
     /// The log.
     pub stream: StreamHandle,
-    /// What [`crate::replication::Replication::checkpoint_meta`] gave for the checkpoint in the state store.
+    /// The [`crate::replication::Replication::checkpoint_meta`] of the checkpoint in the state
+    /// store.
     pub checkpoint_meta: Option<Vec<u8>>,
     /// The state store, for replicas that are too far behind.
     pub snapshots: Arc<dyn SnapshotStore>,
-    /// Signalled when something has happened.
+    /// Signalled when an event is queued.
     pub wake: Arc<Notify>,
-    /// The members, this node among them, each with its priority: the greater should rather lead.
-    /// A group begins with them when none of them has data; later the log says who they are.
+    /// The initial members, including this node, with their election priorities (higher wins). They
+    /// form the group if none has data; afterwards the log defines the membership.
     pub members: BTreeMap<u64, u32>,
-    /// The group certainly exists: a node without data must not begin another one.
+    /// The group is known to exist, so an empty node must not initialise another one.
     pub joins: bool,
     /// The outcome of a forced reconfiguration that this replica has survived.
     pub forced: Option<ForcedMembership>,
-    /// The way to the other members.
+    /// The transport to the other members.
     pub peers: Arc<dyn Peers>,
-    /// When other members are given up.
+    /// Heartbeat, election and request timeouts.
     pub timeouts: RaftTimeouts,
-    /// Where long work runs.
+    /// Runs blocking work, such as reading a snapshot.
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers, for all replicas on this thread.
     pub random: Arc<dyn Random>,
@@ -75,12 +76,12 @@ fn refused(error: impl std::fmt::Display) -> OpenError {
     OpenError::Raft(error.to_string())
 }
 
-/// Connections that broke or came back and that nobody has looked at: more come only when nodes come
-/// and go faster than that, and timeouts do the rest.
-const LINK_NEWS_MAX: usize = 64;
+/// Capacity of the queue of connection events. Further events are dropped, and the election
+/// timeouts apply instead.
+const LINK_EVENTS_MAX: usize = 64;
 
 impl RaftReplication {
-    /// Opens the replica. Alone, it leads at once; a node without data finds its group in the
+    /// Opens the replica. A sole voter campaigns at once; an empty node bootstraps in the
     /// background. Must be called inside the `current_thread` runtime of its partition.
     ///
     /// # Errors
@@ -149,19 +150,19 @@ impl RaftReplication {
             replica.core.raft.initialize(members).await.map_err(refused)?;
             replica.core.raft.runtime_config().elect(true);
         } else {
-            replica.take_place(first, has_data).await?;
+            replica.join_group(first, has_data).await?;
         }
         Ok(replica)
     }
 
-    /// Starts what runs beside openraft.
+    /// Spawns the adapter's background tasks.
     fn with_tasks(
         core: Arc<Core>,
         reader: crate::replica::log_storage::LogReader,
         snapshots: Arc<dyn SnapshotStore>,
     ) -> Self {
         let (incoming, requests) = mpsc::channel(limits::RAFT_INBOX_REQUESTS);
-        let (links, news) = mpsc::channel(LINK_NEWS_MAX);
+        let (links, link_events) = mpsc::channel(LINK_EVENTS_MAX);
         let inbox = RaftInbox {
             raft: core.raft.clone(),
             admission: core.admission.clone(),
@@ -174,22 +175,23 @@ impl RaftReplication {
         };
         let tasks = vec![
             task::spawn(inbox.run(requests)).abort_handle(),
-            task::spawn(campaign::watch_links(core.clone(), news)).abort_handle(),
+            task::spawn(campaign::watch_links(core.clone(), link_events)).abort_handle(),
             task::spawn(observe::observe(core.clone())).abort_handle(),
             task::spawn(observe::watch_refusals(core.clone())).abort_handle(),
         ];
         Self { core, reader, incoming, links, tasks }
     }
 
-    /// Leads, follows, or looks for its group.
-    async fn take_place(&mut self, first: FirstMembers, has_data: bool) -> Result<(), OpenError> {
+    /// Bootstraps if necessary, and enables elections once the replica may vote.
+    async fn join_group(&mut self, first: FirstMembers, has_data: bool) -> Result<(), OpenError> {
         let core = &self.core;
-        // A crash may have come between the append that completed its log and the note of that.
+        // A crash may have come after the append that completed the recovery, but before the flag
+        // was cleared.
         let last = core.raft.with_raft_state(|state| state.log_ids.last().copied());
         if let Some(complete) = core.admission.stored(last.await.map_err(refused)?) {
-            core.admission.followed(complete).await;
+            core.admission.finish_recovery(complete).await;
         }
-        // One that lost its data may know nothing yet of the members that came after the first.
+        // A recovering replica may have only an early membership, in which it is the sole voter.
         let knows_all = has_data && core.admission.may_vote();
         if knows_all && core.look().is_alone(core.node_id) && core.look().voters.len() == 1 {
             // The only voter need not wait for an election timeout.
@@ -199,7 +201,7 @@ impl RaftReplication {
         }
         core.raft.runtime_config().elect(knows_all);
         let core = core.clone();
-        let place = async move {
+        let join = async move {
             if !has_data && let Err(reason) = core.bootstrap(&first).await {
                 let reason = format!("this replica cannot bootstrap its Raft group: {reason}");
                 core.events.push(ReplicationEvent::Failed { reason });
@@ -209,7 +211,7 @@ impl RaftReplication {
             core.raft.runtime_config().elect(true);
             core.campaign_first().await;
         };
-        self.tasks.push(task::spawn(place).abort_handle());
+        self.tasks.push(task::spawn(join).abort_handle());
         Ok(())
     }
 }

@@ -1,8 +1,8 @@
 //! Proposals that openraft refused.
 //!
-//! openraft refuses a proposal while the lease of the leader has expired or while it hands
-//! leadership over. The engine is ahead by what was refused, so the term is spoilt: the leader has
-//! to step down, and what it processed since is dropped like after any lost leadership.
+//! openraft refuses a proposal while the leader lease is expired, and during a leadership transfer.
+//! The engine has already applied that proposal, so its state has diverged from the log. The leader
+//! must step down, which discards the uncommitted state as after any lost leadership.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(crate) struct Refusals {
 }
 
 impl Refusals {
-    /// A proposal of this term was refused, or stands on one that was.
+    /// Records that a proposal of this term was refused, or skipped because an earlier one was.
     pub(crate) fn add(&self, term: u64) {
         let mut newest = self.term.lock();
         *newest = (*newest).max(Some(term));
@@ -41,7 +41,7 @@ impl Refusals {
     }
 }
 
-/// Hears what becomes of a proposal.
+/// The responder of a proposal; it records only failures.
 pub(crate) struct Proposal {
     pub(crate) term: u64,
     pub(crate) refusals: Arc<Refusals>,

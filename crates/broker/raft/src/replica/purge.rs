@@ -1,8 +1,7 @@
 //! Log compaction after a checkpoint.
 //!
-//! Not all of it while there are other members: one that was away for a moment should get the
-//! entries it lacks, not the whole state. What lies between the last two checkpoints stays, unless
-//! the disk needs the space.
+//! A group with several members retains the entries between the last two checkpoints, unless disk
+//! space is low. A briefly absent follower can then catch up without a snapshot.
 
 use std::time::Duration;
 
@@ -12,8 +11,8 @@ use crate::replica::core::Core;
 use crate::replica::timing;
 
 impl Core {
-    /// Purges the log up to `upto` when openraft knows of the checkpoint as of `checkpoint`: it keeps
-    /// what no snapshot covers. What a follower is being sent stays until that has ended.
+    /// Purges the log up to `upto`, once openraft has a snapshot at `checkpoint`: it never purges
+    /// beyond its snapshot. It also postpones the purge while it replicates those entries.
     pub(crate) async fn purge(&self, checkpoint: u64, upto: u64) {
         let known = async {
             let mut metrics = self.raft.metrics();
@@ -25,7 +24,7 @@ impl Core {
                 }
             }
         };
-        // When it takes longer, the next checkpoint does it.
+        // On timeout, the next checkpoint purges instead.
         let limit = Duration::from_millis(timing::PURGE_WAIT_MS);
         if tokio::time::timeout(limit, known).await.is_ok()
             && let Err(error) = self.raft.trigger().purge_log(upto).await

@@ -13,7 +13,7 @@ use crate::replica::{RaftReplication, batch_of, types};
 pub enum RemoteLog {
     /// Consecutive entries from the first wanted one on, in their journal encoding.
     Found(Vec<Bytes>),
-    /// No voter that responded has the first one; these did not respond.
+    /// No voter that responded has the first entry.
     NotFound {
         /// The voters that did not respond.
         unreachable: Vec<u64>,
@@ -21,7 +21,7 @@ pub enum RemoteLog {
 }
 
 impl RaftReplication {
-    /// Serves these entries, too. Call it before other replicas can send requests.
+    /// Also serves this copy to peers. Call it before they can send requests.
     pub fn serve_copy(&self, copy: Arc<LogCopy>) {
         self.reader.copy.get_or_init(|| copy);
     }
@@ -31,7 +31,7 @@ impl RaftReplication {
         let status = self.core.look();
         let mut nodes: Vec<u64> = status.voters.into_iter().collect();
         nodes.retain(|node| *node != self.core.node_id);
-        // The leader has most to do.
+        // The leader comes last, because it is the busiest.
         nodes.sort_by_key(|node| Some(*node) == status.leader);
         let mut unreachable = Vec::new();
         for node in nodes {

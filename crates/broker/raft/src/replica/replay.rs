@@ -1,4 +1,5 @@
-//! Reads the batches between a checkpoint and a committed entry, on any thread, whatever the replica does meanwhile.
+//! Reads the batches between a checkpoint and a committed entry, on any thread, while the replica
+//! runs.
 
 use std::io;
 

@@ -12,10 +12,10 @@ use crate::replica::hard_state::HardState;
 use crate::replica::types;
 use crate::replica::types::StoredMembership;
 
-/// What is stored so that replicas begin a new life behind the same entry.
+/// The initial state that all restored replicas of a group share.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RestoredReplica {
-    /// The entry as of which the state is.
+    /// The last entry that the restored state covers.
     pub entry: EntryId,
     /// What a checkpoint stores besides the state: [`crate::replication::Replication::checkpoint_meta`].
     pub checkpoint_meta: Vec<u8>,
@@ -23,9 +23,9 @@ pub struct RestoredReplica {
     pub hard_state: Vec<u8>,
 }
 
-/// The beginning of a replica of these members, behind the entry with this index. The term is that
-/// before the first election, so that any leader follows it, however high terms were in the life
-/// that was backed up. The journal holds the entries after `purged`.
+/// The state of a replica that is restored at `index` with these members. Its term is 0, so every
+/// new leader's entries follow it, whatever the terms in the backup were. The journal holds the
+/// entries after `purged`.
 ///
 /// # Errors
 /// Never in practice: what is written is small and of fixed shape.

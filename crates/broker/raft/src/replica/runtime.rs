@@ -1,5 +1,5 @@
-//! The runtime that openraft runs in: tokio's, with tasks started through `env` and random numbers
-//! from a source that can be seeded and watchers that wake in order, so that a simulation repeats itself.
+//! openraft's async runtime: Tokio, made deterministic for simulation. Tasks are spawned through
+//! `env`, random numbers can be seeded, and watch receivers wake in a fixed order.
 
 use std::cell::RefCell;
 use std::convert::Infallible;

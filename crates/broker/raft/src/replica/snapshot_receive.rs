@@ -1,8 +1,8 @@
 //! Receives a snapshot in chunks.
 //!
-//! The pieces go to a file; the state changes when the last one is there and the whole is checked,
-//! and not before. One transfer at a time: a new one drops what came of the one before, but is
-//! refused while a complete one waits for its installation.
+//! Chunks are written to a file; the state changes only after the whole snapshot is received and
+//! verified. There is one transfer at a time. A new one discards an incomplete one, but is refused
+//! while a complete one awaits installation.
 
 use std::io;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::replica::wire::{SnapshotPiece, SnapshotReply};
 
 type ReceivedSnapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, StateSnapshot>;
 
-/// The transfer under way, if there is one.
+/// Tracks the current snapshot transfer.
 pub(crate) struct SnapshotReceive {
     store: Arc<dyn SnapshotStore>,
     transfer: Option<Transfer>,
@@ -26,15 +26,15 @@ struct Transfer {
     from: u64,
     id: u64,
     next: u64,
-    /// None when all of it is there.
+    /// `None` once the last chunk is written.
     sink: Option<Box<dyn SnapshotSink>>,
 }
 
-/// What is to be done about a piece.
+/// The caller's next step after a chunk.
 pub(crate) enum PieceAction {
     /// Send this reply.
     Reply(SnapshotReply),
-    /// The whole is there: install it, then reply.
+    /// The snapshot is complete: install it, then reply.
     Complete(ReceivedSnapshot),
 }
 
@@ -43,7 +43,7 @@ impl SnapshotReceive {
         Self { store, transfer: None, lease: Arc::new(FileLease) }
     }
 
-    /// Takes a piece.
+    /// Handles a chunk. Duplicates of the previous chunk are acknowledged again.
     ///
     /// # Errors
     /// When the disk fails, the snapshot is damaged, or another is being installed: the transfer has to begin again.
@@ -70,7 +70,7 @@ impl SnapshotReceive {
             if piece.offset != 0 {
                 return Ok(PieceAction::Reply(SnapshotReply::Restart));
             }
-            // The one before is dropped first: both have the same file.
+            // The previous transfer is dropped first, because both use the same file.
             self.transfer = None;
             let sink = Some(self.store.receive()?);
             self.transfer = Some(Transfer { from, id: piece.transfer, next: 0, sink });
@@ -87,7 +87,7 @@ impl SnapshotReceive {
         } else if end != transfer.next {
             return Ok(PieceAction::Reply(SnapshotReply::Restart));
         }
-        // Else the reply to this piece was lost, and it came again.
+        // A duplicate, whose response was lost, also gets here.
         if !piece.last {
             return Ok(PieceAction::Reply(SnapshotReply::Continue(transfer.next)));
         }

@@ -1,8 +1,8 @@
 //! Sends a snapshot to a follower in chunks, each acknowledged before the next.
 //!
-//! Reading the state takes long and must not keep the leader's thread from its heartbeats, so a body
-//! of its own reads ahead by one piece. A piece without a reply is sent again; a follower that lost
-//! its place (it was restarted) makes the whole transfer begin again.
+//! Reading the state is slow and must not delay the leader's heartbeats, so a dedicated thread
+//! reads ahead. An unacknowledged chunk is resent. If the follower has lost its offset, for example
+//! in a restart, the transfer starts over.
 
 use std::io;
 use std::io::Read;
@@ -63,26 +63,26 @@ pub(super) async fn send(
     }
 }
 
-/// Sends a piece until it is acknowledged.
+/// Sends a chunk until it is acknowledged.
 ///
-/// Only a reply that did not come makes the next wait longer: attempts that failed at once, because
-/// there is no connection, say nothing about how long the follower takes. And no wait is so long
-/// that a single lost reply holds a follower up for minutes: the last piece, which is acknowledged
-/// when the whole is installed, is rather sent more often.
+/// Only a timeout increases the next timeout, because a connection failure says nothing about the
+/// follower's speed. The timeout is capped, so that one lost response cannot stall a follower for
+/// minutes. The last chunk is acknowledged only after the installation, and gets more retries
+/// instead.
 async fn send_piece(target: &Target, piece: SnapshotPiece) -> Result<SnapshotReply, Failure> {
-    let patience_ms = if piece.last {
+    let total_timeout_ms = if piece.last {
         limits::SNAPSHOT_INSTALL_TIMEOUT_MS
     } else {
         limits::SNAPSHOT_PIECE_TIMEOUT_MS
     };
-    let patience = Duration::from_millis(patience_ms);
+    let total_timeout = Duration::from_millis(total_timeout_ms);
     let request = Request::Snapshot(piece)
         .encode()
         .map_err(|error| StreamingError::Network(NetworkError::new(&error)))?;
     let (mut failures, mut silences, mut waited) = (0, 0, Duration::ZERO);
     loop {
-        // A piece may be lost, and the first ones are rarely slow: they are sent again soon. What
-        // came twice is taken once.
+        // The first timeout is short, because a chunk is more often lost than slow. The follower
+        // ignores duplicates.
         let timeout = reply_timeout(silences);
         let sent = Instant::now();
         let error = match target.send(request.clone(), timeout).await {
@@ -96,7 +96,7 @@ async fn send_piece(target: &Target, piece: SnapshotPiece) -> Result<SnapshotRep
             silences += 1;
             waited += timeout;
         }
-        if failures >= limits::SNAPSHOT_PIECE_ATTEMPTS || waited >= patience {
+        if failures >= limits::SNAPSHOT_PIECE_ATTEMPTS || waited >= total_timeout {
             return Err(error.into());
         }
         tracing::debug!(%error, failures, silences, "no response to a snapshot chunk; retrying");
@@ -105,14 +105,14 @@ async fn send_piece(target: &Target, piece: SnapshotPiece) -> Result<SnapshotRep
     }
 }
 
-/// How long a reply is waited for after so many that did not come.
+/// The response timeout after this many timeouts.
 fn reply_timeout(silences: u32) -> Duration {
     let growth = 1_u64.checked_shl(2 * silences).unwrap_or(u64::MAX);
     let timeout_ms = skep_env::knob!(limits::SNAPSHOT_REPLY_FIRST_MS).saturating_mul(growth);
     Duration::from_millis(timeout_ms.min(limits::SNAPSHOT_PIECE_TIMEOUT_MS))
 }
 
-/// Reads the snapshot piece by piece, for as long as somebody takes them.
+/// Reads the snapshot in chunks, until it ends or the receiver is dropped.
 async fn read_pieces(open: OpenSnapshot, pieces: mpsc::Sender<io::Result<Bytes>>) {
     let mut reader = match open() {
         Ok(reader) => reader,
@@ -137,7 +137,7 @@ async fn read_pieces(open: OpenSnapshot, pieces: mpsc::Sender<io::Result<Bytes>>
     }
 }
 
-/// A whole piece, or what is left.
+/// Reads a full chunk, or the remainder.
 fn read_piece(reader: &mut dyn Read) -> io::Result<Bytes> {
     let mut piece = vec![0; skep_env::knob!(limits::SNAPSHOT_PIECE_BYTES)];
     let mut filled = 0;
@@ -166,7 +166,7 @@ mod tests {
     use crate::replica::network::Network;
     use crate::replica::types::new_vote;
 
-    /// What becomes of one attempt to send something.
+    /// The outcome of one request.
     #[derive(Clone, Copy)]
     enum Fate {
         Unconnected,
@@ -174,7 +174,7 @@ mod tests {
         Done,
     }
 
-    /// A follower with a given fate for each attempt, the last one for all that follow.
+    /// A follower with a scripted outcome for each request; the last outcome repeats.
     #[derive(Clone)]
     struct Follower {
         fates: Vec<Fate>,
@@ -208,7 +208,7 @@ mod tests {
         }
     }
 
-    /// Sends a piece; says whether it was acknowledged, and how long each reply was waited for.
+    /// Sends a chunk; returns whether it was acknowledged, and the timeout of each attempt.
     async fn send(last: bool, fates: &[Fate]) -> (bool, Vec<u128>) {
         let follower = Follower { fates: fates.to_vec(), timeouts_ms: Arc::default() };
         let network = Network {

@@ -21,7 +21,7 @@ use crate::replica::proposals::Refusals;
 use crate::replica::types;
 use crate::replica::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
-/// The state of a partition as of its last checkpoint, for replicas that are too far behind.
+/// Snapshots of a partition: its last checkpoint, for replicas that are too far behind.
 pub trait SnapshotStore: Send + Sync {
     /// The last checkpoint, if there is one, unchanged by later ones.
     ///
@@ -39,7 +39,7 @@ pub trait SnapshotStore: Send + Sync {
     /// Receives a whole snapshot from a reader.
     ///
     /// # Errors
-    /// When it cannot be read or is no whole snapshot, or the disk fails.
+    /// When the snapshot is unreadable or incomplete, or the disk fails.
     fn receive_from(&self, reader: &mut dyn Read) -> io::Result<()> {
         let (mut sink, mut piece) = (self.receive()?, vec![0; limits::SNAPSHOT_PIECE_BYTES]);
         while let length @ 1.. = reader.read(&mut piece)? {
@@ -48,26 +48,26 @@ pub trait SnapshotStore: Send + Sync {
         sink.finish()
     }
 
-    /// Replaces the state by the one that was received last. When a crash interrupts it, the store
-    /// does it again before anybody reads.
+    /// Replaces the state with the last received snapshot. After a crash, the store repeats an
+    /// interrupted installation before it serves reads.
     ///
     /// # Errors
     /// When the bytes are no snapshot, or the store cannot be written.
     fn install(&self) -> io::Result<()>;
 }
 
-/// Takes the pieces of a snapshot, in order.
+/// Receives the chunks of a snapshot, in order.
 pub trait SnapshotSink: Send {
-    /// The next piece.
+    /// Appends a chunk.
     ///
     /// # Errors
     /// When the disk fails.
     fn push(&mut self, piece: &[u8]) -> io::Result<()>;
 
-    /// There are no more: checks the whole and keeps it for [`SnapshotStore::install`].
+    /// Verifies the complete snapshot and keeps it for [`SnapshotStore::install`].
     ///
     /// # Errors
-    /// When it is no whole snapshot, or the disk fails. Nothing is left then.
+    /// When the snapshot is incomplete or the disk fails. The received data is then discarded.
     fn finish(self: Box<Self>) -> io::Result<()>;
 }
 
@@ -84,9 +84,9 @@ impl SnapshotSink for SnapshotReceiver {
 /// Begins to read a snapshot.
 pub type OpenSnapshot = Box<dyn FnOnce() -> io::Result<Box<dyn Read + Send>> + Send>;
 
-/// A checkpoint that stays as it is while this is held; do not hold it for long.
+/// A consistent view of a checkpoint. It pins the checkpoint, so do not hold it for long.
 pub struct CheckpointView {
-    /// What [`crate::replication::Replication::checkpoint_meta`] gave for it.
+    /// Its [`crate::replication::Replication::checkpoint_meta`].
     pub replication_meta: Vec<u8>,
     /// Its bytes in the snapshot format of `skep-storage`. Costs nothing until it is called: most
     /// snapshots only allow a purge and are never read.
@@ -99,8 +99,7 @@ impl std::fmt::Debug for CheckpointView {
     }
 }
 
-/// What openraft passes around as a snapshot: the last checkpoint of this node, or what the store
-/// has received.
+/// openraft's snapshot data: a handle to the last local checkpoint, or to a received snapshot.
 pub(crate) struct StateSnapshot {
     open: Mutex<Option<OpenSnapshot>>,
     _lease: Option<Arc<FileLease>>,
@@ -114,19 +113,19 @@ impl StateSnapshot {
         Self { open: Mutex::new(Some(open)), _lease: None }
     }
 
-    /// The one that was received and not installed.
+    /// The snapshot that the store has received but not installed.
     pub(crate) fn received(lease: Arc<FileLease>) -> Self {
         Self { open: Mutex::new(None), _lease: Some(lease) }
     }
 
-    /// Its bytes; once.
+    /// Takes the reader. Fails the second time, and for a received snapshot.
     pub(crate) fn open(&self) -> io::Result<OpenSnapshot> {
         let open = self.open.lock().take();
         open.ok_or_else(|| io::Error::other("the snapshot was already consumed"))
     }
 }
 
-/// The last checkpoint as openraft wants it.
+/// The last checkpoint as an openraft snapshot.
 fn current_snapshot(store: &dyn SnapshotStore) -> io::Result<Option<StateSnapshotOf>> {
     let Some(view) = store.view()? else { return Ok(None) };
     let meta: CheckpointMeta = serde_json::from_slice(&view.replication_meta)?;
@@ -147,8 +146,8 @@ pub(crate) struct StateMachine {
 }
 
 impl StateMachine {
-    /// Replaces the state in the store, when there is space for it. Until it is whole nobody may
-    /// read it.
+    /// Installs the received snapshot, and retries while the disk is full. Events are paused
+    /// meanwhile, so that the partition does not read a partial state.
     async fn install(&self) -> io::Result<()> {
         self.events.hold(true);
         let result = loop {
@@ -164,7 +163,7 @@ impl StateMachine {
         result
     }
 
-    /// Tells the partition about a committed entry; says whether it has to be replayed there.
+    /// Delivers a committed entry to the partition; returns whether the partition must replay it.
     fn commit(&self, entry: Entry) -> bool {
         let _guard = self.events.fail_on_panic();
         let id = types::entry_id(&entry.log_id);
@@ -180,7 +179,7 @@ impl StateMachine {
         let mut leads = false;
         match entry.payload {
             EntryPayload::Blank => {
-                // The first entry of a term: everything of earlier terms came before it.
+                // The no-op that starts a term: all entries of earlier terms have been delivered.
                 leads = self.hard.own_term(self.node_id) == Some(id.term);
                 applied.take_other(id);
             }
@@ -279,7 +278,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-/// Names the last checkpoint as the snapshot: the work was done when it was written.
+/// Returns the last checkpoint as the snapshot, so building one costs nothing.
 pub(crate) struct Builder {
     snapshots: Arc<dyn SnapshotStore>,
 }

@@ -13,22 +13,21 @@ use crate::replica::types::{LogId, TypeConfig};
 pub struct ReplicaStatus {
     /// The newest term.
     pub term: u64,
-    /// Who leads it, as far as is known.
+    /// Its leader, if known.
     pub leader: Option<u64>,
-    /// This node was elected in the term. It begins to process a little later.
+    /// This node is the leader. It starts processing once its first entry is committed.
     pub is_leader: bool,
-    /// The nodes that vote.
+    /// The voters; during joint consensus, those of all voter sets.
     pub voters: BTreeSet<u64>,
-    /// The nodes that only follow.
+    /// The non-voting members.
     pub learners: BTreeSet<u64>,
-    /// A change of the voters has begun and not ended.
+    /// The membership is uncommitted or joint.
     pub is_changing: bool,
     /// The last entry of the log.
     pub last_index: Option<u64>,
     /// The last entry that was applied.
     pub applied_index: Option<u64>,
-    /// Entries that each other member lacks, without members that have not been heard of lately; only
-    /// a leader knows.
+    /// Replication lag in entries, for each peer that has responded recently. Empty on followers.
     pub lag: BTreeMap<u64, u64>,
 }
 

@@ -1,4 +1,4 @@
-//! Reads the log of a replica that does not run.
+//! Reads the log of a stopped replica.
 
 use std::io;
 
@@ -22,7 +22,7 @@ impl StoppedLog {
         Ok(Self { hard: HardStateStore::open(stream.clone())?.read(), stream })
     }
 
-    /// The replica has lost its data once, and may lack entries that it had acknowledged.
+    /// Whether it is still recovering from a disk loss, and may lack entries that it acknowledged.
     pub fn is_recovering(&self) -> bool {
         self.hard.recovering
     }

@@ -1,4 +1,4 @@
-//! Appends to a follower that a test plays.
+//! Pipelined appends to a mock follower.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -59,7 +59,7 @@ impl Follower {
         self.0.lock().len()
     }
 
-    /// Answers the request at this place.
+    /// Answers the request at this position in the queue.
     fn reply(&self, at: usize, reply: Result<Reply, PeerError>) {
         let sent = self.0.lock().remove(at).unwrap();
         assert!(Request::decode(sent.request).is_ok());
@@ -67,7 +67,7 @@ impl Follower {
     }
 }
 
-/// One append for each index from 0, of so many bytes.
+/// One append of this size for each index from 0.
 fn appends(bytes: usize) -> impl futures::Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin {
     let append = move |index: u64| {
         let batch = Batch::new(1, index + 1, Bytes::from(vec![0; bytes]));
@@ -94,7 +94,7 @@ async fn appends_are_sent_without_waiting_up_to_the_window() {
     let mut replies = Box::pin(pipeline(follower.target(), appends(10)));
     assert!(replies.next().now_or_never().is_none());
     assert_eq!(follower.sent(), limits::RAFT_WINDOW_REQUESTS);
-    // The replies come in any order, and are handed over in that of the appends.
+    // Responses arrive in any order, and are yielded in request order.
     follower.reply(1, success());
     assert!(replies.next().now_or_never().is_none());
     follower.reply(0, success());

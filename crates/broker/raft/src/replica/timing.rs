@@ -1,14 +1,14 @@
 //! Election and heartbeat timing, and openraft's configuration.
 //!
-//! What openraft really does: a follower that hears from its leader grants no vote and asks for none
-//! for `election_timeout_max` (the lease); it asks for votes when, after the lease, a random time
-//! between `election_timeout_min` and `election_timeout_max` has passed. So without further hints
-//! a silent leader is replaced after `max + min .. 2 * max` milliseconds. The leader itself takes no
-//! proposals when no quorum has acknowledged anything for `election_timeout_max`.
+//! After each append from its leader, an openraft follower neither grants nor requests votes for
+//! `election_timeout_max` (the leader lease). A restart renews that lease. After the lease it waits
+//! a random time between `election_timeout_min` and `election_timeout_max`, and campaigns. So an
+//! unresponsive leader is replaced after `max + min .. 2 * max`. The leader rejects proposals when
+//! no quorum has acknowledged it for `election_timeout_max`.
 //!
-//! A leader whose process ends is noticed at once by its broken connections, which lifts the lease
-//! (`campaign`), so these times are for machines and networks that fall silent. Operators set them
-//! ([`RaftTimeouts`]). A slow disk does not count as silence: see `heartbeats` and `election_hold`.
+//! A crashed leader process is detected at once by its broken connections (`campaign`), so these
+//! timeouts apply to machine and network failures. Operators set them ([`RaftTimeouts`]). A slow
+//! disk does not count as a failure: see `heartbeats` and `election_hold`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,40 +55,40 @@ impl RaftTimeouts {
     }
 }
 
-/// Pause between two attempts to be elected while a leader is known to be lost, in milliseconds.
-/// Others may learn of it a little later, and refuse until then.
+/// Interval between pre-votes after the leader disconnected, in milliseconds. Peers may notice the
+/// disconnect slightly later, and reject pre-votes until then.
 pub(crate) const CAMPAIGN_PAUSE_MS: u64 = 20;
 
-/// Head start of each member over the one with the next lower priority, in milliseconds: an
-/// election with its flushes, so that members seldom compete.
+/// Campaign delay per priority rank, in milliseconds: one election with its flushes, so that split
+/// votes are rare.
 pub(crate) const CAMPAIGN_STEP_MS: u64 = 60;
 
-/// How long a member tries to be elected after the loss of the leader, in milliseconds; after that
-/// the election timeouts are at work.
+/// Duration of a fast campaign, in milliseconds; afterwards the election timeouts apply.
 pub(crate) const CAMPAIGN_MS: u64 = 1_000;
 
-/// Longest time in which a node that is to lead has to catch up, in milliseconds.
+/// Time for a transfer target or a new voter to catch up, in milliseconds.
 pub(crate) const TRANSFER_CATCH_UP_MS: u64 = 10_000;
 
-/// Entries that a node may lack when the leader begins to hand over: it gets them meanwhile.
+/// Lag in entries at which a leadership transfer may start; the target gets the rest meanwhile.
 pub(crate) const TRANSFER_LAG_MAX: u64 = 64;
 
-/// Pause between two rounds of questions of a node without data, in milliseconds.
+/// Interval between rounds of probes, in milliseconds.
 pub(crate) const PROBE_PAUSE_MS: u64 = 50;
 
-/// How long a new group with a quorum waits for members that do not respond, in milliseconds: a few probes of a machine
-/// that starts many at once.
+/// How long a new group with a quorum waits for unresponsive members, in milliseconds: a few probes
+/// on a machine that starts many replicas at once.
 pub(crate) const BEGIN_ALL_MS: u64 = 500;
 
-/// How long a node without data waits for the answers of all others before the answers of enough of
-/// them decide, in milliseconds.
+/// How long an empty node waits for all peers to respond before a sufficient subset decides, in
+/// milliseconds.
 pub(crate) const PROBE_ALL_MS: u64 = 2_000;
 
-/// Longest wait for openraft to learn of a checkpoint, in milliseconds: it reads its meta data.
+/// Timeout for openraft to register a checkpoint as its snapshot, in milliseconds; it only reads
+/// the metadata.
 pub(crate) const PURGE_WAIT_MS: u64 = 5_000;
 
-/// Shortest time between two looks at what openraft tells about itself, in milliseconds: it changes
-/// with every entry.
+/// Minimum interval between reads of openraft's metrics, in milliseconds: they change with every
+/// entry.
 pub(crate) const STATUS_PAUSE_MS: u64 = 50;
 
 /// openraft's settings.
@@ -115,7 +115,7 @@ pub(crate) fn config(
         enable_tick: false,
         // A replica campaigns only once `admission` lets it vote.
         enable_elect: false,
-        // It would campaign before that, too.
+        // A restarted leader would otherwise campaign at once, regardless of `enable_elect`.
         enable_leader_restore: Some(false),
         ..Config::default()
     };

@@ -1,8 +1,8 @@
 //! Leadership transfer.
 //!
-//! Leadership is handed to another member, with as short a gap as possible: the other one is caught
-//! up and may vote before the leader pauses, what the leader has proposed is committed and answered before it
-//! gives way, and the other one needs no timeout to be elected.
+//! Three things keep the unavailability short. The target has nearly caught up, and may vote,
+//! before the leader pauses. The leader commits its pending proposals before it transfers. The
+//! target then campaigns without waiting for an election timeout.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -70,7 +70,7 @@ impl Core {
         Err(ReplicationError(format!("node {to} was not elected in time")))
     }
 
-    /// Waits until the partition proposes nothing any more and everything it proposed is committed.
+    /// Waits until the partition has paused and all its proposals are applied.
     async fn settle(&self, term: u64) {
         self.events.wait_until_empty().await;
         loop {
@@ -88,7 +88,7 @@ impl Core {
         }
     }
 
-    /// Looks until it is so; false when it takes too long.
+    /// Polls the status until the condition holds; false on timeout.
     async fn wait_for(&self, limit: Duration, is_so: impl Fn(&ReplicaStatus) -> bool) -> bool {
         let looking = async {
             while !is_so(&self.look()) {

@@ -10,21 +10,21 @@ use skep_protocol::EntryId;
 use crate::replica::proposals::Proposal;
 use crate::replica::runtime::Runtime;
 
-/// What a Raft entry of ours carries.
+/// The payload of a normal Raft entry.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Batch {
-    /// Term in which it was decided. An entry that was decided in one term and appended in a later
-    /// one stands on state that may not exist: every replica skips it.
+    /// The term in which it was proposed. If it is appended in a later term, it depends on state
+    /// that may have been discarded, so every replica skips it.
     pub(crate) term: u64,
-    /// Number of the batch among those of its term, from 1. A batch that does not follow the one
-    /// before stands on state that may not exist either (openraft refuses proposals while the
-    /// leader's lease has expired, and may take later ones): every replica skips it. 0 in logs of
-    /// releases that did not count.
+    /// Its sequence number in that term, from 1; 0 in logs of releases without sequence numbers.
+    /// Every replica skips a batch after a gap, because it depends on a missing one. Gaps arise
+    /// because openraft refuses proposals while the leader lease is expired, and may accept later
+    /// ones.
     pub(crate) sequence: u64,
-    /// Entries of the engine.
+    /// The engine's encoded records.
     #[serde(serialize_with = "serialize_bytes", deserialize_with = "deserialize_bytes")]
     pub(crate) bytes: Bytes,
-    /// The bytes of the whole entry as they were read, so that they are never made twice.
+    /// The encoded entry as it was read, cached to avoid encoding it again.
     #[serde(skip)]
     encoded: Option<Bytes>,
 }
@@ -63,7 +63,7 @@ impl fmt::Display for Batch {
     }
 }
 
-/// Raft as Skep uses it: standard terms, nodes by number, batches as data.
+/// openraft's type configuration: one leader per term, numeric node ids, batches as payload.
 #[derive(Debug, Clone, Copy, Default, Eq, PartialEq, Ord, PartialOrd)]
 pub(crate) struct TypeConfig;
 
@@ -105,7 +105,7 @@ const KIND_MEMBERSHIP: u8 = 2;
 
 const KIND_COUNTED_BATCH: u8 = 3;
 
-/// Bytes before the records of a counted batch.
+/// Header size of a batch with a sequence number.
 const BATCH_HEADER_BYTES: usize = 25;
 
 type Term = openraft::vote::leader_id_std::CommittedLeaderId<u64>;
@@ -115,12 +115,12 @@ pub(crate) fn new_log_id(term: u64, index: u64) -> LogId {
     LogId::new(Term::new(term), index)
 }
 
-/// Place of a log id in our words.
+/// Converts openraft's log id to Skep's.
 pub(crate) fn entry_id(log_id: &LogId) -> EntryId {
     EntryId { term: **log_id.committed_leader_id(), index: log_id.index() }
 }
 
-/// Our place as a log id.
+/// Converts Skep's entry id to openraft's.
 pub(crate) fn log_id(entry: EntryId) -> LogId {
     new_log_id(entry.term, entry.index)
 }
@@ -130,9 +130,9 @@ pub(crate) fn new_vote(term: u64, node_id: u64, committed: bool) -> Vote {
     Vote { leader_id: LeaderId { term, voted_for: node_id }, committed }
 }
 
-/// Bytes of an entry in the journal and on the wire: kind u8, term u64, then for a batch the term of
-/// its decision u64, its number in that term u64 and its records, for a membership JSON.
-/// Little-endian; the index and checksum are the journal's. Kind 1 is a batch without a number.
+/// Encodes an entry for the journal and the wire, little-endian: kind u8, term u64, payload. A
+/// batch is its proposal term u64, its sequence number u64 (absent in kind 1) and its records. A
+/// membership is JSON. The journal stores the index and the checksum.
 pub(crate) fn encode(entry: &Entry) -> io::Result<Bytes> {
     let term = **entry.log_id.committed_leader_id();
     let mut out;
@@ -163,7 +163,7 @@ pub(crate) fn encode(entry: &Entry) -> io::Result<Bytes> {
     Ok(Bytes::from(out))
 }
 
-/// The entry that these bytes are; a batch is not copied.
+/// Decodes an entry without copying its batch.
 pub(crate) fn decode(index: u64, mut bytes: Bytes) -> io::Result<Entry> {
     let damaged = |what: String| {
         io::Error::new(

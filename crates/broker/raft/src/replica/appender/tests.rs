@@ -1,4 +1,4 @@
-//! Appends that wait for space, and what happens to them meanwhile.
+//! Appends that stall on a full disk.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ struct OnDisk {
 impl OnDisk {
     fn new() -> Self {
         let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
-        // Small, so that an append of several entries is written in several pieces.
+        // Small segments split an append of several entries into several writes.
         let options = JournalOptions { segment_bytes: 64 * 1024, ..JournalOptions::default() };
         let (journal, _) =
             Journal::open(Arc::new(disk.clone()), Path::new("/journal"), options).unwrap();
@@ -43,7 +43,7 @@ impl OnDisk {
         flushed
     }
 
-    /// Until an append has found no space.
+    /// Waits until an append has stalled.
     async fn is_full(&self) {
         while !matches!(self.events.pop(), Some(ReplicationEvent::Stalled(Some(_)))) {
             tokio::task::yield_now().await;
@@ -64,7 +64,7 @@ async fn entries_that_were_purged_while_they_waited_are_done() {
     let waits = on.append(1, 1, 10);
     let later = on.append(2, 2, 10);
     on.is_full().await;
-    // Others made them durable, and a checkpoint holds them: only the last one is still wanted.
+    // Other replicas committed them, and a checkpoint covers all but the last entry.
     on.stream.purge_to(2);
     on.empty();
     waits.await.unwrap().unwrap();

@@ -1,4 +1,4 @@
-//! Majorities of all sizes, and groups that change their members as a model.
+//! Quorum intersection for all group sizes, and a randomised model of membership changes.
 
 use rand::rngs::SmallRng;
 use rand::{Rng, SeedableRng};
@@ -26,7 +26,7 @@ fn subsets(size: usize) -> impl Iterator<Item = u32> {
 fn every_majority_has_one_who_answers_and_no_answer_more_is_asked_for() {
     for size in 1..=7_usize {
         let majorities = || subsets(size).filter(|set| set.count_ones() as usize > size / 2);
-        // One who is no voter: every majority. One who is: those with it.
+        // A non-voter must intersect every majority, a voter only those that contain it.
         for me in [0, 1] {
             let is_hit = |heard: u32| {
                 let mine = |set: &u32| me == 0 || set & me != 0;
@@ -36,55 +36,58 @@ fn every_majority_has_one_who_answers_and_no_answer_more_is_asked_for() {
                 let some = move |set: &u32| set & me == 0 && set.count_ones() as usize == count;
                 subsets(size).filter(some)
             };
-            assert!(heard(fewest(size)).all(is_hit), "{size} {me}");
-            assert!(!heard(fewest(size) - 1).any(is_hit), "{size} {me}");
+            assert!(heard(responses_needed(size)).all(is_hit), "{size} {me}");
+            assert!(!heard(responses_needed(size) - 1).any(is_hit), "{size} {me}");
         }
         assert_eq!(heard_of_all(size), size > 1, "all others are enough, but not nobody");
-        assert!(fewest(size) <= size / 2 + 1, "a group that can elect a leader is enough");
+        assert!(
+            responses_needed(size) <= size / 2 + 1,
+            "a group that can elect a leader is enough"
+        );
     }
 }
 
 /// Whether the answers of all others of a group are enough.
 fn heard_of_all(size: usize) -> bool {
-    let mut promises = VoteRecovery::of(1);
+    let mut recovery = VoteRecovery::of(1);
     let group = [(1..=size as u64).collect()];
     for node in 2..=size.max(2) as u64 {
-        promises.add_reply(node, standing(1, (1, 1), &group));
+        recovery.add_reply(node, standing(1, (1, 1), &group));
     }
-    promises.vote().is_some()
+    recovery.vote().is_some()
 }
 
 #[test]
 fn a_member_that_has_left_is_not_waited_for() {
-    let mut promises = VoteRecovery::of(2);
-    // At the beginning they were 1, 2 and 3; 1 has left and 4 has come.
-    promises.add_reply(3, standing(7, (7, 90), &[[2, 3, 4].into()]));
-    assert_eq!(promises.vote(), None);
-    assert_eq!(promises.missing(), [4].into());
-    promises.add_reply(4, standing(6, (5, 80), &[[1, 2, 3].into(), [2, 3, 4].into()]));
-    assert_eq!(promises.vote(), Some(new_vote(7, 1, true)));
+    let mut recovery = VoteRecovery::of(2);
+    // The initial voters were 1, 2 and 3; then 4 replaced 1.
+    recovery.add_reply(3, standing(7, (7, 90), &[[2, 3, 4].into()]));
+    assert_eq!(recovery.vote(), None);
+    assert_eq!(recovery.missing(), [4].into());
+    recovery.add_reply(4, standing(6, (5, 80), &[[1, 2, 3].into(), [2, 3, 4].into()]));
+    assert_eq!(recovery.vote(), Some(new_vote(7, 1, true)));
 }
 
 #[test]
 fn what_the_newest_log_says_counts_and_both_sides_of_a_change() {
-    let mut promises = VoteRecovery::of(1);
-    promises.add_reply(2, standing(3, (3, 10), &[[1, 2].into()]));
-    assert!(promises.vote().is_some());
-    promises.add_reply(3, standing(5, (4, 5), &[[1, 2].into(), [1, 3, 4].into()]));
-    assert_eq!(promises.vote(), None, "the log of the other is longer, and older");
-    assert_eq!(promises.named().collect::<Set>(), [1, 2, 3, 4].into());
-    promises.add_reply(4, standing(4, (4, 5), &[[1, 3, 4].into()]));
-    assert_eq!(promises.vote(), Some(new_vote(5, 1, true)));
+    let mut recovery = VoteRecovery::of(1);
+    recovery.add_reply(2, standing(3, (3, 10), &[[1, 2].into()]));
+    assert!(recovery.vote().is_some());
+    recovery.add_reply(3, standing(5, (4, 5), &[[1, 2].into(), [1, 3, 4].into()]));
+    assert_eq!(recovery.vote(), None, "the log of the other is longer, and older");
+    assert_eq!(recovery.named().collect::<Set>(), [1, 2, 3, 4].into());
+    recovery.add_reply(4, standing(4, (4, 5), &[[1, 3, 4].into()]));
+    assert_eq!(recovery.vote(), Some(new_vote(5, 1, true)));
 }
 
 #[test]
 fn a_pair_is_confirmed_only_by_the_configuration_and_the_member_that_left() {
     let recovers = |configured: &[u64], left: &[u64]| {
-        let mut promises = VoteRecovery::of(1);
-        promises.add_reply(2, standing(3, (3, 10), &[[1, 2].into(), [1, 2, 3].into()]));
-        promises
+        let mut recovery = VoteRecovery::of(1);
+        recovery.add_reply(2, standing(3, (3, 10), &[[1, 2].into(), [1, 2, 3].into()]));
+        recovery
             .confirm_pair(&configured.iter().copied().collect(), &left.iter().copied().collect());
-        promises.vote().is_some() && promises.helps().is_some()
+        recovery.vote().is_some() && recovery.helps().is_some()
     };
     assert!(recovers(&[2], &[3]));
     assert!(!recovers(&[2], &[]) && !recovers(&[2, 3], &[3]) && !recovers(&[2, 4], &[3]));
@@ -94,11 +97,11 @@ fn a_pair_is_confirmed_only_by_the_configuration_and_the_member_that_left() {
 fn only_the_other_one_of_two_is_helped() {
     let two: Set = [1, 2].into();
     let helps = |answers: &[(u64, VoteAndMembership)]| {
-        let mut promises = VoteRecovery::of(1);
+        let mut recovery = VoteRecovery::of(1);
         for (node, standing) in answers {
-            promises.add_reply(*node, standing.clone());
+            recovery.add_reply(*node, standing.clone());
         }
-        promises.helps()
+        recovery.helps()
     };
     let other = (2, standing(3, (3, 10), std::slice::from_ref(&two)));
     assert_eq!(helps(std::slice::from_ref(&other)), Some(new_log_id(3, 10)));
@@ -118,13 +121,13 @@ fn only_the_other_one_of_two_is_helped() {
 
 #[test]
 fn who_recovers_and_who_is_empty_says_nothing() {
-    let mut promises = VoteRecovery::of(1);
+    let mut recovery = VoteRecovery::of(1);
     let group: [Set; 1] = [[1, 2, 3].into()];
-    promises.add_reply(2, VoteAndMembership { votes: false, ..standing(9, (9, 9), &group) });
-    promises.add_reply(3, VoteAndMembership { last_log_id: None, ..standing(2, (0, 0), &[]) });
-    assert_eq!((promises.vote(), promises.missing()), (None, Set::new()));
-    promises.add_reply(2, standing(9, (9, 9), &group));
-    assert_eq!(promises.vote(), Some(new_vote(9, 1, true)), "an empty log is none of a lost one");
+    recovery.add_reply(2, VoteAndMembership { votes: false, ..standing(9, (9, 9), &group) });
+    recovery.add_reply(3, VoteAndMembership { last_log_id: None, ..standing(2, (0, 0), &[]) });
+    assert_eq!((recovery.vote(), recovery.missing()), (None, Set::new()));
+    recovery.add_reply(2, standing(9, (9, 9), &group));
+    assert_eq!(recovery.vote(), Some(new_vote(9, 1, true)), "an empty log is none of a lost one");
 }
 
 /// An entry of the model: its term, and the sets of voters when it is a membership.
@@ -141,7 +144,7 @@ impl Node {
         (self.log.last().map_or(0, |entry| entry.0), self.log.len())
     }
 
-    /// The places of the last membership and of the one before.
+    /// The indexes of the last two memberships.
     fn memberships(&self) -> (usize, Option<usize>) {
         let mut places = (0..self.log.len()).rev().filter(|at| self.log[*at].1.is_some());
         (places.next().unwrap(), places.next())
@@ -161,14 +164,14 @@ const LOSER: u64 = 1;
 
 const NODES: u64 = 6;
 
-/// Raft without a network: what is asked is answered at once, or never.
+/// Raft without a network: each request is answered at once, or never.
 struct Model {
     random: SmallRng,
     nodes: BTreeMap<u64, Node>,
     /// Leaders by term, with the length of the log that each node has acknowledged.
     leaders: BTreeMap<u64, (u64, BTreeMap<u64, usize>)>,
     committed: usize,
-    /// The newest term in which the loser has helped a leader.
+    /// The highest term in which `LOSER` voted for a leader or acknowledged its entries.
     helped: u64,
     is_lost: bool,
 }
@@ -236,14 +239,14 @@ impl Model {
             assert!(log.len() > self.committed, "what is committed stays");
             let acknowledged = BTreeMap::from([(id, log.len())]);
             assert!(self.leaders.insert(term, (id, acknowledged)).is_none(), "one in a term");
-            // What it did alone nobody else can know.
+            // No peer can know of an election that it won alone.
             if granted.contains(&LOSER) && granted.len() > 1 {
                 self.helped = self.helped.max(term);
             }
         }
     }
 
-    /// What openraft does: half of a change, when the half before it is committed.
+    /// One step of joint consensus, if the previous step is committed.
     fn change(&mut self, id: u64, term: u64) {
         let all: Vec<u64> = (1..=NODES).collect();
         let is_one = self.random.random_bool(0.7);
@@ -300,7 +303,7 @@ impl Model {
         (1..=log.len()).rev().find(is_committed).unwrap_or(0)
     }
 
-    /// What a node answers. It knows what is committed from nobody but itself.
+    /// A node's response. In this model only a leader knows what is committed.
     fn standing(&self, id: u64) -> VoteAndMembership {
         let node = &self.nodes[&id];
         if node.log.is_empty() {
@@ -339,24 +342,25 @@ fn none_is_forgotten(seeds: std::ops::Range<u64>) {
         }
         model.is_lost = true;
         helped += u64::from(model.helped > 0);
-        let mut promises = VoteRecovery::of(LOSER);
+        let mut recovery = VoteRecovery::of(LOSER);
         let mut silent: Vec<u64> = (1..=NODES).filter(|node| *node != LOSER).collect();
         let found = loop {
-            if let Some(vote) = promises.vote() {
+            if let Some(vote) = recovery.vote() {
                 break vote;
             }
-            // The group goes on without it between the answers.
+            // The group makes progress between the responses.
             for _ in 0..model.random.random_range(0..5) {
                 model.act();
             }
             if silent.is_empty() {
-                // All have answered: those whose log is the newest name nobody else.
-                let sets = promises.voters().unwrap_or_default();
+                // All nodes have responded, so only an empty log or a sole voter can block
+                // recovery.
+                let sets = recovery.voters().unwrap_or_default();
                 assert!(sets.is_empty() || sets.contains(&[LOSER].into()), "{seed}: {sets:?}");
                 break new_vote(model.helped, 1, true);
             }
             let next = silent.swap_remove(model.random.random_range(0..silent.len()));
-            promises.add_reply(next, model.standing(next));
+            recovery.add_reply(next, model.standing(next));
         };
         assert!(found.leader_id.term >= model.helped, "{seed}: {found} < {}", model.helped);
     }

@@ -1,11 +1,14 @@
 //! The wire format between replicas: version u8, kind u8, then the fields, little-endian.
 //!
-//! An optional field is a flag u8 and, when it is 1, the value. A log id is term u64, index u64. A
-//! vote is term u64, node u64, established u8. Entries are their bytes in the journal, each after its
-//! length u32; their indexes follow the previous entry without gaps. A set of nodes is their number
-//! u32 and then u64 each; sets are their number u32 and then each. Anything else is an error, never a
-//! panic: what arrives may be of another release, or damaged. A kind that a release does not know is
-//! refused by it, and the sender goes on without; so kinds are added, and those that exist stay.
+//! - Optional field: a flag u8, then the value if the flag is 1.
+//! - Log id: term u64, index u64.
+//! - Vote: term u64, node u64, committed u8.
+//! - Entries: each a length u32 and its journal encoding. Their indexes follow the previous log id.
+//! - Set of nodes: a count u32, then u64 each. List of sets: a count u32, then each set.
+//!
+//! Malformed input is an error, never a panic, because it may be damaged or from another release. A
+//! release refuses unknown kinds, and the sender continues without them. So kinds may be added, but
+//! never changed or removed.
 
 mod read;
 mod write;
@@ -24,12 +27,12 @@ use crate::replica::types::{LogId, TypeConfig, Vote};
 /// First byte of every message.
 const VERSION: u8 = 1;
 
-/// A message is not what this release understands.
+/// A message is malformed, or unknown to this release.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("cannot decode a Raft message: {0}")]
 pub(crate) struct WireError(pub(crate) String);
 
-/// What one replica asks of another.
+/// A request from one replica to another.
 #[derive(Clone, Debug)]
 pub(crate) enum Request {
     Append(AppendEntriesRequest<TypeConfig>),
@@ -37,35 +40,34 @@ pub(crate) enum Request {
     PreVote(VoteRequest<TypeConfig>),
     Transfer(TransferLeaderRequest<TypeConfig>),
     Snapshot(SnapshotPiece),
-    /// Whether the other belongs to a group that exists; a new replica asks before anything else.
+    /// Asks whether the peer's group exists; an empty replica sends this first.
     Probe,
-    /// What the other has promised, and to whom; for a replica that does not know what it has
-    /// promised itself. Releases before it was there refuse it.
+    /// Asks for the peer's vote and membership, for vote recovery. Older releases refuse it.
     Standing,
-    /// Committed entries that the other still has, for a reader; releases before it was there refuse it.
+    /// Asks for committed entries, for a log reader. Older releases refuse it.
     Log(LogRange),
 }
 
-/// A piece of the log that is asked for.
+/// A requested range of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LogRange {
     pub(crate) from: u64,
     pub(crate) to_exclusive: u64,
-    /// About so many, and one entry in any case.
+    /// The approximate size limit; it never excludes the first entry.
     pub(crate) bytes: u32,
 }
 
-/// A piece of a snapshot.
+/// A chunk of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SnapshotPiece {
     pub(crate) vote: Vote,
-    /// Tells one transfer from another of the same sender.
+    /// Distinguishes the transfers of one sender.
     pub(crate) transfer: u64,
-    /// Where in the snapshot it belongs.
+    /// The chunk's byte offset in the snapshot.
     pub(crate) offset: u64,
-    /// Nothing follows: install it.
+    /// This is the last chunk: install the snapshot.
     pub(crate) last: bool,
-    /// What the snapshot is, as JSON; only with the last piece.
+    /// The snapshot's metadata as JSON; only in the last chunk.
     pub(crate) meta: Bytes,
     pub(crate) data: Bytes,
 }
@@ -79,58 +81,58 @@ pub(crate) enum Reply {
     Snapshot(SnapshotReply),
     Probe(ProbeReply),
     Standing(VoteAndMembership),
-    /// Entries as they are in the journal, the first with this index; none when they are not there.
+    /// The first index, and the entries in their journal encoding; empty if the peer lacks them.
     Log(u64, Vec<Bytes>),
-    /// The other cannot do it now, for people to read.
+    /// The peer cannot serve the request now, for this human-readable reason.
     Refused(String),
 }
 
-/// What became of an append.
+/// The result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AppendReply {
-    /// All entries are durable there.
+    /// All entries are durable on the follower.
     Success,
-    /// The entry before them is not there.
+    /// The follower's log does not contain `prev_log_id`.
     Conflict,
-    /// A newer leader or candidate is known there.
+    /// The follower has a higher vote.
     HigherVote(Vote),
 }
 
-/// What became of a piece of a snapshot.
+/// The result of a snapshot chunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SnapshotReply {
-    /// It is there; the next one belongs here.
+    /// The chunk is written; the next one starts at this offset.
     Continue(u64),
-    /// It does not follow what is there: begin again.
+    /// The chunk is out of sequence: restart the transfer.
     Restart,
-    /// The transfer has ended: installed, or overruled by a higher vote.
+    /// The snapshot is installed, or was rejected because of a higher vote.
     Done(SnapshotResponse<TypeConfig>),
 }
 
-/// What a replica knows of its group.
+/// The response to [`Request::Probe`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ProbeReply {
     pub(crate) vote: Vote,
     pub(crate) last_index: Option<u64>,
-    /// It knows to which group it belongs, and takes part in it.
+    /// It has finished bootstrapping, and serves Raft requests.
     pub(crate) started: bool,
-    /// It may grant votes: it has lost nothing that it may have promised.
+    /// It may vote: it is neither bootstrapping nor recovering.
     pub(crate) votes: bool,
 }
 
-/// What a replica has promised, and the group that it knows of.
+/// The response to [`Request::Standing`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct VoteAndMembership {
     pub(crate) vote: Vote,
     pub(crate) last_log_id: Option<LogId>,
-    /// It may grant votes: it has lost nothing that it may have promised.
+    /// It may vote: it is neither bootstrapping nor recovering.
     pub(crate) votes: bool,
-    /// Each set of nodes of which a majority is needed: those of the last membership in its log and,
-    /// while it does not know that one to be committed, of the one before. Empty without any.
+    /// The voter sets of the last membership in its log and, unless that one is known to be
+    /// committed, of the previous one. Empty if it has no membership.
     pub(crate) voters: Vec<BTreeSet<u64>>,
 }
 
-/// What a message of a replica is for, as faults name it.
+/// Classifies a message for fault injection.
 pub fn message_kind(message: &[u8]) -> MessageKind {
     match message.get(1).copied() {
         Some(kind::VOTE | kind::PRE_VOTE | kind::TRANSFER | kind::PROBE | kind::STANDING) => {

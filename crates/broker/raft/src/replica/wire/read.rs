@@ -18,7 +18,7 @@ use crate::replica::wire::{
 };
 
 impl Request {
-    /// The request that these bytes are; entries and data are not copied.
+    /// Decodes a request without copying entries or snapshot data.
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let (kind, mut reader) = Reader::open(bytes)?;
         let request = match kind {
@@ -52,7 +52,6 @@ impl Request {
 }
 
 impl Reply {
-    /// The reply that these bytes are.
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let (kind, mut reader) = Reader::open(bytes)?;
         let reply = match kind {
@@ -109,11 +108,11 @@ fn too_short() -> WireError {
     WireError("it is truncated".to_owned())
 }
 
-/// Takes one field after the other.
+/// A cursor over the fields of a message.
 struct Reader(Bytes);
 
 impl Reader {
-    /// The kind of the message, and what follows.
+    /// Checks the version; returns the message kind and a cursor over its fields.
     fn open(bytes: Bytes) -> Result<(u8, Self), WireError> {
         let mut reader = Self(bytes);
         let version = reader.u8()?;
@@ -159,7 +158,7 @@ impl Reader {
         Ok(self.0.split_to(length))
     }
 
-    /// Nothing is made room for before it is there.
+    /// Does not preallocate, because the counts are untrusted.
     fn sets(&mut self) -> Result<Vec<BTreeSet<u64>>, WireError> {
         let sets = self.u32()?;
         (0..sets)
@@ -180,7 +179,8 @@ impl Reader {
 
     fn vote_request(&mut self) -> Result<VoteRequest<TypeConfig>, WireError> {
         let (vote, last_log_id, is_transfer) = (self.vote()?, self.log_id()?, self.flag()?);
-        // The target of a transfer campaigns in the term after its leader's. The inbox knows that leader.
+        // The target of a transfer campaigns in the term after its leader's. The inbox replaces
+        // `NOBODY` with that leader.
         let from = new_vote(vote.leader_id.term.saturating_sub(1), NOBODY, true);
         Ok(VoteRequest { vote, last_log_id, leadership_transfer_from: is_transfer.then_some(from) })
     }

@@ -15,11 +15,11 @@ use crate::replica::wire::{
     AppendReply, LogRange, Reply, Request, SnapshotReply, VERSION, VoteAndMembership,
 };
 
-/// Room for the fields of any message but its entries and data.
+/// Buffer capacity for any message, excluding entries and snapshot data.
 const FIELDS_BYTES: usize = 128;
 
 impl Request {
-    /// The bytes of this request.
+    /// Encodes this request.
     ///
     /// # Errors
     /// When a membership cannot be written as JSON.
@@ -59,7 +59,7 @@ impl Request {
     }
 }
 
-/// An append, in one allocation: entries that came from the journal are copied once.
+/// Encodes an append into one buffer; entries from the journal are copied once.
 pub(super) fn append_entries(request: &AppendEntriesRequest<TypeConfig>) -> io::Result<Bytes> {
     let entries = request.entries.iter().map(types::encode).collect::<io::Result<Vec<_>>>()?;
     let length: usize = entries.iter().map(|entry| entry.len() + 4).sum();
@@ -77,7 +77,6 @@ pub(super) fn append_entries(request: &AppendEntriesRequest<TypeConfig>) -> io::
 }
 
 impl Reply {
-    /// The bytes of this reply.
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(FIELDS_BYTES);
         out.put_u8(VERSION);
