@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use futures::future::{BoxFuture, OptionFuture};
 use futures::{FutureExt, Stream, StreamExt};
 use openraft::errors::{NetworkError, RPCError, Unreachable};
-use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
+use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
 
 use crate::limits;
 use crate::replica::commit_notices::CommitNotices;
@@ -17,7 +17,7 @@ use crate::replica::network::{Target, unusable};
 use crate::replica::types::{LogId, TypeConfig};
 use crate::replica::wire::{AppendReply, Reply, Request};
 
-type Outcome = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
+type Outcome = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// An append that has no reply yet.
 struct InFlight {
@@ -125,7 +125,8 @@ where
         if last != previous {
             self.notices.sent(length);
         }
-        let reply = self.target.send(bytes, self.target.append_timeout).boxed();
+        let timeout = self.target.network.timeouts.flush;
+        let reply = self.target.send(bytes, timeout).boxed();
         self.bytes += length;
         self.in_flight.push_back(InFlight { previous, last, bytes: length, reply });
         Ok(())
@@ -135,12 +136,14 @@ where
         match reply? {
             Reply::Append(AppendReply::Success) => Ok(Ok(append.last)),
             Reply::Append(AppendReply::Conflict) => match append.previous {
-                Some(log_id) => Ok(Err(AppendError::Conflict { log_id, hint: None })),
+                Some(previous) => Ok(Err(StreamAppendError::Conflict(previous))),
                 None => Err(RPCError::Unreachable(Unreachable::from_string(
                     "the follower reported a conflict at the start of the log",
                 ))),
             },
-            Reply::Append(AppendReply::HigherVote(vote)) => Ok(Err(AppendError::HigherVote(vote))),
+            Reply::Append(AppendReply::HigherVote(vote)) => {
+                Ok(Err(StreamAppendError::HigherVote(vote)))
+            }
             other => Err(unusable(self.target.node_id, &other)),
         }
     }

@@ -70,24 +70,22 @@ impl Core {
         let Some(rank) = self.rank(Some(leader)) else { return };
         tracing::info!(leader, rank, "the connection to the leader is lost");
         tokio::time::sleep(Duration::from_millis(rank * timing::CAMPAIGN_STEP_MS)).await;
-        self.campaign(Duration::ZERO, |core| core.vote() == Some(vote)).await;
+        self.campaign(|core| core.vote() == Some(vote)).await;
     }
 
     /// Campaigns after bootstrap or a restart, if this voter has the highest priority.
     pub(crate) async fn campaign_first(&self) {
         let before = self.vote();
         if self.rank(None) == Some(0) {
-            // A restarted follower honours the lease of its last leader once more.
-            let is_wanted = |core: &Self| core.vote() == before && core.look().leader.is_none();
-            self.campaign(self.timeouts.election, is_wanted).await;
+            self.campaign(|core| core.vote() == before && core.look().leader.is_none()).await;
         }
     }
 
-    /// Repeats pre-votes while `is_wanted`. Voters may refuse them for the first `lease`.
-    async fn campaign(&self, lease: Duration, is_wanted: impl Fn(&Self) -> bool) {
+    /// Asks for votes over and over while it is worth it.
+    async fn campaign(&self, is_wanted: impl Fn(&Self) -> bool) {
         let number = self.campaigns.fetch_add(1, Ordering::AcqRel) + 1;
         let started = Instant::now();
-        while started.elapsed() < lease + Duration::from_millis(timing::CAMPAIGN_MS)
+        while started.elapsed() < Duration::from_millis(timing::CAMPAIGN_MS)
             && self.campaigns.load(Ordering::Acquire) == number
             && self.admission.may_vote()
             && is_wanted(self)

@@ -20,6 +20,7 @@ use crate::replica::hard_state::HardStateStore;
 use crate::replica::proposals::Refusals;
 use crate::replica::state_machine::StateMachine;
 use crate::replica::status::ReplicaStatus;
+use crate::replica::ticks::LeaderContact;
 use crate::replica::timing::RaftTimeouts;
 use crate::replica::types::{TypeConfig, Vote, new_log_id, new_vote};
 
@@ -35,8 +36,7 @@ pub(crate) struct Core {
     pub(crate) hard: HardStateStore,
     pub(crate) timeouts: RaftTimeouts,
     pub(crate) hold: ElectionHold,
-    /// An append of a leader was accepted since the start.
-    pub(crate) has_followed: Arc<AtomicBool>,
+    pub(crate) contact: Arc<LeaderContact>,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,
@@ -92,19 +92,15 @@ impl Core {
     /// Adopts a vote as uncommitted, if it is higher than the local one.
     pub(crate) async fn adopt(&self, vote: Vote) -> Result<(), Fatal<TypeConfig>> {
         let vote = new_vote(vote.leader_id.term, vote.leader_id.voted_for, false);
-        // A transfer from the current vote overrides the lease. That vote may change before the request is handled.
-        let mut current = self.raft.metrics().borrow_watched().vote;
-        loop {
-            let last_log_id = Some(new_log_id(u64::MAX, u64::MAX));
-            let request =
-                VoteRequest { vote, last_log_id, leadership_transfer_from: Some(current) };
-            let response = self.raft.vote(request).await;
-            let response =
-                response.map_err(|error| error.into_fatal().unwrap_or(Fatal::Stopped))?;
-            if response.vote_granted || response.vote == current {
-                return Ok(());
-            }
-            current = response.vote;
+        let request = VoteRequest {
+            vote,
+            // These pass the log comparison and the lease check.
+            last_log_id: Some(new_log_id(u64::MAX, u64::MAX)),
+            leadership_transfer: true,
+        };
+        match self.raft.vote(request).await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(error.into_fatal().unwrap_or(Fatal::Stopped)),
         }
     }
 

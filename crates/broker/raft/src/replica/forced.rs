@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use bytes::Bytes;
-use openraft::raft::AppendEntriesRequest;
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::{EntryPayload, Membership, Raft};
 use serde::{Deserialize, Serialize};
 use skep_protocol::EntryId;
@@ -165,9 +165,9 @@ impl ForcedMembership {
             entries: vec![entry],
             leader_commit: None,
         };
-        let result = raft.append_entries(request).await.map_err(io::Error::other)?;
-        result.map(drop).map_err(|error| {
-            io::Error::other(format!("the forced membership was rejected: {error}"))
-        })
+        match raft.append_entries(request).await.map_err(io::Error::other)? {
+            AppendEntriesResponse::Success => Ok(()),
+            other => Err(io::Error::other(format!("the forced membership was rejected: {other}"))),
+        }
     }
 }

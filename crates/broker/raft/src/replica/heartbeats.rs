@@ -1,10 +1,9 @@
-//! Heartbeat responses that do not wait for openraft's core.
+//! Heartbeat responses that do not wait for the disk.
 //!
-//! The core handles no request while it awaits a vote flush, a truncation or a purge, or while the
-//! state machine's queue is full. A slow follower would then look dead. But the response only
-//! states that the follower accepts the leader and has `prev_log_id`. If an earlier response to the
-//! same leader has stated that, it is sent at once. openraft still gets the heartbeat, to renew the
-//! lease.
+//! openraft responds to a heartbeat only when all earlier appends are durable, so a follower with a
+//! slow disk would look dead. But the response only states that the follower accepts the leader and
+//! has `prev_log_id`. If an earlier response to the same leader has stated that, it is sent at once.
+//! openraft still gets the heartbeat, to renew the lease.
 
 use std::sync::Arc;
 

@@ -5,7 +5,6 @@
 //! flush.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -14,10 +13,11 @@ use futures::{FutureExt, StreamExt};
 use openraft::Raft;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{
-    AppendEntriesRequest, AppendError, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use crate::limits;
 use crate::replica::admission::Admission;
@@ -27,6 +27,7 @@ use crate::replica::heartbeats::Acknowledged;
 use crate::replica::log_storage::LogReader;
 use crate::replica::snapshot_receive::{PieceAction, SnapshotReceive};
 use crate::replica::state_machine::StateMachine;
+use crate::replica::ticks::LeaderContact;
 use crate::replica::types;
 use crate::replica::types::TypeConfig;
 use crate::replica::wire::{
@@ -51,7 +52,7 @@ pub(crate) struct RaftInbox {
     pub(crate) log: LogReader,
     pub(crate) acknowledged: Acknowledged,
     pub(crate) hold: ElectionHold,
-    pub(crate) has_followed: Arc<AtomicBool>,
+    pub(crate) contact: Arc<LeaderContact>,
     pub(crate) applied: Arc<Mutex<Applied>>,
 }
 
@@ -104,12 +105,12 @@ impl RaftInbox {
             Request::Log(range) => std::future::ready(self.log(range)).boxed(),
             _ if !self.admission.is_started() => refuse("the replica is still bootstrapping"),
             Request::Append(request) => {
-                let has_followed = self.has_followed.clone();
+                let (contact, arrived) = (self.contact.clone(), Instant::now());
                 let reply =
                     append(raft, self.admission.clone(), self.acknowledged.clone(), request);
                 let record = move |reply: &Reply| {
                     if matches!(reply, Reply::Append(AppendReply::Success)) {
-                        has_followed.store(true, Ordering::Release);
+                        contact.record(arrived);
                     }
                 };
                 reply.inspect(record).boxed()
@@ -122,14 +123,7 @@ impl RaftInbox {
                 let reply = Reply::Vote(VoteResponse { vote, vote_granted: false, last_log_id });
                 std::future::ready(reply).boxed()
             }
-            Request::Vote(mut request) => {
-                // The wire format identifies the transferring leader only by its term, which has
-                // one leader.
-                let own = self.raft.metrics().borrow_watched().vote;
-                request.leadership_transfer_from = request
-                    .leadership_transfer_from
-                    .filter(|from| own.committed && own.leader_id.term == from.leader_id.term)
-                    .map(|_| own);
+            Request::Vote(request) => {
                 async move { raft.vote(request).await.map_or_else(stopped, Reply::Vote) }.boxed()
             }
             Request::PreVote(request) => pre_vote(raft, self.hold.clone(), request).boxed(),
@@ -231,7 +225,7 @@ async fn append(
     let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
     let response = raft.append_entries(request).await;
     let reply = match response {
-        Ok(Ok(_)) => {
+        Ok(AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)) => {
             if let Some(last) = last {
                 acknowledged.record(leader, last);
             }
@@ -240,8 +234,8 @@ async fn append(
             }
             AppendReply::Success
         }
-        Ok(Err(AppendError::Conflict { .. })) => AppendReply::Conflict,
-        Ok(Err(AppendError::HigherVote(vote))) => AppendReply::HigherVote(vote),
+        Ok(AppendEntriesResponse::Conflict) => AppendReply::Conflict,
+        Ok(AppendEntriesResponse::HigherVote(vote)) => AppendReply::HigherVote(vote),
         Err(error) => return stopped(error),
     };
     Reply::Append(reply)

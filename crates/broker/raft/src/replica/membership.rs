@@ -23,6 +23,7 @@ impl RaftReplication {
         {
             return Ok(());
         }
+        self.ensure_own_term_committed()?;
         let added = self.core.raft.add_learner(node_id, BasicNode::default(), false).await;
         added.map(|_| ()).map_err(stopped)
     }
@@ -35,6 +36,7 @@ impl RaftReplication {
     /// # Errors
     /// As for [`RaftReplication::add_learner`].
     pub async fn remove_learner(&self, node_id: u64) -> Result<(), ReplicationError> {
+        self.ensure_own_term_committed()?;
         let change = ChangeMembers::RemoveNodes(BTreeSet::from([node_id]));
         let removed = self.core.raft.change_membership(change, false).await;
         removed.map(|_| ()).map_err(stopped)
@@ -62,9 +64,21 @@ impl RaftReplication {
             );
             return Err(ReplicationError(text));
         }
+        self.ensure_own_term_committed()?;
         let change = ChangeMembers::ReplaceAllVoters(voters);
         let changed = self.core.raft.change_membership(change, false).await;
         changed.map(|_| ()).map_err(stopped)
+    }
+
+    /// Without this barrier, the leaders of two terms could commit the two halves of one joint
+    /// membership. Any change completes a joint membership, even that of a learner.
+    fn ensure_own_term_committed(&self) -> Result<(), ReplicationError> {
+        let status = self.core.look();
+        if status.is_leader && self.core.applied.lock().leading_term != Some(status.term) {
+            let text = "the leader has not committed an entry of its term yet; try again";
+            return Err(ReplicationError(text.to_owned()));
+        }
+        Ok(())
     }
 
     /// Whether these voters could elect a leader. Replication progress does not show that: a

@@ -19,6 +19,7 @@ mod campaign;
 mod commit_notices;
 mod consistency_check;
 mod core;
+mod deadline;
 mod election_hold;
 mod forced;
 mod hard_state;
@@ -43,6 +44,7 @@ mod status;
 mod stopped;
 #[cfg(test)]
 mod tests;
+mod ticks;
 mod timing;
 mod transfer;
 mod types;
@@ -51,7 +53,6 @@ mod watch_channel;
 mod wire;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -147,7 +148,7 @@ impl RaftReplication {
 
     /// Whether it leads, or has accepted an append since its start: its log matched the leader's then.
     pub fn has_followed_or_leads(&self) -> bool {
-        self.core.has_followed.load(Ordering::Acquire) || self.look().is_leader
+        self.core.contact.has_occurred() || self.look().is_leader
     }
 
     /// The peers among these that respond that they may vote.

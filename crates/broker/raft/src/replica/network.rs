@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use futures::{FutureExt, Stream, StreamExt};
+use futures::{FutureExt, Stream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
-    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use skep_env::{Random, Tasks};
@@ -22,12 +22,12 @@ use crate::replica::election_hold::ElectionHold;
 use crate::replica::state_machine::StateSnapshot;
 use crate::replica::timing::RaftTimeouts;
 use crate::replica::types::{TypeConfig, Vote};
-use crate::replica::wire::{Reply, Request};
-use crate::replica::{append_stream, snapshot_send};
+use crate::replica::wire::{AppendReply, Reply, Request};
+use crate::replica::{append_stream, deadline, snapshot_send};
 
 type Snapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, StateSnapshot>;
 
-/// Creates the clients of other nodes.
+/// Makes the ways to other nodes.
 #[derive(Clone)]
 pub(crate) struct Network {
     pub(crate) peers: Arc<dyn Peers>,
@@ -37,11 +37,10 @@ pub(crate) struct Network {
     pub(crate) hold: ElectionHold,
 }
 
-/// The client of one node.
+/// The way to one node.
 #[derive(Clone)]
 pub(crate) struct Target {
     pub(crate) node_id: u64,
-    pub(crate) append_timeout: Duration,
     pub(crate) network: Network,
 }
 
@@ -49,12 +48,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Target;
 
     async fn new_client(&mut self, node_id: u64, _: &BasicNode) -> Target {
-        Target { node_id, append_timeout: self.timeouts.flush, network: self.clone() }
-    }
-
-    /// openraft sends no heartbeat while the previous one is in flight, so a lost one must time out quickly.
-    async fn new_heartbeat_client(&mut self, node_id: u64, _: &BasicNode) -> Target {
-        Target { node_id, append_timeout: self.timeouts.heartbeat, network: self.clone() }
+        Target { node_id, network: self.clone() }
     }
 }
 
@@ -130,10 +124,16 @@ impl RaftNetworkV2<TypeConfig> for Target {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
-    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
-        let replies = append_stream::pipeline(self.clone(), futures::stream::iter([request]));
-        let reply = std::pin::pin!(replies).next().await;
-        reply.unwrap_or_else(|| Err(RPCError::Network(NetworkError::from_string("no reply"))))
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let timeout = self.network.timeouts.flush;
+        match self.ask(&Request::Append(request), timeout).await? {
+            Reply::Append(AppendReply::Success) => Ok(AppendEntriesResponse::Success),
+            Reply::Append(AppendReply::Conflict) => Ok(AppendEntriesResponse::Conflict),
+            Reply::Append(AppendReply::HigherVote(vote)) => {
+                Ok(AppendEntriesResponse::HigherVote(vote))
+            }
+            other => Err(unusable(self.node_id, &other)),
+        }
     }
 
     fn stream_append<'s, S>(
@@ -143,7 +143,7 @@ impl RaftNetworkV2<TypeConfig> for Target {
     ) -> BoxFuture<
         's,
         Result<
-            BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>,
+            BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>,
             RPCError<TypeConfig>,
         >,
     >
@@ -161,8 +161,8 @@ impl RaftNetworkV2<TypeConfig> for Target {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         #[cfg(feature = "mutation")]
         let asked = request.vote;
-        let timeout = self.network.timeouts.vote();
-        let response = self.ask_for_vote(Request::Vote(request), timeout).await;
+        let response = self.ask_for_vote(Request::Vote(request), self.network.timeouts.vote());
+        let response = deadline::exempt(response).await;
         #[cfg(feature = "mutation")]
         let response = response.map(|response| granted_by_mistake(asked, response));
         response

@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::metrics::RaftServerMetrics;
 use tokio::time::Instant;
 
 use crate::events::ReplicationEvent;
 use crate::replica::core::Core;
 use crate::replica::status::ReplicaStatus;
 use crate::replica::timing;
-use crate::replica::types::TypeConfig;
 
 /// Runs until openraft stops. It also sends the leader's heartbeats.
 pub(crate) async fn observe(core: Arc<Core>) {
@@ -22,7 +20,7 @@ pub(crate) async fn observe(core: Arc<Core>) {
     let mut leading_since: Option<(u64, Instant)> = None;
     loop {
         // Marked as seen before they are read, so that no change is missed.
-        let role = role_of(&server.borrow_and_update());
+        server.borrow_and_update();
         metrics.borrow_and_update();
         let status = core.look();
         report_lost_leadership(&core, &status);
@@ -37,49 +35,46 @@ pub(crate) async fn observe(core: Arc<Core>) {
         {
             return;
         }
-        let sends_heartbeats = status.is_leader && !status.is_alone(core.node_id);
-        if sends_heartbeats && core.raft.trigger().heartbeat().await.is_err() {
+        if watches_quorum && core.raft.trigger().heartbeat().await.is_err() {
             return;
         }
+        let quiet_until =
+            core.contact.quiet_until(core.timeouts.election_min()).filter(|_| !status.is_leader);
+        let needs_ticks =
+            !watches_quorum && quiet_until.is_none() && !status.is_alone(core.node_id);
+        core.raft.runtime_config().tick(needs_ticks);
         let has_changed = core.status.send_if_modified(|known| {
             let changed = *known != status;
             *known = status;
             changed
         });
-        let progress = async {
-            if sends_heartbeats {
+        let news = async {
+            if watches_quorum {
                 tokio::time::sleep(core.timeouts.heartbeat).await;
                 return Ok(());
             }
             // An idle follower waits without this timer, so that only heartbeats wake its thread.
-            if has_changed {
+            if has_changed || quiet_until.is_none() {
                 tokio::time::sleep(Duration::from_millis(timing::STATUS_PAUSE_MS)).await;
             }
             metrics.changed().await
         };
-        // A follower's server metrics also change with every append.
-        let role_change = async {
-            while server.changed().await.is_ok() {
-                if role_of(&server.borrow_and_update()) != role {
-                    return false;
-                }
+        let silence = async {
+            match quiet_until {
+                Some(until) => tokio::time::sleep_until(until).await,
+                None => std::future::pending().await,
             }
-            true
         };
         let ended = tokio::select! {
             biased;
-            ended = role_change => ended,
-            changed = progress => changed.is_err(),
+            changed = server.changed() => changed.is_err(),
+            changed = news => changed.is_err(),
+            () = silence => false,
         };
         if ended {
             return;
         }
     }
-}
-
-/// The changes that are published at once.
-fn role_of(server: &RaftServerMetrics<TypeConfig>) -> impl PartialEq + use<> {
-    (server.vote, server.state, server.current_leader, *server.membership_config.log_id())
 }
 
 /// Reports the end of a leadership within its term. A leader that was removed from the membership

@@ -116,9 +116,10 @@ impl RaftReplication {
         };
         let (peers, tasks, random) = (settings.peers.clone(), settings.tasks, settings.random);
         let network = Network { peers, tasks, random, timeouts, hold: hold.clone() };
-        let config = timing::config(name, timeouts).map_err(refused)?;
+        let config = timing::config(name, timeouts, !alone).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
         if let Some(forced) = &settings.forced {
+            raft.runtime_config().elect(false);
             forced.append(&raft).await?;
         }
         let has_data = raft.is_initialized().await.map_err(refused)?;
@@ -130,7 +131,7 @@ impl RaftReplication {
             hard: hard.clone(),
             timeouts,
             hold,
-            has_followed: Arc::default(),
+            contact: Arc::default(),
             refusals,
             admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence)),
             peers: settings.peers,
@@ -148,7 +149,6 @@ impl RaftReplication {
         if !has_data && alone && is_only_node {
             let members = BTreeMap::from([(node_id, BasicNode::default())]);
             replica.core.raft.initialize(members).await.map_err(refused)?;
-            replica.core.raft.runtime_config().elect(true);
         } else {
             replica.join_group(first, has_data).await?;
         }
@@ -170,7 +170,7 @@ impl RaftReplication {
             log: reader.clone(),
             acknowledged: Acknowledged::new(core.hard.clone()),
             hold: core.hold.clone(),
-            has_followed: core.has_followed.clone(),
+            contact: core.contact.clone(),
             applied: core.applied.clone(),
         };
         let tasks = vec![
@@ -194,10 +194,8 @@ impl RaftReplication {
         // A recovering replica may have only an early membership, in which it is the sole voter.
         let knows_all = has_data && core.admission.may_vote();
         if knows_all && core.look().is_alone(core.node_id) && core.look().voters.len() == 1 {
-            // The only voter need not wait for an election timeout.
-            core.raft.trigger().elect(false).await.map_err(refused)?;
-            core.raft.runtime_config().elect(true);
-            return Ok(());
+            // Nobody else can be the leader of a replica without others: do not wait for a timeout.
+            return core.raft.trigger().elect(false).await.map_err(refused);
         }
         core.raft.runtime_config().elect(knows_all);
         let core = core.clone();

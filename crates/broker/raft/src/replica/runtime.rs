@@ -10,13 +10,14 @@ use std::time::Duration;
 use openraft::{AsyncRuntime, OptionalSend, TokioInstant, TokioRuntime};
 use skep_env::{OsRandom, Random, task};
 
+use crate::replica::deadline::{Deadline, Expired};
 use crate::replica::watch_channel::EnvWatch;
 
 thread_local! {
     static RANDOM: RefCell<Arc<dyn Random>> = RefCell::new(Arc::new(OsRandom));
 }
 
-/// Sets the source of the election timeouts of all replicas on this thread.
+/// Sets the source of the tick phases and election timeouts of all replicas on this thread.
 pub(crate) fn set_random(random: Arc<dyn Random>) {
     RANDOM.set(random);
 }
@@ -50,8 +51,8 @@ impl AsyncRuntime for Runtime {
     type JoinHandle<T: OptionalSend + 'static> = tokio::task::JoinHandle<T>;
     type Sleep = tokio::time::Sleep;
     type Instant = TokioInstant;
-    type TimeoutError = tokio::time::error::Elapsed;
-    type Timeout<R, T: Future<Output = R> + OptionalSend> = tokio::time::Timeout<T>;
+    type TimeoutError = Expired;
+    type Timeout<R, T: Future<Output = R> + OptionalSend> = Deadline<T>;
     type ThreadLocalRng = ThreadRandom;
     type Mpsc = <TokioRuntime as AsyncRuntime>::Mpsc;
     type Watch = EnvWatch;
@@ -78,14 +79,14 @@ impl AsyncRuntime for Runtime {
         duration: Duration,
         future: F,
     ) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout(duration, future)
+        Deadline::new(Self::sleep(duration), future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(
         deadline: Self::Instant,
         future: F,
     ) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout_at(deadline, future)
+        Deadline::new(Self::sleep_until(deadline), future)
     }
 
     fn is_panic(error: &Self::JoinError) -> bool {

@@ -218,7 +218,7 @@ mod tests {
             timeouts: crate::replica::timing::RaftTimeouts::TEST,
             hold: ElectionHold::new(Duration::ZERO),
         };
-        let target = Target { node_id: 2, append_timeout: network.timeouts.flush, network };
+        let target = Target { node_id: 2, network };
         let vote = new_vote(1, 1, true);
         let (meta, data) = (Bytes::new(), Bytes::from_static(b"data"));
         let piece = SnapshotPiece { vote, transfer: 7, offset: 0, last, meta, data };

@@ -50,7 +50,7 @@ impl ReplicaStatus {
             leader: metrics.current_leader,
             is_leader: metrics.state == ServerState::Leader,
             voters: membership.voter_ids().collect(),
-            learners: membership.non_write_voter_ids().collect(),
+            learners: membership.learner_ids().collect(),
             is_changing: metrics.membership_config != metrics.committed_membership_config
                 || membership.get_joint_config().len() > 1,
             last_index: metrics.last_log_index,

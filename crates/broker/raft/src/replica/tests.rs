@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use openraft::EntryPayload;
 use openraft::errors::RPCError;
-use openraft::raft::{AppendEntriesRequest, AppendError};
+use openraft::raft::{AppendEntriesRequest, StreamAppendError};
 use parking_lot::Mutex;
 use skep_env::task::LocalTasks;
 use skep_env::{Random, SeededRandom};
@@ -51,8 +51,7 @@ impl Follower {
         let random: Arc<dyn Random> = Arc::new(SeededRandom::new(1));
         let (peers, tasks) = (Arc::new(self.clone()), Arc::new(LocalTasks));
         let (timeouts, hold) = (RaftTimeouts::TEST, ElectionHold::new(Duration::ZERO));
-        let network = Network { peers, tasks, random, timeouts, hold };
-        Target { node_id: 2, append_timeout: timeouts.flush, network }
+        Target { node_id: 2, network: Network { peers, tasks, random, timeouts, hold } }
     }
 
     fn sent(&self) -> usize {
@@ -121,7 +120,7 @@ async fn the_first_reply_that_is_no_success_ends_the_stream() {
     follower.reply(0, Ok(Reply::Append(AppendReply::Conflict)));
     assert!(replies.next().await.unwrap().unwrap().is_ok());
     let conflict = replies.next().await.unwrap().unwrap();
-    assert_eq!(conflict, Err(AppendError::Conflict { log_id: new_log_id(1, 0), hint: None }));
+    assert_eq!(conflict, Err(StreamAppendError::Conflict(new_log_id(1, 0))));
     assert!(replies.next().await.is_none());
 
     for (reply, waits) in [

@@ -95,6 +95,7 @@ pub(crate) const STATUS_PAUSE_MS: u64 = 50;
 pub(crate) fn config(
     name: String,
     timeouts: RaftTimeouts,
+    ticks: bool,
 ) -> Result<Arc<Config>, openraft::ConfigError> {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let config = Config {
@@ -111,11 +112,10 @@ pub(crate) fn config(
         enable_pre_vote: Some(true),
         // A member that lost its disk comes back empty; `admission` makes that safe.
         allow_log_reversion: Some(true),
-        // `observe` wakes at the heartbeat interval anyway, and sends the heartbeats.
-        enable_tick: false,
-        // A replica campaigns only once `admission` lets it vote.
-        enable_elect: false,
-        // A restarted leader would otherwise campaign at once, regardless of `enable_elect`.
+        // Ticks drive heartbeats and election timeouts, which a single replica does not need.
+        // `observe` turns them on and off from here on.
+        enable_tick: ticks,
+        // A restarted leader needs a new term, because it may have lost entries that it had sent.
         enable_leader_restore: Some(false),
         ..Config::default()
     };

@@ -64,7 +64,7 @@ impl Core {
         if self.wait_for(limit, |status| status.leader == Some(to)).await {
             return Ok(());
         }
-        // A transfer cannot be cancelled within its term.
+        // openraft never takes a hand-over back: only a new term helps.
         self.step_down(term).await.map_err(|error| stopped(&error))?;
         self.events.push(ReplicationEvent::HandingOver(false));
         Err(ReplicationError(format!("node {to} was not elected in time")))

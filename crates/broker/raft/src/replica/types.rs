@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use bytes::{Buf, BufMut, Bytes};
-use openraft::{BasicNode, ChangeMembers, EntryPayload, Membership, OptionalSend, RaftTypeConfig};
+use openraft::{BasicNode, EntryPayload, Membership, OptionalSend, RaftTypeConfig};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use skep_protocol::EntryId;
 
@@ -77,10 +77,8 @@ impl RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = openraft::impls::Vote<LeaderId>;
-    type Membership = Membership<u64, BasicNode>;
-    type MembershipEdit = ChangeMembers<u64, BasicNode>;
-    type Payload = EntryPayload<Batch, Self::Membership>;
-    type Entry = openraft::Entry<Term, Self::Payload>;
+    type Payload = EntryPayload<Batch, u64, BasicNode>;
+    type Entry = openraft::Entry<Term, EntryPayload<Batch, u64, BasicNode>>;
     type Responder<T: OptionalSend + 'static> = Proposal;
     type Batch<T: OptionalSend + 'static> = openraft::impls::InlineBatch<T>;
     type AsyncRuntime = Runtime;
@@ -228,10 +226,10 @@ mod tests {
     #[test]
     fn a_membership_has_the_released_format() {
         let json =
-            br#"{"configs":[[0,1]],"nodes":{"0":{"addr":""},"1":{"addr":""},"2":{"addr":""}}}"#;
+            br#"{"configs":[[0]],"nodes":{"0":{"addr":"localhost"},"1":{"addr":"localhost"}}}"#;
         let bytes = Bytes::from([&b"\x02\x03\0\0\0\0\0\0\0"[..], json].concat());
         let entry = decode(7, bytes.clone()).unwrap();
-        let membership = Membership::new_with_defaults(vec![[0, 1].into()], [2]);
+        let membership = Membership::new_with_defaults(vec![[0].into()], [1]);
         assert_eq!(entry.payload, EntryPayload::Membership(membership));
         assert_eq!(encode(&entry).unwrap(), bytes);
     }

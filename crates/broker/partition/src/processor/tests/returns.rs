@@ -245,6 +245,25 @@ async fn members_come_and_go_under_load() {
     .await;
 }
 
+/// Vote recovery after a lost disk needs consecutive memberships to share a voter set.
+#[tokio::test(start_paused = true)]
+async fn even_one_voter_changes_through_a_joint_membership() {
+    with_local(async {
+        let mut group = Group::start(2).await;
+        group.join(3).await;
+        let leader = group.until_led().await;
+        let replica = group.node(leader).replica.clone();
+        replica.add_learner(3).await.unwrap();
+        for voters in [vec![1, 2, 3], vec![1, 2]] {
+            let before = replica.look().last_index.unwrap();
+            replica.change_members(voters.into_iter().collect()).await.unwrap();
+            group.until("the change ends", |_| !replica.look().is_changing).await;
+            assert_eq!(replica.look().last_index, Some(before + 2));
+        }
+    })
+    .await;
+}
+
 /// New members, those of the beginning gone for good.
 async fn moved(to: [u64; 3]) -> Group {
     let mut group = Group::start(3).await;

@@ -163,13 +163,11 @@ mod tests {
     use rand::{Rng, SeedableRng};
 
     use super::*;
-    use crate::replica::core::NOBODY;
     use crate::replica::types::{Batch, Entry, new_log_id, new_vote};
 
     fn requests() -> Vec<Request> {
         let vote = new_vote(3, 1, true);
         let last_log_id = Some(new_log_id(2, 9));
-        let leadership_transfer_from = Some(new_vote(2, NOBODY, true));
         let entry = |index, payload| Entry { log_id: new_log_id(3, index), payload };
         vec![
             Request::Append(AppendEntriesRequest {
@@ -187,8 +185,8 @@ mod tests {
                 entries: vec![entry(0, EntryPayload::Blank)],
                 leader_commit: last_log_id,
             }),
-            Request::Vote(VoteRequest { vote, last_log_id, leadership_transfer_from }),
-            Request::PreVote(VoteRequest::new(vote, None)),
+            Request::Vote(VoteRequest { vote, last_log_id, leadership_transfer: true }),
+            Request::PreVote(VoteRequest { vote, last_log_id: None, leadership_transfer: false }),
             Request::Transfer(TransferLeaderRequest::new(vote, 2, last_log_id)),
             Request::Snapshot(SnapshotPiece {
                 vote,

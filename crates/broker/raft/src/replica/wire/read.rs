@@ -9,7 +9,6 @@ use openraft::raft::{
 };
 
 use super::kind;
-use crate::replica::core::NOBODY;
 use crate::replica::types;
 use crate::replica::types::{LogId, TypeConfig, Vote, new_log_id, new_vote};
 use crate::replica::wire::{
@@ -178,11 +177,11 @@ impl Reader {
     }
 
     fn vote_request(&mut self) -> Result<VoteRequest<TypeConfig>, WireError> {
-        let (vote, last_log_id, is_transfer) = (self.vote()?, self.log_id()?, self.flag()?);
-        // The target of a transfer campaigns in the term after its leader's. The inbox replaces
-        // `NOBODY` with that leader.
-        let from = new_vote(vote.leader_id.term.saturating_sub(1), NOBODY, true);
-        Ok(VoteRequest { vote, last_log_id, leadership_transfer_from: is_transfer.then_some(from) })
+        Ok(VoteRequest {
+            vote: self.vote()?,
+            last_log_id: self.log_id()?,
+            leadership_transfer: self.flag()?,
+        })
     }
 
     fn append_entries(&mut self) -> Result<AppendEntriesRequest<TypeConfig>, WireError> {

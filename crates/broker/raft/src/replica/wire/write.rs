@@ -155,7 +155,7 @@ fn vote_request(out: &mut BytesMut, kind: u8, request: &VoteRequest<TypeConfig>)
     out.put_u8(kind);
     vote(out, &request.vote);
     log_id(out, request.last_log_id.as_ref());
-    out.put_u8(u8::from(request.leadership_transfer_from.is_some()));
+    out.put_u8(u8::from(request.leadership_transfer));
 }
 
 fn transfer_reply(out: &mut BytesMut, reply: &TransferLeaderResponse<TypeConfig>) {
