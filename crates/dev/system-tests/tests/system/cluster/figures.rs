@@ -1,4 +1,4 @@
-//! The figures of a cluster for `docs/benchmarks.md`: one function a figure or a few that one setting gives.
+//! The measurements of `cargo xtask cluster-bench`, one function per setup.
 //!
 //! Each starts a cluster of its own in an empty folder, so that none inherits what another left.
 

@@ -3,7 +3,7 @@
 //! Three brokers and two gateways, started by `skep cluster start`, with a network namespace each where the machine allows it. Clients load
 //! both gateways all the time; [`scenario`]s kill, pause, wipe, cut and slow down nodes; an independent checker ([`skep_check::ledger`],
 //! [`versions`]) knows only what clients were told, and judges that. `cargo test` runs a short form, `cargo xtask cluster-test` everything,
-//! `cargo xtask cluster-bench` the figures of `docs/benchmarks.md` ([`figures`]).
+//! `cargo xtask cluster-bench` the benchmarks ([`figures`]).
 
 mod availability;
 mod disk;
