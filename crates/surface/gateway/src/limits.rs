@@ -327,6 +327,15 @@ pub const DIAGNOSIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Characters of an incident's cause in an error: all of usual ones. The whole text is in the incident.
 pub const CAUSE_CHARS_MAX: usize = 1_000;
 
+/// Models that a gateway validates for the editor at once. Each takes a core, so editors cannot starve other requests.
+pub const LINTS_MAX: usize = 1;
+
+/// How long a validation waits for its slot. The editor sends a newer model by then.
+pub const LINT_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// Findings of one validation: more than anyone reads. The response counts the rest.
+pub const LINT_FINDINGS_MAX: usize = 500;
+
 /// Resources of one multipart deployment.
 pub const DEPLOYMENT_RESOURCES_MAX: usize = 1_000;
 

@@ -18,6 +18,12 @@ requests! {
         #[serde(default)]
         pub definitions: String,
     }
+
+    pub struct LintRequest {
+        /// The file name, whose extension selects BPMN, DMN or form.
+        pub name: String,
+        pub content: String,
+    }
 }
 
 responses! {
@@ -30,7 +36,32 @@ responses! {
         /// Other machines can reach this server without authentication.
         pub exposed: bool,
         pub virtual_time: bool,
+        /// Omitted while the server runs on real time.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub clock: Option<ChangedClock>,
         pub user: Option<SessionUser>,
+    }
+
+    pub struct ChangedClock {
+        pub now: Time,
+        /// False if it was moved and keeps running.
+        pub is_pinned: bool,
+    }
+
+    pub struct LintReport {
+        /// Errors come first.
+        pub findings: Vec<LintFinding>,
+        /// The number of findings beyond the limit.
+        pub omitted: i64,
+    }
+
+    pub struct LintFinding {
+        #[schemars(extend("enum" = ["error", "warning"]))]
+        pub severity: String,
+        pub element_id: Option<String>,
+        pub element_name: Option<String>,
+        pub line: Option<i64>,
+        pub message: String,
     }
 
     pub struct LoginProvider {

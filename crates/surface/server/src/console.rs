@@ -5,8 +5,13 @@ use skep_gateway::console::Console;
 /// Empty in a build without the console.
 const PACK: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/console.pack"));
 
-/// The embedded console. A corrupt pack is logged and does not keep the server from starting.
+/// The embedded console, with its linter.
 pub(crate) fn built_in() -> Console {
+    embedded().with_linter(crate::lint::lint)
+}
+
+/// A corrupt pack is logged and does not keep the server from starting.
+fn embedded() -> Console {
     if PACK.is_empty() {
         return Console::default();
     }

@@ -29,6 +29,7 @@ mod evidence;
 mod exporters;
 mod identity;
 mod limits;
+mod lint;
 mod logger_aliases;
 pub mod logging;
 mod node;

@@ -126,6 +126,8 @@ const LAW: &[(&str, &[&str])] = &[
     (
         "server",
         &[
+            "bpmn",
+            "engine",
             "protocol",
             "env",
             "feed",

@@ -2,12 +2,33 @@
 
 use std::sync::Arc;
 
+use skep_rest_model::Time;
+use skep_rest_model::console::ChangedClock;
+
 use super::Gateway;
 use crate::backend::{ClockControl, command_error};
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::CLOCK_MS_MAX;
 
+/// The last change of the virtual clock. All changes go through this module, and none outlives the process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum ClockMode {
+    #[default]
+    RealTime,
+    Moved,
+    Pinned,
+}
+
 impl Gateway {
+    /// The clock, unless it shows real time.
+    pub(crate) fn changed_clock(&self) -> Option<ChangedClock> {
+        let mode = *self.inner.clock_mode.lock();
+        (mode != ClockMode::RealTime).then(|| ChangedClock {
+            now: Time(skep_env::rfc3339(self.node().now_ms())),
+            is_pinned: mode == ClockMode::Pinned,
+        })
+    }
+
     /// The virtual clock; FORBIDDEN if the server runs on the wall clock.
     pub(crate) fn virtual_clock(&self) -> Result<Arc<dyn ClockControl>, GatewayError> {
         self.node().clock().ok_or_else(|| {
@@ -22,16 +43,25 @@ impl Gateway {
     pub(crate) async fn pin_clock(&self, now_ms: i64) -> Result<(), GatewayError> {
         let clock = self.virtual_clock()?;
         check(Some(now_ms), now_ms)?;
+        *self.inner.clock_mode.lock() = ClockMode::Pinned;
         clock.pin(now_ms).await.map_err(command_error)
     }
 
     pub(crate) async fn reset_clock(&self) -> Result<(), GatewayError> {
-        self.virtual_clock()?.reset().await.map_err(command_error)
+        let clock = self.virtual_clock()?;
+        *self.inner.clock_mode.lock() = ClockMode::RealTime;
+        clock.reset().await.map_err(command_error)
     }
 
     pub(crate) async fn advance_clock(&self, offset_ms: i64) -> Result<(), GatewayError> {
         let clock = self.virtual_clock()?;
         check(self.node().now_ms().checked_add(offset_ms), offset_ms)?;
+        {
+            let mut mode = self.inner.clock_mode.lock();
+            if *mode == ClockMode::RealTime {
+                *mode = ClockMode::Moved;
+            }
+        }
         clock.add(offset_ms).await.map_err(command_error)
     }
 }

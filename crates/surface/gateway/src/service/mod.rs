@@ -63,6 +63,7 @@ struct Inner {
     policy: AccessPolicy,
     /// One of its ports listens beyond loopback.
     is_reachable: AtomicBool,
+    clock_mode: Mutex<clock::ClockMode>,
     audit: audit::AuditQueue,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
@@ -116,6 +117,7 @@ impl Gateway {
             address,
             policy,
             is_reachable: AtomicBool::new(false),
+            clock_mode: Mutex::default(),
             audit: audit::AuditQueue::default(),
             identity: OnceLock::new(),
         };

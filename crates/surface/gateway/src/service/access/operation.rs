@@ -100,6 +100,7 @@ operations! {
     // Commands.
     Topology "topology" Login(),
     Deploy "deploy" Global(Resource: Create),
+    LintResource "lint_resource" Global(Resource: Create),
     CreateInstance "create_instance" PerResource(ProcessDefinition: CreateProcessInstance),
     CreateInstanceWithResult "create_instance_with_result" PerResource(ProcessDefinition: CreateProcessInstance),
     CancelInstance "cancel_instance" PerResource(ProcessDefinition: CancelProcessInstance),

@@ -7,6 +7,7 @@ mod cluster;
 mod download;
 mod files;
 mod instance;
+mod lint;
 mod pack;
 mod rates;
 mod redirects;
@@ -19,7 +20,9 @@ use axum::middleware::{from_fn, map_response};
 use axum::routing::{MethodRouter, any};
 use axum::{Extension, Router};
 use bytes::Bytes;
+pub use skep_rest_model::console::{LintFinding, LintRequest};
 
+pub use self::lint::Linter;
 use self::pack::Pack;
 pub(crate) use self::routes::routes;
 use crate::service::Gateway;
@@ -31,6 +34,7 @@ use crate::transport::http::{problem, route};
 #[derive(Clone, Debug, Default)]
 pub struct Console {
     pack: Arc<Pack>,
+    linter: Option<Linter>,
 }
 
 impl Console {
@@ -39,7 +43,13 @@ impl Console {
     /// # Errors
     /// What is wrong with it.
     pub fn read(pack: &'static [u8]) -> Result<Self, String> {
-        Ok(Self { pack: Arc::new(Pack::read(Bytes::from_static(pack))?) })
+        Ok(Self { pack: Arc::new(Pack::read(Bytes::from_static(pack))?), linter: None })
+    }
+
+    /// Sets the linter of the editor.
+    #[must_use]
+    pub fn with_linter(self, linter: Linter) -> Self {
+        Self { linter: Some(linter), ..self }
     }
 
     /// Whether the console has any files.

@@ -1,8 +1,8 @@
 //! Every route of the console.
 
-use skep_rest_model::console::{ClusterPage, InstancePage, Rates, Rights};
+use skep_rest_model::console::{ClusterPage, InstancePage, LintReport, Rates, Rights};
 
-use super::{changes, cluster, download, files, instance, rates, redirects, rights};
+use super::{changes, cluster, download, files, instance, lint, rates, redirects, rights};
 use crate::transport::http::openapi::Schema;
 use crate::transport::http::route::{CSV_VARIABLE, Route, route, tagged};
 
@@ -14,6 +14,8 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /console/api/rates", "Count started and ended instances by minute", rates::rates).returns::<Rates>(),
         route("GET /console/api/cluster", "Get brokers, exporters and workers", cluster::cluster).returns::<ClusterPage>(),
         route("GET /console/api/rights", "Get the caller's rights", rights::rights).returns::<Rights>(),
+        route("POST /console/api/lint", "Validate a model without deploying it", lint::lint).returns::<LintReport>()
+            .errors(&[501]),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
             .parameter(("search", "The body of the search request, as JSON.", Schema::of::<String>())).parameter(CSV_VARIABLE)

@@ -89,6 +89,7 @@ async fn session(State(gateway): State<Gateway>, request: Request) -> Response {
         multi_tenancy: gateway.policy().has_tenants,
         exposed: gateway.is_exposed(),
         virtual_time: gateway.virtual_clock().is_ok(),
+        clock: gateway.changed_clock(),
         user: user.map(|user| SessionUser { id: user.id.clone(), is_client: user.is_client }),
     };
     ([NO_STORE], Json::of(&session)).into_response()

@@ -101,7 +101,10 @@ impl Server {
         let broker = real(1).await.1;
         let gateway = identity.protect(Arc::new(broker.clone()));
         let login = Authentication::start(&gateway, Default::default(), &management);
-        let rest = conforming(rest_port::router(&gateway, Console::default()));
+        let rest = conforming(rest_port::router(
+            &gateway,
+            Console::default().with_linter(|_, _| Vec::new()),
+        ));
         // `with_state` builds the layers once, and not for every request.
         let port = |purpose, router| login.around(purpose, router).with_state(());
         let server = Self {

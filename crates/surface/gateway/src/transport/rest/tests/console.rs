@@ -35,6 +35,34 @@ async fn get(port: &Router, path: &str) -> Value {
 }
 
 #[tokio::test]
+async fn lint_limits_its_findings_and_rejects_a_blank_name() {
+    use crate::limits::LINT_FINDINGS_MAX;
+    use crate::transport::console::{LintFinding, router};
+
+    let engine = Engine::with(MODEL).await;
+    let console = Console::default().with_linter(|file, _| {
+        let finding = LintFinding {
+            severity: "error".to_owned(),
+            message: file.content,
+            ..Default::default()
+        };
+        vec![finding; LINT_FINDINGS_MAX + 2]
+    });
+    let port = conforming(router(engine.gateway.clone(), console, Router::new()));
+    let lint = async |name: &str| {
+        let file = json!({"name": name, "content": "text"});
+        call(&port, "POST", "/console/api/lint", Some(file)).await
+    };
+    let (_, report) = lint("a.bpmn").await;
+    assert_eq!(report["findings"].as_array().unwrap().len(), LINT_FINDINGS_MAX);
+    assert_eq!(
+        (&report["findings"][0]["message"], &report["omitted"]),
+        (&json!("text"), &json!(2))
+    );
+    assert_eq!(lint("").await.0, 400);
+}
+
+#[tokio::test]
 async fn the_page_of_an_instance_is_one_answer() {
     let engine = Engine::with(MODEL).await;
     let port = port(&engine);
