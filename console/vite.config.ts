@@ -1,4 +1,5 @@
 import { defineConfig, type Plugin } from "vite";
+import { htmPreact, woff2Only } from "./build/editors.ts";
 import { licences } from "./build/licences.ts";
 import { writePack } from "./build/pack.ts";
 
@@ -31,8 +32,11 @@ export default defineConfig(({ command }) => ({
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 1000,
+    // The pack compresses every file anyway.
+    reportCompressedSize: false,
   },
-  plugins: [licences(), absolutePage, pack],
+  optimizeDeps: { rolldownOptions: { plugins: [htmPreact] } },
+  plugins: [htmPreact, woff2Only, licences(), absolutePage, pack],
   server: {
     proxy: Object.fromEntries(
       ["/v2", "/console/api", "/login", "/logout", "/oauth2"].map((path) => [path, SERVER]),

@@ -5,6 +5,12 @@ import type { Plugin } from "vite";
 
 const NAME = "licences.txt";
 
+/** Licences that can be shipped in an Apache-2.0 binary. */
+const ALLOWED = /^(MIT|ISC|Apache-2\.0|BSD-[23]-Clause|\(MPL-2\.0 OR Apache-2\.0\))$/;
+
+/** The bpmn.io licence is MIT with this condition, and has no SPDX id. */
+const BPMN_IO = /^Permission is hereby granted, free of charge.*bpmn\.io project watermark/ms;
+
 export function licences(): Plugin {
   return {
     name: "licences",
@@ -45,5 +51,10 @@ function licenceOf(folder: string): string {
     file !== undefined && existsSync(join(folder, file))
       ? readFileSync(join(folder, file), "utf8")
       : "";
+  if (!ALLOWED.test(about.license ?? "") && !BPMN_IO.test(text)) {
+    throw new Error(
+      `${about.name} has the licence "${about.license}". Review it, or leave the package out.`,
+    );
+  }
   return `${about.name} ${about.version} (${about.license ?? "see below"})\n\n${text.trim()}\n`;
 }

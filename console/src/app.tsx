@@ -8,28 +8,33 @@ import { lacking } from "./access/denial.ts";
 import { canOpen, isPageId, missingFor } from "./access/pages.ts";
 import { CurrentUser, ExposedBanner } from "./access/user.tsx";
 import { address, BASE, go, type Place, usePlace } from "./address.ts";
-import { LazyAdminPage } from "./admin/lazy.tsx";
-import { LazyAnalyticsPage } from "./analytics/lazy.tsx";
 import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
+import { ClockBanner } from "./cluster/clock.tsx";
 import { HealthBanner } from "./cluster/health.tsx";
-import { ClusterPage } from "./cluster/page.tsx";
-import { DecisionsPage } from "./decisions/list.tsx";
-import { DecisionPage } from "./decisions/page.tsx";
 import { moment } from "./format.ts";
 import { HomePage } from "./home/page.tsx";
 import { IncidentsPage } from "./incidents/page.tsx";
-import { InstancePage } from "./instance/page.tsx";
 import { InstancesPage } from "./instances/page.tsx";
 import { KEYS, useKeys } from "./keys.ts";
-import { OperationList } from "./operations/list.tsx";
-import { OperationPage } from "./operations/page.tsx";
 import { Dialog } from "./parts/dialog.tsx";
+import { lazy } from "./parts/lazy.tsx";
 import { Nothing } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
-import { ProcessesPage } from "./processes/page.tsx";
 import { SearchField } from "./search/field.tsx";
-import { TasksPage } from "./tasks/page.tsx";
+
+// `build/sizes.test.ts` limits the JavaScript of the first page.
+const AdminPage = lazy(async () => (await import("./admin/admin.tsx")).AdminPage);
+const AnalyticsPage = lazy(async () => (await import("./analytics/analytics.tsx")).AnalyticsPage);
+const ClusterPage = lazy(async () => (await import("./cluster/page.tsx")).ClusterPage);
+const DecisionPage = lazy(async () => (await import("./decisions/page.tsx")).DecisionPage);
+const DecisionsPage = lazy(async () => (await import("./decisions/list.tsx")).DecisionsPage);
+const EditorPage = lazy(async () => (await import("./editor/page.tsx")).EditorPage);
+const InstancePage = lazy(async () => (await import("./instance/page.tsx")).InstancePage);
+const OperationList = lazy(async () => (await import("./operations/list.tsx")).OperationList);
+const OperationPage = lazy(async () => (await import("./operations/page.tsx")).OperationPage);
+const ProcessesPage = lazy(async () => (await import("./processes/page.tsx")).ProcessesPage);
+const TasksPage = lazy(async () => (await import("./tasks/page.tsx")).TasksPage);
 
 const PLACES = [
   { path: "instances", title: "Instances", keys: "g i" },
@@ -70,12 +75,13 @@ const PAGES: Record<
     list: () => <OperationList />,
     one: (key) => <OperationPage operation={key} />,
   },
+  editor: { title: "Editor", list: () => <EditorPage /> },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
-  analytics: { title: "Analytics", list: () => <LazyAnalyticsPage /> },
+  analytics: { title: "Analytics", list: () => <AnalyticsPage /> },
   admin: {
     title: "Admin",
-    list: () => <LazyAdminPage />,
-    one: (section) => <LazyAdminPage section={section} />,
+    list: () => <AdminPage />,
+    one: (section) => <AdminPage section={section} />,
   },
   "logged-in": {
     title: "Logged in",
@@ -106,6 +112,7 @@ export function App() {
       <ExposedBanner />
       <Lost />
       <HealthBanner />
+      <ClockBanner />
       <main id="main" tabIndex={-1}>
         <Caught key={place.path.join("/")}>
           <Page place={place} />

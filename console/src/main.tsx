@@ -5,6 +5,7 @@ import { followLinks } from "./address.ts";
 import { Refusal, Unreachable } from "./api/client.ts";
 import { App } from "./app.tsx";
 import { restorePrefix } from "./base-path.ts";
+import "./styles/pages.ts";
 import "./styles/colours.css";
 import "./styles/base.css";
 import "./styles/parts.css";

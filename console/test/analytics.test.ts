@@ -1,7 +1,7 @@
 /** The analytics page over two versions of a process. */
 import type { Page } from "playwright-core";
 import { beforeAll, expect, it } from "vitest";
-import { callActivity, line, needs, task } from "./models.ts";
+import { callActivity, forEach, line, needs, task } from "./models.ts";
 import { api, completeAll, deploy, failAll, search, start } from "./server.ts";
 import { session } from "./session.ts";
 
@@ -119,4 +119,16 @@ it("shows the incidents in called processes that the home page counts", async ()
   expect(await me.barriers()).toEqual([]);
   await me.press("3 instances have an open incident");
   await me.sees("3 found");
+});
+
+it("frames an expanded sub-process instead of filling it", async () => {
+  const group = forEach("group", "Group", "[1]", task("inner", "Inner", "stats-inner"));
+  const model = line("stats-nested", "Nested", [group]);
+  await deploy({ "nested.bpmn": model.replace('bpmnElement="group"', '$& isExpanded="true"') });
+  await start("stats-nested");
+  const { page } = await open(path.replace("stats-order", "stats-nested"));
+  await poll(fill(page, 1, "start")).toBe(HOTTEST);
+  const frame = page.locator('[data-element-id="group"] .djs-visual > :first-child');
+  expect(await frame.evaluate((it) => getComputedStyle(it).outlineColor)).toBe(HOTTEST);
+  expect(await fill(page, 1, "group")()).toBe(WHITE);
 });

@@ -30,6 +30,8 @@ it("follows the token until the user pans, and is resizable", async () => {
     (await me.page.locator(".drawing").boundingBox()) ?? { x: 0, y: 0, width: 0, height: 0 };
   const { x, y, width, height } = await frame();
   expect(width).toBeGreaterThan(1_200);
+  // One row of tasks and its padding.
+  expect(height).toBe(168);
   await me.page.mouse.move(x + 300, y + 20);
   await me.page.mouse.down();
   await me.page.mouse.move(x + 400, y + 40, { steps: 3 });

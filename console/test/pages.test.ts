@@ -44,6 +44,7 @@ beforeAll(async () => {
     task: `/tasks/${tasks.items[0]?.userTaskKey}`,
     processes: "/processes?process=all",
     decision: `/decisions/${decisions.items[0]?.decisionEvaluationInstanceKey}`,
+    editor: "/editor",
     unknown: "/nowhere",
   });
 });

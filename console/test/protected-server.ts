@@ -26,7 +26,7 @@ export class ProtectedServer {
     return server;
   }
 
-  private client(user = "admin"): RestClient {
+  client(user = "admin"): RestClient {
     return new RestClient(this.url, { authorization: `Basic ${btoa(`${user}:${PASSWORD}`)}` });
   }
 

@@ -28,12 +28,17 @@ export class RestClient {
   ) {}
 
   async request<T = unknown>(method: string, path: string, body?: unknown): Promise<T> {
+    const text = await this.text(method, path, body);
+    return (text === "" ? undefined : JSON.parse(text)) as T;
+  }
+
+  async text(method: string, path: string, body?: unknown): Promise<string> {
     const content = encoded(body);
     const headers = { ...this.headers, ...content.headers };
     const response = await fetch(`${this.url}${path}`, { ...content, method, headers });
     const text = await response.text();
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
-    return (text === "" ? undefined : JSON.parse(text)) as T;
+    return text;
   }
 
   async deploy(files: Record<string, string>, tenantId?: string): Promise<void> {

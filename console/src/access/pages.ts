@@ -35,6 +35,7 @@ const REQUIREMENTS = {
       ["DECISION_DEFINITION:READ_DECISION_DEFINITION"],
     ],
   ],
+  editor: [OPERATE, [["RESOURCE:CREATE", "*"]]],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
   analytics: [OPERATE, [INSTANCES], [["PROCESS_DEFINITION:READ_PROCESS_DEFINITION"]]],

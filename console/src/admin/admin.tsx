@@ -12,7 +12,7 @@ import "./admin.css";
 const AUDIT_LOG = { path: "audit-log", title: "Audit log", resource: "AUDIT_LOG" } as const;
 const SECTIONS = [...Object.values(ENTITIES), AUDIT_LOG];
 
-export function AdminPage({ section }: { section: string | undefined }) {
+export function AdminPage({ section }: { section?: string }) {
   const access = useAccess();
   const { authentication, authorizations } = access.session;
   const readable = SECTIONS.filter((it) => access.canAny(`${it.resource}:READ`));

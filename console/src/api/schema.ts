@@ -87,6 +87,8 @@ export type AnySchema =
   | JobWorkersStatistic
   | Key
   | License
+  | LintFinding
+  | LintReport
   | LoginProvider
   | Logout
   | MappingRule
@@ -1402,6 +1404,23 @@ export interface License {
   isCommercial: boolean;
   expiresAt: string | null;
 }
+export interface LintFinding {
+  severity: "error" | "warning";
+  elementId: string | null;
+  elementName: string | null;
+  line: number | null;
+  message: string;
+}
+export interface LintReport {
+  /**
+   * Errors come first.
+   */
+  findings: LintFinding[];
+  /**
+   * The number of findings beyond the limit.
+   */
+  omitted: number;
+}
 export interface LoginProvider {
   id: string;
   name: string;
@@ -1550,6 +1569,16 @@ export interface Session {
    */
   exposed: boolean;
   virtualTime: boolean;
+  /**
+   * Omitted while the server runs on real time.
+   */
+  clock?: {
+    now: string;
+    /**
+     * False if it was moved and keeps running.
+     */
+    isPinned: boolean;
+  };
   user: SessionUser | null;
 }
 export interface SessionUser {

@@ -110,7 +110,7 @@ function Brokers({ cluster: { brokers, partitionsCount } }: { cluster: Page }) {
               <td>
                 <b>{broker.nodeId}</b>{" "}
                 {broker.isReachable ? (
-                  <span class="quiet">{broker.version}</span>
+                  <span class="quiet">(v{broker.version})</span>
                 ) : (
                   <span class="bad">
                     <Icon name="incident" /> Unreachable
@@ -165,7 +165,7 @@ function Disk({ disk }: { disk: Page["brokers"][number]["disk"] }) {
   const free = disk.freeBytes / disk.totalBytes;
   return (
     <span class={free < FULL ? "bad" : ""}>
-      {Math.round(free * 100)} % <span class="quiet">{bytes(disk.freeBytes)}</span>
+      {Math.round(free * 100)} % <span class="quiet">({bytes(disk.freeBytes)})</span>
     </span>
   );
 }

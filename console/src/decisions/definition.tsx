@@ -4,6 +4,7 @@ import { useAccess } from "../access/context.ts";
 import { address, go } from "../address.ts";
 import type { DecisionDefinition } from "../api/types.ts";
 import { PREFIX } from "../base-path.ts";
+import { EditLink } from "../editor/link.tsx";
 import { Failed, Key, Loading } from "../parts/small.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
 import { Logic } from "./logic.tsx";
@@ -57,6 +58,7 @@ export function Definition({ definition }: { definition: DecisionDefinition }) {
             >
               Download DMN
             </a>
+            <EditLink of={{ decision: key }} />
           </header>
           <Logic decision={decision} />
         </section>

@@ -7,7 +7,9 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { Loading } from "../parts/small.tsx";
 import type { ElementBadge } from "./badges.ts";
 import { type Drawn, draw } from "./draw.ts";
+import { contentHeight } from "./geometry.ts";
 import { Resizer, useHeight } from "./resizer.tsx";
+import { PADDING_PX } from "./viewport.ts";
 import "./diagram.css";
 
 interface Props {
@@ -38,7 +40,8 @@ export function Diagram(props: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [drawn, setDrawn] = useState<Drawn>();
   const [fault, setFault] = useState("");
-  const [height, setHeight] = useHeight(resizable ?? "");
+  const needed = useMemo(() => Math.ceil(contentHeight(xml)) + 2 * PADDING_PX, [xml]);
+  const [height, setHeight] = useHeight(resizable ?? "", needed);
   const isFullScreen = useIsFullScreen(frame);
   const clicked = useRef<string | undefined>(undefined);
   const onSelect = useRef(props.onSelect);
@@ -109,7 +112,11 @@ export function Diagram(props: Props) {
   return (
     <section class="diagram" aria-label={label} ref={frame}>
       <div class="canvas">
-        <div class="drawing" ref={place} style={resizable && { height: `${height}px` }} />
+        <div
+          class="drawing"
+          ref={place}
+          style={resizable ? { height: `${height}px` } : { "--needed": `${needed}px` }}
+        />
         {fault !== "" && <p class="nothing">The diagram cannot be drawn: {fault}</p>}
         {!drawn && fault === "" && <Loading />}
         {drawn && (

@@ -7,21 +7,32 @@ const HEIGHT_MIN = 160;
 const HEIGHT_MAX = 1_600;
 const KEY_STEP = 40;
 /** Leaves the top of what follows the diagram on the screen. */
-const SCREEN_SHARE = 0.48;
+const SCREEN_SHARE = 0.38;
 
 const limited = (height: number) => Math.round(Math.min(HEIGHT_MAX, Math.max(HEIGHT_MIN, height)));
 
-/** A height in pixels; setting `undefined` restores the default. */
-export function useHeight(name: string): [number, (height: number | undefined) => void] {
+/** With full or disabled storage, a height lasts only as long as its page. */
+function storage<T>(action: (storage: Storage) => T): T | undefined {
+  try {
+    return action(localStorage);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A height in pixels; setting `undefined` restores the default, which is at most what the diagram needs. */
+export function useHeight(
+  name: string,
+  needed: number,
+): [number, (height: number | undefined) => void] {
   const key = `diagram-height ${name}`;
-  const [chosen, setChosen] = useState(() => Number(localStorage.getItem(key)) || undefined);
+  const [chosen, setChosen] = useState(() => Number(storage((it) => it.getItem(key))) || undefined);
   const [initial] = useState(innerHeight * SCREEN_SHARE);
   const choose = (height: number | undefined) => {
     setChosen(height);
-    if (height === undefined) localStorage.removeItem(key);
-    else localStorage.setItem(key, String(height));
+    storage((it) => (height === undefined ? it.removeItem(key) : it.setItem(key, String(height))));
   };
-  return [limited(chosen ?? initial), choose];
+  return [limited(chosen ?? Math.min(initial, needed)), choose];
 }
 
 interface Props {

@@ -13,7 +13,7 @@ export interface Box extends Size {
 /** Labels are drawn at 12 px. Below this scale they are smaller than 11 px. */
 const READABLE_SCALE = 0.92;
 /** Keeps elements clear of the edge, the controls and the watermark. */
-const PADDING_PX = 44;
+export const PADDING_PX = 44;
 
 export function union(boxes: readonly Box[]): Box {
   const x = Math.min(...boxes.map((it) => it.x));

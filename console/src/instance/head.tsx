@@ -5,6 +5,7 @@ import { useAccess } from "../access/context.ts";
 import { TenantLabel } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import type { InstancePage as Page } from "../api/types.ts";
+import { EditModelLink } from "../editor/link.tsx";
 import { duration } from "../format.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
@@ -53,6 +54,7 @@ export function Head({ page, children }: Props) {
         )}
         <span class="end row">
           {children}
+          <EditModelLink instance={instance} />
           {others
             .filter((one) => offers(one) && one.refusal(instance) === undefined)
             .map((one) => (

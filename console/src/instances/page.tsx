@@ -22,7 +22,7 @@ import { Failed, Loading } from "../parts/small.tsx";
 import { Choice } from "./choice.tsx";
 import { apiFilter, apiSort, type Filter, faults, readFilter } from "./filter.ts";
 import { Filters } from "./filters.tsx";
-import { allKeys, useInstances } from "./list.ts";
+import { allKeys, PLAN_MAX, useInstances } from "./list.ts";
 import { Rows } from "./rows.tsx";
 import { Saved } from "./saving.tsx";
 import { readShown } from "./shown.ts";
@@ -35,9 +35,6 @@ const isShort = ({ state }: { state: { data?: unknown } }): boolean => {
   const { pages } = (state.data ?? {}) as { pages?: unknown[] };
   return pages === undefined || pages.length <= WATCHED_PAGES_MAX;
 };
-
-/** Instances that one operation can take. */
-const PLAN_MAX = 100_000;
 
 export function InstancesPage() {
   const { query } = usePlace();

@@ -35,6 +35,7 @@ export const actorOf = ({ actorId, actorType }: BatchOperation): string =>
 const COLUMNS: readonly Column<BatchOperation>[] = [
   {
     title: "Type",
+    kind: "wide",
     sort: "operationType",
     cell: (it) => (
       <a href={address(["operations", it.batchOperationKey])} title={it.batchOperationKey}>

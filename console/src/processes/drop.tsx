@@ -1,17 +1,9 @@
-/** Deploys what is dropped, after it said what changes. */
+/** Takes files to deploy. */
 
-import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useAccess } from "../access/context.ts";
-import { TenantSelect, useTenantFilter, useTenants } from "../access/tenants.tsx";
 import { address } from "../address.ts";
-import { Refusal } from "../api/client.ts";
-import { Diagram } from "../diagram/diagram.tsx";
-import { bytes } from "../format.ts";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
-import { Icon } from "../parts/icon.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
-import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
+import { KINDS } from "./deploy.ts";
+import { DeployDialog } from "./deploy-dialog.tsx";
 
 /** Files may be dropped anywhere on the page, or chosen. */
 export function DropField() {
@@ -44,10 +36,14 @@ export function DropField() {
   return (
     <div class={`drop ${isOver ? "over" : ""}`}>
       <p>
-        Drop .bpmn, .dmn or .form files here, or{" "}
+        Drop .bpmn, .dmn or .form files here,{" "}
         <button type="button" onClick={() => chooser.current?.click()}>
           choose files
-        </button>
+        </button>{" "}
+        or{" "}
+        <a class="button" href={address(["editor"])}>
+          open the editor
+        </a>
       </p>
       <input
         ref={chooser}
@@ -65,129 +61,5 @@ export function DropField() {
         <DeployDialog files={files} onClose={() => setFiles(undefined)} />
       )}
     </div>
-  );
-}
-
-function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }) {
-  const client = useQueryClient();
-  const [looked, setLooked] = useState<Dropped[]>();
-  const [failure, setFailure] = useState<unknown>();
-  const access = useAccess();
-  const [chosen, setChosen] = useState(useTenantFilter());
-  const [only, other] = useTenants();
-  const { multiTenancy } = access.session;
-  const tenant = multiTenancy ? chosen || (other ? undefined : only) : undefined;
-  const needsTenant = multiTenancy && tenant === undefined;
-  useEffect(() => {
-    setLooked(needsTenant ? files.map((file) => ({ file, changes: [] })) : undefined);
-    setFailure(undefined);
-    if (needsTenant) return;
-    let isCurrent = true;
-    Promise.all(files.map((file) => look(file, tenant, access))).then(
-      (it) => isCurrent && setLooked(it),
-      (error) => isCurrent && setFailure(error),
-    );
-    return () => {
-      isCurrent = false;
-    };
-  }, [files, tenant, needsTenant, access]);
-  const sent = useMutation({
-    mutationFn: () => deploy(files, tenant),
-    onSuccess: () => client.invalidateQueries(),
-  });
-  return (
-    <Dialog title="Deploy" onClose={onClose}>
-      <div class="stack">
-        {!sent.data && <TenantSelect value={tenant} empty="choose…" onChange={setChosen} />}
-        {!looked && !failure && <Loading />}
-        <Failed error={failure} />
-        {looked?.map((it) => (
-          <section key={it.file.name}>
-            <h3>
-              {it.file.name} <span class="quiet">{bytes(it.file.size)}</span>
-            </h3>
-            {!sent.data && (
-              <ul class="changes">
-                {it.changes.map((change) => (
-                  <li key={change}>{change}</li>
-                ))}
-              </ul>
-            )}
-            {it.model && sent.error instanceof Refusal && (
-              <Findings dropped={it} refusal={sent.error.message} />
-            )}
-          </section>
-        ))}
-        <Failed error={sent.error} />
-        {sent.data ? (
-          <Deployed deployment={sent.data} tenant={tenant} onClose={onClose} />
-        ) : (
-          <DialogFooter onCancel={onClose}>
-            <button
-              type="button"
-              class="main"
-              disabled={sent.isPending || needsTenant}
-              onClick={() => sent.mutate()}
-            >
-              Deploy
-            </button>
-          </DialogFooter>
-        )}
-      </div>
-    </Dialog>
-  );
-}
-
-/** The diagram with marks at the elements that the server named. */
-function Findings({ dropped: { model, file }, refusal }: { dropped: Dropped; refusal: string }) {
-  const named = model ? accused(model, refusal) : [];
-  if (!model || named.length === 0) return null;
-  const badges = new Map(named.map((id) => [id, { active: 0, incidents: 1 }]));
-  return (
-    <Diagram xml={model.xml} label={`${file.name} with its validation errors`} badges={badges} />
-  );
-}
-
-interface DeployedProps {
-  deployment: Deployment;
-  tenant: string | undefined;
-  onClose: () => void;
-}
-
-function Deployed({ deployment, tenant, onClose }: DeployedProps) {
-  return (
-    <>
-      <ul class="plain">
-        {deployment.deployments.map((entry) => {
-          const [it] = Object.values(entry).filter((one) => one !== null);
-          const process = it?.processDefinitionId;
-          return (
-            <li class="told" key={JSON.stringify(entry)}>
-              <Icon name="done" />
-              <span>
-                {process ? (
-                  <a href={address(["processes"], { process, tenant })} onClick={onClose}>
-                    {process} version {it?.processDefinitionVersion}
-                  </a>
-                ) : (
-                  `${it?.resourceName ?? "resource"} version ${it?.version ?? ""}`
-                )}
-              </span>
-            </li>
-          );
-        })}
-      </ul>
-      {deployment.warnings?.map((warning) => (
-        <p key={warning} class="told warned">
-          <Icon name="incident" /> <span>{warning}</span>
-        </p>
-      ))}
-      <footer class="row">
-        <span class="end" />
-        <button type="button" class="main" onClick={onClose}>
-          Close
-        </button>
-      </footer>
-    </>
   );
 }

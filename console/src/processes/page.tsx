@@ -14,6 +14,7 @@ import { NotFound } from "../cluster/health.tsx";
 import { ConnectorNotices } from "../connectors/notices.tsx";
 import { DecisionDefinitions } from "../decisions/definitions.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
+import { EditFormLinks, EditLink } from "../editor/link.tsx";
 import { count } from "../format.ts";
 import { DefinitionList } from "../parts/definitions.tsx";
 import { Dialog } from "../parts/dialog.tsx";
@@ -109,6 +110,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
   const newest = versions.data?.find((it) => !isDeleted(it)) ?? versions.data?.[0];
   const isAmbiguous = spansTenants(versions.data);
   const definition = isAmbiguous ? undefined : (shown ?? newest?.processDefinitionKey);
+  const selected = versions.data?.find((it) => it.processDefinitionKey === definition);
   const model = useModel(definition, process);
   if (!access.canProcess("READ_PROCESS_DEFINITION", process)) {
     return (
@@ -187,6 +189,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         <h2>{newest?.name ?? process}</h2>
         {newest && <TenantLabel of={newest} />}
         <span class="end" />
+        {definition && <EditLink of={{ process: definition }} />}
         {newest && !isDeleted(newest) && canStart && (
           <button type="button" class="main" onClick={() => setStarted(newest)}>
             Start instance
@@ -204,6 +207,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
       {model.data && (
         <Diagram xml={model.data.xml} process={process} label={`Diagram of ${process}`} />
       )}
+      {selected && model.data && <EditFormLinks definition={selected} model={model.data} />}
       {versions.data && versions.data.length > 0 && (
         <Table
           label={`Versions of ${process}`}

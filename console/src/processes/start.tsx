@@ -17,7 +17,10 @@ export function StartDialog({
   definition,
   onClose,
 }: {
-  definition: Definition;
+  definition: Pick<
+    Definition,
+    "processDefinitionKey" | "processDefinitionId" | "name" | "version" | "tenantId"
+  >;
   onClose: () => void;
 }) {
   const access = useAccess();

@@ -28,7 +28,9 @@ async function take(me: Person, shot: Shot, file: string, isWholePage: boolean):
   await me.settled();
   // A dialog covers only the viewport.
   const fullPage = isWholePage && (await me.page.getByRole("dialog").count()) === 0;
-  const image = await me.page.screenshot({ path: file, fullPage, animations: "disabled" });
+  // The clock is pinned only to make the images repeatable, so the manual omits its banner.
+  const style = isWholePage ? "" : ".clock { display: none }";
+  const image = await me.page.screenshot({ path: file, fullPage, style, animations: "disabled" });
   console.log(`${file}: ${Math.round(image.length / 1024)} KB`);
 }
 

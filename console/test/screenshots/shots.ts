@@ -23,6 +23,10 @@ export const shots = (demo: Demo): Shot[] => [
   { name: "operations", path: "/operations" },
   { name: "operation", path: `/operations/${demo.operation}` },
   { name: "analytics-of-process", path: "/analytics?process=order" },
+  { name: "editor", path: `/instances/${demo.order}`, inDocs: true, steps: editModel },
+  { name: "editor-start", path: "/editor" },
+  { name: "editor-decision", path: "/editor?new=dmn", steps: (me) => me.sees("No problems") },
+  { name: "editor-form", path: "/editor?new=form", steps: (me) => me.sees("No problems") },
   { name: "admin", path: "/admin" },
 ];
 
@@ -32,4 +36,9 @@ async function fixCurrency(me: Person): Promise<void> {
   await drawer.getByRole("button", { name: "Set a variable" }).click();
   await drawer.getByPlaceholder("name", { exact: true }).fill("currency");
   await drawer.getByLabel("Value of currency").fill("EUR");
+}
+
+async function editModel(me: Person): Promise<void> {
+  await me.press("Edit model");
+  await me.sees("No problems");
 }

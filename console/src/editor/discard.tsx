@@ -1,0 +1,34 @@
+/** Deletes a draft after a confirmation. */
+import { useState } from "preact/hooks";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { type Draft, resourceName } from "./draft.ts";
+import { useDraftStore } from "./use-draft.ts";
+
+export function DiscardButton({ draft, onDiscarded }: { draft: Draft; onDiscarded: () => void }) {
+  const store = useDraftStore();
+  const [isAsking, setIsAsking] = useState(false);
+  const close = () => setIsAsking(false);
+  const discard = () => {
+    store.remove(draft.id);
+    onDiscarded();
+  };
+  return (
+    <>
+      <button type="button" onClick={() => setIsAsking(true)}>
+        Discard
+      </button>
+      {isAsking && (
+        <Dialog title={`Discard the draft of ${resourceName(draft)}`} onClose={close}>
+          <div class="stack">
+            <p>Its changes are not deployed. This cannot be undone.</p>
+            <DialogFooter onCancel={close}>
+              <button type="button" class="main danger" onClick={discard}>
+                Discard draft
+              </button>
+            </DialogFooter>
+          </div>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+/** Warnings about a draft. */
+import { useQuery } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
+import { useAccess } from "../access/context.ts";
+import { address } from "../address.ts";
+import { post } from "../api/client.ts";
+import type { DecisionDefinition, Definition, Found } from "../api/types.ts";
+import { count } from "../format.ts";
+import { Icon } from "../parts/icon.tsx";
+import { Time } from "../parts/small.tsx";
+import { type Draft, KINDS } from "./draft.ts";
+import { useDraftStore } from "./use-draft.ts";
+
+export function Warning({ children }: { children: ComponentChildren }) {
+  return (
+    <div class="told warned" role="alert">
+      <Icon name="incident" /> <div>{children}</div>
+    </div>
+  );
+}
+
+const POLL_MS = 10_000;
+
+/** The latest version, if it is newer than the draft's base. The API cannot search forms. */
+export function useNewerVersion({ kind, base }: Draft) {
+  const access = useAccess();
+  const type = KINDS[kind];
+  const canRead =
+    kind === "bpmn"
+      ? access.canProcess("READ_PROCESS_DEFINITION", base?.id)
+      : access.can("DECISION_DEFINITION:READ_DECISION_DEFINITION", base?.id);
+  const enabled = base !== undefined && kind !== "form" && canRead;
+  const query = useQuery({
+    queryKey: ["newer-version", kind, base],
+    queryFn: async ({ signal }) => {
+      const tenantId = base && access.tenantOf(base);
+      const filter = { [`${type}DefinitionId`]: base?.id, tenantId, isLatestVersion: true };
+      const path = `/v2/${type}-definitions/search`;
+      const [it] = (await post<Found<Definition | DecisionDefinition>>(path, { filter }, signal))
+        .items;
+      if (!it || !base || it.version <= base.version) return null;
+      const key = "processDefinitionKey" in it ? it.processDefinitionKey : it.decisionDefinitionKey;
+      return { key, version: it.version };
+    },
+    enabled,
+    refetchInterval: POLL_MS,
+  });
+  const check = async () => enabled && (await query.refetch());
+  return { newer: query.data ?? undefined, error: query.error, check };
+}
+
+export function NewerVersion(props: { draft: Draft; found: ReturnType<typeof useNewerVersion> }) {
+  const { base, kind } = props.draft;
+  const { newer, error } = props.found;
+  if (error)
+    return <Warning>It is unknown whether a newer version exists: {error.message}</Warning>;
+  if (!newer || !base) return null;
+  return (
+    <Warning>
+      Version {newer.version} of {base.id} is deployed, but you are editing version {base.version}.
+      Your deployment would lack its changes.{" "}
+      <a href={address(["editor"], { [KINDS[kind]]: newer.key })}>Open version {newer.version}</a>
+    </Warning>
+  );
+}
+
+/** Links to the user's other drafts of the same definition. */
+export function OtherDrafts({ draft }: { draft: Draft }) {
+  const store = useDraftStore();
+  const { base, kind } = draft;
+  if (!base || draft.editedAt !== undefined) return null;
+  const other = store
+    .list()
+    .find(
+      (it) => it.kind === kind && it.base?.id === base.id && it.base.tenantId === base.tenantId,
+    );
+  if (!other) return null;
+  return (
+    <Warning>
+      You have a draft of {base.id} from <Time at={other.editedAt} />.{" "}
+      <a href={address(["editor"], { draft: other.id })}>Continue the draft</a>
+    </Warning>
+  );
+}
+
+const LOSSES_LISTED = 5;
+
+export function Losses({ of, children }: { of: readonly string[]; children: ComponentChildren }) {
+  if (of.length === 0) return null;
+  const items = (losses: readonly string[]) => (
+    <ul class="changes">
+      {losses.map((it, at) => (
+        <li key={at}>{it}</li>
+      ))}
+    </ul>
+  );
+  return (
+    <Warning>
+      {children}
+      {items(of.slice(0, LOSSES_LISTED))}
+      {of.length > LOSSES_LISTED && (
+        <details>
+          <summary>{count(of.length - LOSSES_LISTED)} more</summary>
+          {items(of.slice(LOSSES_LISTED))}
+        </details>
+      )}
+    </Warning>
+  );
+}

@@ -1,0 +1,91 @@
+/** Loads the file that the editor's URL names. */
+import { callForText, get } from "../api/client.ts";
+import type { Form } from "../api/schema.ts";
+import type { DecisionDefinition, Definition } from "../api/types.ts";
+import { textOf } from "../processes/deploy.ts";
+import { type Base, type Draft, declaringUtf8, type Kind, kindOf, randomId } from "./draft.ts";
+import type { DraftStore } from "./draft-store.ts";
+import { template } from "./templates.ts";
+
+/** The query parameters that name a source. `start` is the start form of a process definition. */
+const PARAMETERS = ["draft", "new", "process", "decision", "form", "task", "start"] as const;
+
+export interface Source {
+  parameter: (typeof PARAMETERS)[number];
+  value: string;
+}
+
+export function sourceOf(query: URLSearchParams): Source | undefined {
+  const parameter = PARAMETERS.find((it) => query.get(it));
+  return parameter && { parameter, value: query.get(parameter) ?? "" };
+}
+
+const opened = (kind: Kind, name: string, text: string, base?: Base): Draft => ({
+  id: randomId(),
+  kind,
+  name,
+  text: declaringUtf8(text),
+  base,
+  removed: [],
+});
+
+export async function load({ parameter, value }: Source, store: DraftStore): Promise<Draft> {
+  const key = encodeURIComponent(value);
+  switch (parameter) {
+    case "draft":
+      return (
+        store.get(value) ??
+        fail("This draft was deployed or discarded, or belongs to another user or browser.")
+      );
+    case "new": {
+      const kind = kindOf(`.${value}`) ?? fail(`Expected bpmn, dmn or form, but found "${value}".`);
+      const { id, text } = template(kind);
+      return opened(kind, `${id}.${kind}`, text);
+    }
+    case "process": {
+      const [it, xml] = await withXml<Definition>(`/v2/process-definitions/${key}`);
+      return opened("bpmn", it.resourceName, xml, baseOf(value, it.processDefinitionId, it));
+    }
+    case "decision": {
+      const [it, xml] = await withXml<DecisionDefinition>(`/v2/decision-definitions/${key}`);
+      const name = `${it.decisionRequirementsId}.dmn`;
+      return opened("dmn", name, xml, baseOf(value, it.decisionDefinitionId, it));
+    }
+    case "form":
+      return loadForm(`/v2/forms/${key}`);
+    case "task":
+      return loadForm(`/v2/user-tasks/${key}/form`);
+    case "start":
+      return loadForm(`/v2/process-definitions/${key}/form`);
+  }
+}
+
+const withXml = <T>(path: string) => Promise.all([get<T>(path), callForText("GET", `${path}/xml`)]);
+
+export const baseOf = (key: string, id: string, it: Pick<Base, "version" | "tenantId">): Base => ({
+  key,
+  id,
+  version: it.version,
+  tenantId: it.tenantId,
+});
+
+async function loadForm(path: string): Promise<Draft> {
+  const it = (await get<Form | undefined>(path)) ?? fail("There is no deployed form to edit.");
+  return opened("form", `${it.formId}.form`, it.schema, baseOf(it.formKey, it.formId, it));
+}
+
+/** A deployment's limit. */
+const FILE_BYTES_MAX = 4 * 1024 * 1024;
+
+export async function loadFile(file: File): Promise<Draft> {
+  const kind = kindOf(file.name) ?? fail(`${file.name} is not a .bpmn, .dmn or .form file.`);
+  if (file.size > FILE_BYTES_MAX) fail(`${file.name} exceeds the 4 MB of a deployment. Split it.`);
+  const text = await textOf(file, { fatal: true }).catch(() =>
+    fail(`${file.name} is not valid in its encoding. Save it as UTF-8.`),
+  );
+  return { ...opened(kind, file.name, text), editedAt: Date.now() };
+}
+
+function fail(message: string): never {
+  throw new Error(message);
+}

@@ -1,0 +1,127 @@
+/** Shows what files would change, and deploys them. */
+
+import { useMutation, useQueryClient } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { TenantSelect, useTenantFilter, useTenants } from "../access/tenants.tsx";
+import { Refusal } from "../api/client.ts";
+import { Diagram } from "../diagram/diagram.tsx";
+import { bytes } from "../format.ts";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { Failed, Loading } from "../parts/small.tsx";
+import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
+import { Deployed } from "./deployed.tsx";
+
+interface Props {
+  files: readonly File[];
+  /** The preselected tenant; by default that of the URL. */
+  tenant?: string | undefined;
+  /** Warnings. */
+  children?: ComponentChildren;
+  onDeployed?: (deployment: Deployment) => void;
+  onClose: () => void;
+}
+
+export function DeployDialog({ onDeployed, onClose, children, ...given }: Props) {
+  const [added, setAdded] = useState<File[]>([]);
+  const files = useMemo(() => [...given.files, ...added], [given.files, added]);
+  const client = useQueryClient();
+  const [looked, setLooked] = useState<Dropped[]>();
+  const [failure, setFailure] = useState<unknown>();
+  const access = useAccess();
+  const filter = useTenantFilter();
+  const [chosen, setChosen] = useState(given.tenant ?? filter);
+  const [only, other] = useTenants();
+  const { multiTenancy } = access.session;
+  const tenant = multiTenancy ? chosen || (other ? undefined : only) : undefined;
+  const needsTenant = multiTenancy && tenant === undefined;
+  useEffect(() => {
+    setLooked(needsTenant ? files.map((file) => ({ file, changes: [] })) : undefined);
+    setFailure(undefined);
+    if (needsTenant) return;
+    let isCurrent = true;
+    Promise.all(files.map((file) => look(file, tenant, access))).then(
+      (it) => isCurrent && setLooked(it),
+      (error) => isCurrent && setFailure(error),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [files, tenant, needsTenant, access]);
+  const sent = useMutation({
+    mutationFn: () => deploy(files, tenant),
+    onSuccess: (deployment) => {
+      onDeployed?.(deployment);
+      return client.invalidateQueries();
+    },
+  });
+  return (
+    <Dialog title="Deploy" onClose={onClose}>
+      <div class="stack">
+        {children}
+        {!sent.data && <TenantSelect value={tenant} empty="choose…" onChange={setChosen} />}
+        {!looked && !failure && <Loading />}
+        <Failed error={failure} />
+        {looked?.map((it) => (
+          <section key={it.file.name}>
+            <h3>
+              {it.file.name} <span class="quiet">{bytes(it.file.size)}</span>
+            </h3>
+            {!sent.data && <Preview dropped={it} tenant={tenant} />}
+            {it.model && sent.error instanceof Refusal && (
+              <Findings dropped={it} refusal={sent.error.message} />
+            )}
+          </section>
+        ))}
+        {!sent.data && (
+          <label class="field">
+            Deploy together with, such as forms that are bound to this deployment
+            <input
+              type="file"
+              multiple
+              accept={KINDS}
+              onChange={(event) => setAdded([...(event.currentTarget.files ?? [])])}
+            />
+          </label>
+        )}
+        <Failed error={sent.error} />
+        {sent.data ? (
+          <Deployed deployment={sent.data} onClose={onClose} />
+        ) : (
+          <DialogFooter onCancel={onClose}>
+            <button
+              type="button"
+              class="main"
+              disabled={sent.isPending || needsTenant}
+              onClick={() => sent.mutate()}
+            >
+              Deploy
+            </button>
+          </DialogFooter>
+        )}
+      </div>
+    </Dialog>
+  );
+}
+
+/** The diagram with marks at the elements that the server named. */
+function Findings({ dropped: { model, file }, refusal }: { dropped: Dropped; refusal: string }) {
+  const named = model ? accused(model, refusal) : [];
+  if (!model || named.length === 0) return null;
+  const badges = new Map(named.map((id) => [id, { active: 0, incidents: 1 }]));
+  return (
+    <Diagram xml={model.xml} label={`${file.name} with its validation errors`} badges={badges} />
+  );
+}
+
+/** The comparison of a file with its deployed version. */
+function Preview({ dropped }: { dropped: Dropped; tenant: string | undefined }) {
+  return (
+    <ul class="changes">
+      {dropped.changes.map((change) => (
+        <li key={change}>{change}</li>
+      ))}
+    </ul>
+  );
+}
