@@ -1,10 +1,11 @@
 /** The editors on a protected server with tenants and 10 000 instances. Results are read through the API. */
 import { readFile } from "node:fs/promises";
-import type { Browser } from "playwright-core";
+import type { Browser, Locator } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, inject, it } from "vitest";
 import { callActivity, constant, forEach, line, task, userTask } from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
+import { until } from "./until.ts";
 
 let server: ProtectedServer;
 let browser: Browser;
@@ -32,8 +33,8 @@ beforeAll(async () => {
     "one.bpmn": line("one", "One", [task("wait", "Wait")]),
   });
   await server.startInstance("crowd");
-  const count = () => server.client().count("process-instances");
-  await expect.poll(count, { timeout: 240_000, interval: 1_000 }).toBe(CROWD);
+  const isFilled = async () => (await server.client().count("process-instances")) === CROWD;
+  await until("the instances exist", isFilled, 240_000);
 }, 300_000);
 
 afterAll(async () => {
@@ -69,13 +70,18 @@ const button = (me: Person, name: string) => me.page.getByRole("button", { name,
 const shape = (me: Person, id: string) =>
   me.page.locator(`.modeler .djs-shape[data-element-id="${id}"]`);
 
-/** Fills a field of a properties panel, and commits it. */
-async function setProperty(me: Person, group: string, label: string, value: string): Promise<void> {
+/** A field of a properties panel, with its group opened. */
+async function property(me: Person, group: string, label: string): Promise<Locator> {
   const section = me.page.locator(`[data-group-id="group-${group}"]`);
   const field = section.getByLabel(label, { exact: true });
   await section.waitFor();
   if (!(await field.isVisible()))
     await section.locator(".bio-properties-panel-group-header").click();
+  return field;
+}
+
+async function setProperty(me: Person, group: string, label: string, value: string): Promise<void> {
+  const field = await property(me, group, label);
   await field.fill(value);
   await field.blur();
 }
@@ -190,14 +196,25 @@ it("keeps unknown extensions through edits, and names what it cannot keep", asyn
   await shape(me, "work").click();
   await me.page.locator('.djs-context-pad [data-action="replace"]').click();
   await me.page.locator('.djs-popup [data-id="replace-with-send-task"]').click();
+  const edited = await downloaded(me);
+  for (const part of kept) expect(edited).toContain(part);
+  expect(edited).not.toContain("skep-kept");
+
+  // Skep rejects unknown Zeebe extensions, so the user has to remove them.
+  await me.sees("this Zeebe extension is not known");
+  await me.press("Source");
+  await me.type(
+    "Source of the file",
+    edited.replace(/<zeebe:future.*future>|zeebe:flag="set"/gs, ""),
+  );
   await me.press("Deploy…");
   await me.page.getByRole("dialog").getByText(String(lost[0])).waitFor();
   await me.page.getByRole("dialog").getByLabel("Tenant").selectOption("<default>");
   await me.press("Deploy");
   await me.sees("kept version 1");
   const { xml } = await latest("process", "kept");
-  for (const part of [...kept, "<!-- inner -->\n    <bpmn:sendTask"]) expect(xml).toContain(part);
-  expect(xml).not.toContain("skep-kept");
+  for (const part of [...kept.slice(0, 4), "<!-- inner -->\n    <bpmn:sendTask"])
+    expect(xml).toContain(part);
 });
 
 it("lays out a model without a diagram, and opens a broken file as text", async () => {
@@ -260,7 +277,8 @@ it("edits the form of a process", async () => {
   const me = await as("admin", "/processes?process=ask");
   await me.press("reason");
   await me.page.locator('.modeler [data-id="f"]').click();
-  await setProperty(me, "general", "Field label", "Why?");
+  await (await property(me, "general", "Field label")).fill("Why?");
+  await me.sees("Draft of version 1");
   await seesWatermark(me);
   await me.press("Undo");
   expect(await downloaded(me)).toContain('"Reason"');
@@ -276,7 +294,14 @@ it("edits the form of a process", async () => {
 it("keeps drafts per user and across tabs, and needs the deployment permission", async () => {
   await server.createUser("viewer", "readonly-admin");
   await server.createUser("second", "admin");
-  await server.granted("viewer", "READ_PROCESS_DEFINITION");
+  await server.api("POST", "/v2/authorizations", {
+    ownerType: "USER",
+    ownerId: "viewer",
+    resourceType: "COMPONENT",
+    resourceId: "operate",
+    permissionTypes: ["ACCESS"],
+  });
+  await server.granted("viewer", "operate");
   await server.granted("second", "RESOURCE:CREATE");
   const me = await as("admin", "/editor?new=dmn");
   await me.sees("No problems");
