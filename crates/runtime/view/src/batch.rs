@@ -12,6 +12,7 @@ use crate::row::{
     DecisionRequirements, ElementInstance, Incident, Job, MessageCorrelation, MessageSubscription,
     ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
 };
+use crate::steps::{self, Steps};
 use crate::tally::Tally;
 use crate::task_snapshot::{self, EndedTask};
 use crate::variables::Variables;
@@ -42,6 +43,8 @@ pub(crate) struct Batch {
     pub(crate) user_tasks: Rows<UserTask>,
     /// In the order of the log.
     pub(crate) ended_tasks: Vec<EndedTask>,
+    /// Of the processes with variable history.
+    pub(crate) steps: Steps,
     /// Process instances that somebody deleted.
     pub(crate) deleted: BTreeSet<Key>,
     /// Decision evaluations that somebody deleted.
@@ -108,6 +111,7 @@ impl Batch {
             + self.batch_operations.len()
             + self.batch_items.len()
             + self.audit_log.len()
+            + self.steps.len()
             + self.tally.len()
     }
 
@@ -125,8 +129,12 @@ impl Batch {
         self.times = Some((self.times.map_or(time, |(first, _)| first), time));
     }
 
-    /// Writes everything.
-    pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    /// Writes everything, which is the log up to `position`.
+    pub(crate) fn write(
+        &self,
+        transaction: &Transaction<'_>,
+        position: u64,
+    ) -> rusqlite::Result<()> {
         rows(transaction, &self.process_definitions)?;
         self.write_process_instances(transaction)?;
         rows(transaction, &self.element_instances)?;
@@ -148,6 +156,7 @@ impl Batch {
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
         task_snapshot::write(transaction, &self.ended_tasks, &self.variables)?;
+        steps::write(transaction, self, position)?;
         self.variables.write(transaction)?;
         self.write_troubles(transaction)?;
         for evaluation in &self.deleted_evaluations {

@@ -201,7 +201,7 @@ impl Database {
             states::write(transaction, batch, written.is_seeding)?;
             rollups::apply(transaction, batch, written.is_seeding)?;
             let bodies = bodies::subtract(transaction, batch)?;
-            batch.write(transaction)?;
+            batch.write(transaction, written.position)?;
             bodies.add(transaction, written.position)?;
             if self.allows_rollback() {
                 rollback::note_position(transaction, written.position)?;

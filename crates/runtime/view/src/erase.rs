@@ -14,6 +14,7 @@ use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 /// variables, troubles) go by triggers.
 const OF_INSTANCES: &[(&str, &str)] = &[
     ("element_instance", "instance"),
+    ("instance_step", "instance"),
     ("old_variable", "instance"),
     ("incident", "instance"),
     ("job", "instance"),
@@ -63,6 +64,7 @@ const OTHERS: &[&str] = &[
     "migrated_definition",
     "trouble",
     "task_snapshot",
+    "recorded_definition",
     "decision_requirements",
     "decision_definition",
     "resource",

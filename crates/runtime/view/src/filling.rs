@@ -29,6 +29,7 @@ use crate::limits::{
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
+use crate::steps::Recorder;
 use crate::view::View;
 use crate::{audit, seeding, upgrade};
 
@@ -40,6 +41,7 @@ pub(crate) struct Filling<'a> {
     partition: Arc<Partition>,
     feed: &'a mut dyn Feed,
     batch: Batch,
+    recorder: Recorder,
     place: Place,
     /// The place is in the middle of the entry that follows this position. The feed only knows whole entries.
     entry_after: Option<u64>,
@@ -88,6 +90,7 @@ impl<'a> Filling<'a> {
             needs_upgrade: !view.is_in_memory() && !partition.database().has_checksums(),
             upgrade: None,
             entry_after: partition.database().entry_after()?,
+            recorder: load_recorder(view, &partition)?,
             partition,
             feed,
             batch: Batch::default(),
@@ -263,16 +266,17 @@ impl<'a> Filling<'a> {
         let entry_after = self.entry_after.take().unwrap_or(self.place.position);
         let mut unread = Unread::of(entry.batch.clone());
         loop {
-            let (batch, place) = (&mut self.batch, self.place);
+            let (batch, place, recorder) = (&mut self.batch, self.place, &self.recorder);
             let record = unread.next(|outline| {
                 // An entry may be given again, and what is older than the place is in the database.
                 let is_new = outline.position > place.position;
                 if is_new {
                     batch.note_time(outline.timestamp_ms);
                 }
-                is_new && is_told(outline)
+                is_new && (is_told(outline) || recorder.wants(outline))
             })?;
             let Some(record) = record else { break };
+            self.recorder.record(&mut self.batch, &record);
             fold(&mut self.batch, &record);
             if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload
                 && !self.view.is_marker(value.checkpoint_id)
@@ -323,6 +327,7 @@ impl<'a> Filling<'a> {
         match seeding::run(&self.partition, self.feed).await? {
             Some(place) => {
                 (self.place, self.entry_after) = (place, None);
+                self.recorder = load_recorder(self.view, &self.partition)?;
                 self.view.doubt(&self.partition);
                 self.repair = start_repair(self.view, &self.partition)?;
                 self.partition.note_gap(false);
@@ -366,6 +371,7 @@ impl<'a> Filling<'a> {
 
     fn take_batch(&mut self) -> (Batch, Written) {
         (self.since, self.is_deferred) = (None, false);
+        self.recorder.finish(&mut self.batch);
         let batch = std::mem::take(&mut self.batch);
         self.chores.written(&batch);
         let Place { next: next_entry, position } = self.place;
@@ -408,6 +414,10 @@ impl<'a> Filling<'a> {
         }
         Ok(())
     }
+}
+
+fn load_recorder(view: &View, partition: &Partition) -> Result<Recorder, ViewError> {
+    Recorder::load(partition.database(), Some(&view.kept().variable_history))
 }
 
 fn start_repair(

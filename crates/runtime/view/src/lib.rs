@@ -12,6 +12,7 @@
 //! | [`entity`] | the searchable entities and their fields |
 //! | `search`, `filter` | translate a search into SQL and choose its indexes |
 //! | [`analytics`] | rollups of counts and durations by definition, element and time |
+//! | `steps` | variable history: the steps of instances, for the processes that have it on |
 //! | `access`, `catalog` | restrict a query to the rows that its caller may read |
 //! | `checksum` | page checksums |
 //! | `coverage` | records which history a database lacks |
@@ -77,6 +78,7 @@ mod sending;
 mod snapshot;
 mod states;
 pub mod statistic;
+mod steps;
 mod tally;
 mod task_snapshot;
 mod tenant;
@@ -104,4 +106,5 @@ pub use restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snaps
 pub use retention::History;
 pub use snapshot::Snapshot;
 pub use statistic::Statistic;
+pub use steps::VariableHistory;
 pub use view::{FreeBytes, Keeping, Place, SpaceDemand, View};

@@ -13,6 +13,7 @@ use crate::error::ViewError;
 use crate::fold::{fold, is_told};
 use crate::limits::{BYTES_WAITING_MAX, ROWS_WAITING_MAX};
 use crate::snapshot::Snapshot;
+use crate::steps::Recorder;
 
 /// What a restored database holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +55,7 @@ pub fn adopt_restored(path: &Path, cut: Place) -> Result<RestoredHistory, ViewEr
 pub struct HistoryReplay {
     database: Database,
     batch: Batch,
+    recorder: Recorder,
     position: u64,
     cut: u64,
 }
@@ -66,7 +68,8 @@ impl HistoryReplay {
     pub fn open(path: &Path, cut: u64) -> Result<Self, ViewError> {
         let database = Database::open(path)?;
         let position = database.written()?.position;
-        Ok(Self { database, batch: Batch::default(), position, cut })
+        let recorder = Recorder::load(&database, None)?;
+        Ok(Self { database, batch: Batch::default(), recorder, position, cut })
     }
 
     /// Applies those records of a log entry that the database lacks.
@@ -84,12 +87,13 @@ impl HistoryReplay {
                 has_gap |= outline.position != *position + 1;
                 *position = outline.position;
                 batch.note_time(outline.timestamp_ms);
-                is_told(outline)
+                is_told(outline) || self.recorder.wants(outline)
             })?;
             if has_gap {
                 return Err(ViewError::Corrupt("the log that follows it has a gap".to_owned()));
             }
             let Some(record) = record else { break };
+            self.recorder.record(&mut self.batch, &record);
             fold(&mut self.batch, &record);
         }
         if self.batch.len() > ROWS_WAITING_MAX || self.batch.bytes > BYTES_WAITING_MAX {
@@ -104,6 +108,7 @@ impl HistoryReplay {
     /// When the database cannot be written.
     pub fn flush(&mut self) -> Result<(), ViewError> {
         let written = Written { next_entry: 0, position: self.position, is_seeding: false };
+        self.recorder.finish(&mut self.batch);
         self.database.write(&std::mem::take(&mut self.batch), written)?;
         self.database.settle().map(drop)
     }

@@ -21,6 +21,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("body_count", include_str!("schema/bodies.sql")),
     ("deleted_definition", include_str!("schema/deleted_definitions.sql")),
     ("task_snapshot", include_str!("schema/task_snapshots.sql")),
+    ("instance_step", include_str!("schema/steps.sql")),
 ];
 
 /// The version of a database; 0 for an empty one.

@@ -24,6 +24,7 @@ use crate::question::{ViewQuery, ViewRequest, ViewResponse};
 use crate::report::{Phase, Progress, Report};
 use crate::retention::History;
 use crate::snapshot::Snapshot;
+use crate::steps::VariableHistory;
 
 /// Where databases are.
 #[derive(Clone, Debug)]
@@ -39,6 +40,8 @@ pub enum Place {
 pub struct Keeping {
     /// How long.
     pub history: History,
+    /// The processes whose steps and variable changes are recorded, besides those whose model asks for it.
+    pub variable_history: VariableHistory,
     /// Retention of audit log entries.
     pub audit_retention: Duration,
     /// By which clock.
@@ -66,6 +69,7 @@ impl Keeping {
         };
         Self {
             history: history.into(),
+            variable_history: VariableHistory::default(),
             audit_retention: crate::limits::AUDIT_RETENTION_DEFAULT,
             time: RetentionTime::Log,
             forgets_when_full: false,

@@ -58,6 +58,8 @@ pub struct ServerConfig {
     pub history: skep_view::History,
     /// Whether the retention was set explicitly.
     pub is_history_set: bool,
+    /// See [`VARIABLE_HISTORY`].
+    pub variable_history: skep_view::VariableHistory,
     /// See [`AUDIT_RETENTION`].
     pub audit_retention: Duration,
     /// See [`HISTORY_WHEN_FULL`].
@@ -115,6 +117,7 @@ impl ServerConfig {
             history: resolver.get(&HISTORY),
             is_history_set: resolver.origin(&HISTORY).is_some(),
             audit_retention: resolver.get(&AUDIT_RETENTION),
+            variable_history: resolver.get(&VARIABLE_HISTORY).unwrap_or_default(),
             history_when_full: resolver.get(&HISTORY_WHEN_FULL),
             timeouts: timeouts(resolver),
             state_check_interval: resolver.get(&STATE_CHECK_INTERVAL),

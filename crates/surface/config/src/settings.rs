@@ -12,7 +12,7 @@ use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorit
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_object_storage::StoreUrl;
-use skep_view::History;
+use skep_view::{History, VariableHistory};
 
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
 use crate::backup::{BackupInterval, BackupSchedule};
@@ -453,6 +453,10 @@ declare! {
         /// Retention of finished process instances, such as 12h or 90d; `30d,order=900d` overrides it for
         /// the process `order`, `@red=90d` for the tenant `red`, and `order@red=1h` for both
         HISTORY: History = broker("history", "DURATION").default("30d");
+
+        /// Processes whose steps and variable changes are recorded for replay: `order,@red,refund@blue` names
+        /// processes, tenants or both, and `*` all; a model can also turn it on itself
+        VARIABLE_HISTORY: Option<VariableHistory> = broker("variable-history", "PROCESSES");
 
         /// Retention of audit log entries
         AUDIT_RETENTION: Duration = broker("audit-retention", "DURATION").default("90d");

@@ -13,7 +13,7 @@ use skep_broker_api::{FeatureLevel, Zone};
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
-use skep_view::History;
+use skep_view::{History, VariableHistory};
 
 use crate::limits::HISTORY_PERIODS_MAX;
 use crate::redact;
@@ -170,6 +170,12 @@ impl Value for TrustedHosts {
 impl Value for CorsOrigins {
     fn parse(text: &str) -> Result<Self, String> {
         Self::new(items(text))
+    }
+}
+
+impl Value for VariableHistory {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
     }
 }
 

@@ -106,6 +106,18 @@ pub const AUDIT_IN_FLIGHT_MAX: usize = 32;
 /// Longest wait of a shutdown for pending audit log entries.
 pub const AUDIT_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Evaluations in one dry run of a DMN file: enough to amortise parsing it, and few enough to respond within seconds.
+pub const DRY_RUN_CASES_MAX: usize = 1_000;
+
+/// FEEL steps of all evaluations in one dry run, which bounds its CPU time: ten times the budget of one evaluation.
+pub const DRY_RUN_STEPS_MAX: u64 = 20_000_000;
+
+/// Bytes of the results of one dry run, which are held in memory until the response is written.
+pub const DRY_RUN_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// Dry runs that run at once. Each takes a core, so they cannot starve other requests.
+pub const DRY_RUNS_MAX: usize = 1;
+
 /// Password hashes that run at once. Each takes a core and 19 MB, so logins cannot starve other requests.
 pub const PASSWORD_HASHES_MAX: usize = 1;
 

@@ -57,6 +57,7 @@ mod common;
 pub mod conditionals;
 pub mod connectors;
 pub mod console;
+pub mod decision_dry_run;
 pub mod decisions;
 pub mod documents;
 pub mod expression;

@@ -365,6 +365,7 @@ fn broker_config(
                     (true, false) => RetentionTime::Stopped,
                 },
                 audit_retention: config.audit_retention,
+                variable_history: config.variable_history.clone(),
                 forgets_when_full: config.history_when_full == WhenFull::Delete,
                 ..Keeping::new(config.history.clone(), &place)
             };

@@ -93,6 +93,7 @@ const LAW: &[(&str, &[&str])] = &[
             "tls",
             "documents",
             "bpmn",
+            "dmn",
             "jwk",
             "rest-model",
         ],

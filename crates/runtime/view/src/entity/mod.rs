@@ -10,6 +10,7 @@ mod decision_instance;
 mod decision_requirements;
 mod element_instance;
 mod incident;
+mod instance_step;
 mod job;
 mod message_correlation;
 mod message_subscription;
@@ -33,6 +34,7 @@ pub use decision_instance::DECISION_INSTANCES;
 pub use decision_requirements::DECISION_REQUIREMENTS;
 pub use element_instance::{ELEMENT_INSTANCES, ELEMENT_TYPES};
 pub use incident::{ERROR_TYPES, INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
+pub use instance_step::{INSTANCE_STEPS, STEP_COVERAGE, STEP_OF_INSTANCE};
 pub use job::JOBS;
 pub use message_correlation::MESSAGE_CORRELATIONS;
 pub use message_subscription::MESSAGE_SUBSCRIPTIONS;
@@ -109,7 +111,8 @@ impl Entity {
     /// The entity with this name.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
-        ALL.iter().copied().chain([&TASK_SNAPSHOT]).find(|entity| entity.name == name)
+        let unlisted = [&TASK_SNAPSHOT, &INSTANCE_STEPS, &STEP_COVERAGE];
+        ALL.iter().copied().chain(unlisted).find(|entity| entity.name == name)
     }
 
     /// What requests may name.

@@ -7,6 +7,7 @@ pub mod authentication;
 mod clock;
 pub(crate) mod command;
 pub(crate) mod connector_state;
+pub(crate) mod decision_dry_run;
 pub(crate) mod distributions;
 pub(crate) mod documents;
 pub mod identity;

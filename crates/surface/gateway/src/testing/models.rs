@@ -4,7 +4,9 @@
 const PROCESSES: &str = r#"
     <message id="paid" name="paid"><extensionElements><zeebe:subscription correlationKey="=id"/></extensionElements></message>
     <message id="order" name="order"/><signal id="alarm" name="alarm"/>
-    <process id="p" isExecutable="true"><parallelGateway id="fork"/>
+    <process id="p" isExecutable="true">
+        <extensionElements><zeebe:properties><zeebe:property name="skep.variableHistory" value="true"/></zeebe:properties></extensionElements>
+        <parallelGateway id="fork"/>
         <startEvent id="start"><extensionElements><zeebe:formDefinition formId="sheet"/></extensionElements></startEvent>
         <serviceTask id="job"><extensionElements><zeebe:taskDefinition type="p"/></extensionElements></serviceTask>
         <serviceTask id="broken"><extensionElements><zeebe:taskDefinition type="=missing"/></extensionElements></serviceTask>

@@ -179,6 +179,8 @@ operations! {
     GetStartForm "get_start_form" PerResource(ProcessDefinition: ReadProcessDefinition),
     GetResource "get_resource" PerResource(Resource: Read),
     EvaluateExpression "evaluate_expression" Global(Expression: Evaluate),
+    DryRunDecisions "dry_run_decisions" Global(Resource: Create, Expression: Evaluate),
+    SearchInstanceSteps "search_instance_steps" PerResource(ProcessDefinition: ReadProcessInstance),
     SearchBatches "search_batch_operations" Global(Batch: Read),
     GetBatch "get_batch_operation" Global(Batch: Read),
     SearchBatchItems "search_batch_operation_items" Global(Batch: Read),

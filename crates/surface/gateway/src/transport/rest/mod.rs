@@ -12,6 +12,7 @@ mod conditionals;
 mod connectors;
 mod csv;
 mod csv_variables;
+mod decision_dry_run;
 mod decisions;
 mod documents;
 mod expression;
@@ -28,6 +29,7 @@ mod resources;
 mod routes;
 mod search;
 mod statistics;
+mod steps;
 mod unimplemented;
 mod user_tasks;
 

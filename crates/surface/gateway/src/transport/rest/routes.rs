@@ -9,6 +9,7 @@ use skep_rest_model::cluster::{Configuration, License, Topology};
 use skep_rest_model::cluster_variables::ClusterVariable;
 use skep_rest_model::conditionals::ConditionalEvaluation;
 use skep_rest_model::connectors::{Connector, StoredToken, WebhookPathOwner};
+use skep_rest_model::decision_dry_run::DecisionDryRun;
 use skep_rest_model::decisions::DecisionEvaluation;
 use skep_rest_model::documents::{
     DocumentBatch, DocumentBatchForm, DocumentForm, DocumentLink, DocumentReference,
@@ -30,9 +31,9 @@ use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
     ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
-    conditionals, connectors, decisions, documents, expression, forms,
+    conditionals, connectors, decision_dry_run, decisions, documents, expression, forms,
     global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
-    resources, search, statistics, unimplemented, user_tasks,
+    resources, search, statistics, steps, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -169,6 +170,11 @@ fn process_instances() -> Vec<Route> {
             "Count element instances by state", statistics::elements_of_instance).returns::<Items<ElementCount>>(),
         route("GET /v2/process-instances/{processInstanceKey}/statistics/wait-states",
             "Count waiting element instances", search::wait_counts).returns::<Items<WaitCount>>(),
+        listing(&entity::INSTANCE_STEPS, route("POST /v2/process-instances/{processInstanceKey}/steps/search",
+            "Search an instance's steps and variable changes", steps::search))
+            .note("A Skep extension. Only processes with variable history have steps."),
+        lookup("GET /v2/process-instances/{processInstanceKey}/steps/coverage", "Check whether any steps are missing",
+            Op::GetProcessInstance, &entity::STEP_COVERAGE).note("A Skep extension."),
     ]
 }
 
@@ -273,6 +279,8 @@ fn decisions() -> Vec<Route> {
     vec![
         route("POST /v2/decision-definitions/evaluation", "Evaluate a decision", decisions::evaluate)
             .note("A failed evaluation is a 200 with a `failureMessage`.").returns::<DecisionEvaluation>(),
+        route("POST /v2/decision-definitions/dry-run", "Evaluate a DMN file without deploying it", decision_dry_run::run)
+            .note("A Skep extension. It reads and stores nothing.").returns::<DecisionDryRun>(),
         route("POST /v2/expression/evaluation", "Evaluate a FEEL expression", expression::evaluate)
             .returns::<ExpressionEvaluation>(),
         search("POST /v2/decision-definitions/search", "Search decisions", Op::SearchDecisionDefinitions, definitions),

@@ -40,7 +40,9 @@ pub(super) async fn start() -> (Engine, History) {
         )
     };
     let model = format!(
-        r#"{}{}<process id="p" isExecutable="true"><startEvent id="start"/><exclusiveGateway id="choice"/>
+        r#"{}{}<process id="p" isExecutable="true">
+        <extensionElements><zeebe:properties><zeebe:property name="skep.variableHistory" value="true"/></zeebe:properties></extensionElements>
+        <startEvent id="start"/><exclusiveGateway id="choice"/>
         <sequenceFlow id="a" sourceRef="start" targetRef="choice"/>{}{}</process>
         <process id="q" isExecutable="true"><startEvent id="begin"/><sequenceFlow id="b" sourceRef="begin" targetRef="pack"/>
         <serviceTask id="pack"><extensionElements><zeebe:taskDefinition type="pack"/></extensionElements></serviceTask></process>"#,

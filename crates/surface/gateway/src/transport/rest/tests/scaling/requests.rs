@@ -37,6 +37,8 @@ const CONSTANT: &[&str] = &[
     "GET /v2/process-instances/{processInstanceKey}/sequence-flows",
     "GET /v2/process-instances/{processInstanceKey}/statistics/element-instances",
     "GET /v2/process-instances/{processInstanceKey}/statistics/wait-states",
+    "GET /v2/process-instances/{processInstanceKey}/steps/coverage",
+    "POST /v2/process-instances/{processInstanceKey}/steps/search",
     "POST /v2/process-instances/{processInstanceKey}/incidents/search",
     "GET /v2/element-instances/{elementInstanceKey}",
     "POST /v2/element-instances/{elementInstanceKey}/incidents/search",

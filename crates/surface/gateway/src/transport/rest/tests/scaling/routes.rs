@@ -9,6 +9,7 @@ use super::*;
 const NOT_MEASURED: &str = "
     PUT /v2/clock, POST /v2/clock/reset, POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
+    POST /v2/decision-definitions/dry-run,
     POST /v2/process-instances, POST /v2/process-instances/{}/cancellation, POST /v2/process-instances/{}/deletion,
     POST /v2/process-instances/{}/business-id-assignment, POST /v2/process-instances/{}/modification,
     POST /v2/process-instances/{}/migration, POST /v2/process-instances/{}/suspension,

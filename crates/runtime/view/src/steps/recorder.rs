@@ -1,0 +1,329 @@
+//! Turns the records of recorded definitions into steps.
+
+use std::collections::BTreeSet;
+
+use skep_feel::msgpack::{append_json, append_json_text};
+use skep_protocol::codec::Outline;
+use skep_protocol::{
+    ElementType, IncidentIntent, IncidentRecord, JobIntent, Key, NO_KEY, Payload,
+    ProcessInstanceIntent, ProcessInstanceRecord, ProcessIntent, ProcessRecord, PurgeIntent,
+    Record, RecordType, UserTaskIntent, ValueType, VariableIntent, VariableRecord,
+};
+
+use super::definitions::{self, VariableHistory, has_property};
+use super::{Cause, Command, Kind, Migration, Reason, Step};
+use crate::batch::Batch;
+use crate::database::Database;
+use crate::error::ViewError;
+
+/// Reads the log beside the fold. While no definition is recorded, it looks only at deployments.
+#[derive(Debug)]
+pub(crate) struct Recorder {
+    setting: VariableHistory,
+    definitions: BTreeSet<Key>,
+    /// The command whose events follow.
+    command: Option<Record>,
+    /// The element that is being activated or completed. A variable's record does not name the element that set it.
+    running: Option<Running>,
+}
+
+#[derive(Debug)]
+struct Running {
+    instance: Key,
+    element: Key,
+    element_id: String,
+}
+
+/// The process instance of a record.
+#[derive(Clone, Copy)]
+struct Owner {
+    instance: Key,
+    definition: Key,
+}
+
+macro_rules! owner {
+    ($value:ident) => {
+        Owner { instance: $value.process_instance_key, definition: $value.process_definition_key }
+    };
+}
+
+macro_rules! running {
+    ($value:ident, $element:expr) => {
+        Running {
+            instance: $value.process_instance_key,
+            element: $element,
+            element_id: $value.element_id.clone(),
+        }
+    };
+}
+
+impl Recorder {
+    /// A recorder for the log after the database's position. Without a setting, the database's definitions stay recorded.
+    pub(crate) fn load(
+        database: &Database,
+        setting: Option<&VariableHistory>,
+    ) -> Result<Self, ViewError> {
+        let definitions = database.change(|it| definitions::load(it, setting))?;
+        let setting = setting.cloned().unwrap_or_default();
+        Ok(Self { setting, definitions, command: None, running: None })
+    }
+
+    /// Whether it needs a record that the fold skips.
+    pub(crate) fn wants(&self, outline: &Outline) -> bool {
+        !self.definitions.is_empty()
+            && match outline.record_type {
+                RecordType::Command => outline.value_type != ValueType::JobBatch as u8,
+                RecordType::Event => {
+                    outline.value_type == ValueType::ProcessInstance as u8
+                        && outline.intent == ProcessInstanceIntent::ElementCompleting as u8
+                }
+                RecordType::Rejection => false,
+            }
+    }
+
+    /// Marks a batch as recorded, before it is written.
+    pub(crate) fn finish(&self, batch: &mut Batch) {
+        batch.steps.is_recording = !self.definitions.is_empty();
+    }
+
+    /// Adds the step of a record, before the fold sees that record.
+    pub(crate) fn record(&mut self, batch: &mut Batch, record: &Record) {
+        match (record.record_type, &record.payload) {
+            (RecordType::Event, Payload::Process(ProcessIntent::Created, value)) => {
+                self.deployed(batch, record.key, value);
+            }
+            _ if self.definitions.is_empty() => {}
+            (RecordType::Command, _) => (self.command, self.running) = (Some(record.clone()), None),
+            (RecordType::Event, _) => self.event(batch, record),
+            (RecordType::Rejection, _) => {}
+        }
+    }
+
+    fn deployed(&mut self, batch: &mut Batch, key: Key, value: &ProcessRecord) {
+        let id = &value.bpmn_process_id;
+        let reason = if has_property(&value.resource, id) {
+            Some(Reason::Model)
+        } else {
+            self.setting.selects(id, &value.tenant_id).then_some(Reason::Setting)
+        };
+        self.definitions.extend(reason.map(|_| key));
+        batch.steps.deployed.push((key, reason));
+    }
+
+    fn event(&mut self, batch: &mut Batch, record: &Record) {
+        match &record.payload {
+            Payload::Purge(PurgeIntent::Purged, _) => self.definitions.clear(),
+            Payload::ProcessInstance(intent, value) => self.element(batch, record, *intent, value),
+            Payload::Variable(intent, value) if self.records(owner!(value)) => {
+                self.variable(batch, record, *intent, value);
+            }
+            Payload::Incident(intent, value) if self.records(owner!(value)) => {
+                self.incident(batch, record, *intent, value);
+            }
+            Payload::Job(
+                JobIntent::Completed | JobIntent::Failed | JobIntent::ErrorThrown,
+                value,
+            ) if self.records(owner!(value)) => {
+                let running = running!(value, value.element_instance_key);
+                if let Some(command) = self.submission(batch, record, owner!(value), running) {
+                    command.row.name = Some(value.job_type.clone());
+                    command.worker = (!value.worker.is_empty()).then(|| value.worker.clone());
+                }
+            }
+            Payload::UserTask(UserTaskIntent::Completing, value) if self.records(owner!(value)) => {
+                let running = running!(value, value.element_instance_key);
+                self.submission(batch, record, owner!(value), running);
+            }
+            _ => {}
+        }
+    }
+
+    fn records(&self, owner: Owner) -> bool {
+        owner.instance != NO_KEY && self.definitions.contains(&owner.definition)
+    }
+
+    fn element(
+        &mut self,
+        batch: &mut Batch,
+        record: &Record,
+        intent: ProcessInstanceIntent,
+        value: &ProcessInstanceRecord,
+    ) {
+        use ProcessInstanceIntent as Intent;
+        let (owner, is_process) = (owner!(value), value.element_type() == ElementType::Process);
+        let is_recorded = self.records(owner);
+        let runs = matches!(intent, Intent::ElementActivating | Intent::ElementCompleting);
+        self.running = (runs && is_recorded && !is_process).then(|| running!(value, record.key));
+        if intent == Intent::ElementMigrated && is_process {
+            let to = if is_recorded { Migration::ToRecorded } else { Migration::ToUnrecorded };
+            self.command_of(batch, record, owner).migration = Some(to);
+        }
+        let kind = match intent {
+            _ if !is_recorded => return,
+            Intent::ElementActivating => Kind::ElementActivated,
+            Intent::ElementCompleted => Kind::ElementCompleted,
+            Intent::ElementTerminated => Kind::ElementTerminated,
+            Intent::ElementMigrated => Kind::ElementMigrated,
+            Intent::SequenceFlowTaken => Kind::FlowTaken,
+            _ => return,
+        };
+        let step = Step {
+            kind,
+            element: (kind != Kind::FlowTaken).then_some(record.key),
+            element_id: Some(value.element_id.clone()),
+            element_type: Some(value.element_type),
+            scope: (!is_process).then_some(value.flow_scope_key),
+            ..Step::default()
+        };
+        self.add(batch, record, owner, step);
+    }
+
+    fn variable(
+        &self,
+        batch: &mut Batch,
+        record: &Record,
+        intent: VariableIntent,
+        value: &VariableRecord,
+    ) {
+        let running = self.running.as_ref().filter(|it| it.instance == value.process_instance_key);
+        let step = Step {
+            kind: match intent {
+                VariableIntent::Created => Kind::VariableCreated,
+                VariableIntent::Updated => Kind::VariableUpdated,
+            },
+            element: running.map(|it| it.element),
+            element_id: running.map(|it| it.element_id.clone()),
+            scope: Some(value.scope_key),
+            name: Some(value.name.clone()),
+            value: Some(json(&value.value).unwrap_or_else(|| "null".to_owned())),
+            ..Step::default()
+        };
+        self.add(batch, record, owner!(value), step);
+    }
+
+    fn incident(
+        &mut self,
+        batch: &mut Batch,
+        record: &Record,
+        intent: IncidentIntent,
+        value: &IncidentRecord,
+    ) {
+        let mut step = Step {
+            element: Some(value.element_instance_key).filter(|it| *it != NO_KEY),
+            element_id: Some(value.element_id.clone()),
+            name: Some(value.error_type().name().to_owned()),
+            ..Step::default()
+        };
+        match intent {
+            IncidentIntent::Created => {
+                (step.kind, self.running) = (Kind::IncidentCreated, None);
+                append_json_text(&value.error_message, step.value.insert(String::new()));
+            }
+            // The element continues without another lifecycle record.
+            IncidentIntent::Resolved => {
+                step.kind = Kind::IncidentResolved;
+                self.running = step.element.map(|element| running!(value, element));
+            }
+            IncidentIntent::Resolve | IncidentIntent::Migrated => return,
+        }
+        self.add(batch, record, owner!(value), step);
+    }
+
+    /// Adds the element and the variables of a command for a job or user task. Only the task's own instance gets them:
+    /// the command may also advance a caller, whose readers may differ.
+    fn submission<'a>(
+        &mut self,
+        batch: &'a mut Batch,
+        record: &Record,
+        owner: Owner,
+        running: Running,
+    ) -> Option<&'a mut Command> {
+        let (element, element_id) = (running.element, running.element_id.clone());
+        self.running = Some(running);
+        let submitted = match &self.source(record).filter(|it| it.key == record.key)?.payload {
+            Payload::Job(_, job) => json(&job.variables),
+            Payload::UserTask(_, task) => json(&task.variables),
+            _ => return None,
+        };
+        batch.bytes += submitted.as_ref().map_or(0, String::len);
+        let command = self.command_of(batch, record, owner);
+        command.cause_key = Some(record.key);
+        (command.row.element, command.row.element_id) = (Some(element), Some(element_id));
+        command.row.value = submitted;
+        Some(command)
+    }
+
+    fn add(&self, batch: &mut Batch, record: &Record, owner: Owner, step: Step) {
+        batch.bytes += step.value.as_ref().map_or(0, String::len);
+        batch.steps.rows += 1;
+        let step = Step { position: record.position, ..step };
+        self.command_of(batch, record, owner).steps.push(step);
+    }
+
+    fn source(&self, event: &Record) -> Option<&Record> {
+        self.command.as_ref().filter(|it| it.position == event.source_position)
+    }
+
+    /// What the command of an event has done to an instance so far.
+    fn command_of<'a>(
+        &self,
+        batch: &'a mut Batch,
+        event: &Record,
+        owner: Owner,
+    ) -> &'a mut Command {
+        let (position, variables_before) = (event.source_position, batch.variables.len());
+        batch.steps.commands.entry((owner.instance, position)).or_insert_with(|| {
+            batch.steps.rows += 1;
+            let (cause, name) = self.source(event).map(|it| cause(&it.payload)).unwrap_or_default();
+            Command {
+                row: Step { position, name: name.cloned(), ..Step::default() },
+                time: event.timestamp_ms,
+                definition: owner.definition,
+                cause,
+                caller: event.caller.clone(),
+                variables_before,
+                ..Command::default()
+            }
+        })
+    }
+}
+
+/// The cause that a command is, and the name of its message or signal.
+fn cause(command: &Payload) -> (Cause, Option<&String>) {
+    let cause = match command {
+        Payload::Message(_, it) => return (Cause::Message, Some(&it.name)),
+        Payload::MessageCorrelation(_, it) => return (Cause::Message, Some(&it.name)),
+        Payload::ProcessMessageSubscription(_, it) => {
+            return (Cause::Message, Some(&it.message_name));
+        }
+        Payload::Signal(_, it) => return (Cause::Signal, Some(&it.signal_name)),
+        Payload::ProcessInstanceCreation(..) => Cause::Creation,
+        Payload::Job(JobIntent::Complete, _) => Cause::JobCompletion,
+        Payload::Job(JobIntent::Fail, _) => Cause::JobFailure,
+        Payload::Job(JobIntent::ThrowError, _) => Cause::JobError,
+        Payload::UserTask(UserTaskIntent::Complete, _) => Cause::UserTaskCompletion,
+        Payload::Timer(..) => Cause::Timer,
+        Payload::ConditionalEvaluation(..) | Payload::ConditionalSubscription(..) => {
+            Cause::Condition
+        }
+        Payload::VariableDocument(..) => Cause::VariableUpdate,
+        Payload::Incident(..) => Cause::IncidentResolution,
+        Payload::ProcessInstanceModification(..) | Payload::AdHocSubProcessInstruction(..) => {
+            Cause::Modification
+        }
+        Payload::ProcessInstanceMigration(..) => Cause::Migration,
+        Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => Cause::Cancellation,
+        Payload::ProcessInstance(ProcessInstanceIntent::Resume, _) => Cause::Resumption,
+        Payload::BatchOperationCreation(..) | Payload::BatchOperationExecution(..) => {
+            Cause::BatchOperation
+        }
+        _ => Cause::Engine,
+    };
+    (cause, None)
+}
+
+/// `None` for a command without variables, which has no document.
+fn json(message_pack: &[u8]) -> Option<String> {
+    let mut json = String::new();
+    append_json(message_pack, &mut json).ok().map(|()| json)
+}

@@ -1,0 +1,37 @@
+//! The evaluation of a DMN file that is not deployed.
+
+use skep_rest_model::decision_dry_run::{DecisionDryRun, DryRun, DryRunCase};
+
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::service::decision_dry_run::{Case, evaluate};
+use crate::service::validate::excerpt;
+use crate::service::{Call, Operation};
+use crate::transport::http::{Body, document};
+
+pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json, GatewayError> {
+    call.run(Operation::DryRunDecisions, async |scope| {
+        let now_ms = scope.gateway().node().now_ms();
+        let cases =
+            request.cases.into_iter().enumerate().map(|(index, it)| case(index, it, now_ms));
+        let results = evaluate(request.xml, cases.collect::<Result<_, _>>()?).await?;
+        Ok(Json::of(&DecisionDryRun { results }))
+    })
+    .await
+}
+
+fn case(index: usize, case: DryRunCase, now_ms: i64) -> Result<Case, GatewayError> {
+    let time = |text: &str| {
+        text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
+            GatewayError::invalid(format!(
+                "Expected cases[{index}].evaluationDate as in 2030-01-31T12:00:00Z, but found '{}'",
+                excerpt(text)
+            ))
+        })
+    };
+    Ok(Case {
+        variables: document(&format!("cases[{index}].variables"), case.variables.as_deref())?,
+        now_ms: case.evaluation_date.map_or(Ok(now_ms), |it| time(&it.0))?,
+        decision_id: case.decision_definition_id,
+    })
+}
