@@ -25,6 +25,7 @@ import { KEYS, useKeys } from "./keys.ts";
 import { OperationList } from "./operations/list.tsx";
 import { OperationPage } from "./operations/page.tsx";
 import { Dialog } from "./parts/dialog.tsx";
+import { lazy } from "./parts/lazy.tsx";
 import { Nothing } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { ProcessesPage } from "./processes/page.tsx";
@@ -47,6 +48,8 @@ const PLACES = [
 const placesOf = (access: Access) =>
   PLACES.filter(({ path }) => canOpen(access, path) && (path !== "admin" || access.session.user));
 
+const VersionsPage = lazy(async () => (await import("./versions/versions.tsx")).VersionsPage);
+
 /** Pages by the first part of their path, alone and with a key behind it. */
 const PAGES: Record<
   string,
@@ -60,6 +63,7 @@ const PAGES: Record<
   incidents: { title: "Incidents", list: () => <IncidentsPage /> },
   tasks: { title: "Tasks", list: () => <TasksPage />, one: (key) => <TasksPage task={key} /> },
   processes: { title: "Processes", list: () => <ProcessesPage /> },
+  versions: { title: "Versions", list: () => <VersionsPage /> },
   decisions: {
     title: "Decisions",
     list: () => <DecisionsPage />,

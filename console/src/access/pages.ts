@@ -28,6 +28,7 @@ const REQUIREMENTS = {
       ["RESOURCE:CREATE", "*"],
     ],
   ],
+  versions: [OPERATE],
   decisions: [
     OPERATE,
     [

@@ -50,8 +50,21 @@ export function Definition({ definition }: { definition: DecisionDefinition }) {
                 ))}
               </nav>
             )}
+            <span class="end" />
+            {definition.version > 1 && (
+              <a
+                class="button"
+                href={address(["versions"], {
+                  decision: id,
+                  tenant: access.tenantOf(definition),
+                  to: String(definition.version),
+                })}
+              >
+                Compare versions
+              </a>
+            )}
             <a
-              class="button end"
+              class="button"
               href={PREFIX + xmlPath(key)}
               download={`${id}-${definition.version}.dmn`}
             >

@@ -15,6 +15,7 @@ import { Diagram } from "../diagram/diagram.tsx";
 import { useKeys } from "../keys.ts";
 import { ancestorsOf } from "../model/elements.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
+import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { RepairDrawer } from "../repair/drawer.tsx";
 import { isOpen } from "../repair/outcome.ts";
@@ -31,6 +32,8 @@ import { StepPanel } from "./step/panel.tsx";
 import { Details } from "./tabs.tsx";
 import { Waits } from "./waits.tsx";
 import "./instance.css";
+
+const Replay = lazy(async () => (await import("./replay/replay.tsx")).Replay);
 
 export function InstancePage({ instance }: { instance: string }) {
   const client = useQueryClient();
@@ -49,6 +52,8 @@ export function InstancePage({ instance }: { instance: string }) {
   }
   return asked.error ? <Failed error={asked.error} /> : <Loading />;
 }
+
+const NO_REPLAY = { replay: "", find: "", tokens: "" };
 
 function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: () => void }) {
   const { query } = usePlace();
@@ -70,7 +75,10 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
     { id: "modify", title: "Modify", can: isOffered(access, ACTIONS.move, process) },
   ].filter((it) => it.can);
   const mode = modes.find((it) => it.id === query.get("mode"))?.id;
-  const setMode = (id: string) => change({ mode: id }, "push");
+  const isReplayed = query.has("replay");
+  const setMode = (id: string) => change({ ...NO_REPLAY, mode: id }, "push");
+  const toggleReplay = () =>
+    change({ ...NO_REPLAY, mode: "", replay: isReplayed ? "" : "last" }, "push");
   useEffect(() => {
     draft.setPending(undefined);
     document.querySelector(".workbench")?.scrollIntoView({ block: "nearest" });
@@ -116,9 +124,12 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
       mode === "modify" &&
       model && <ModifyPanel {...shared} model={model} draft={draft} onClose={close} />
     );
-  return (
+  const head = (
     <>
       <Head page={page}>
+        <button type="button" class="mode" aria-pressed={isReplayed} onClick={toggleReplay}>
+          Replay
+        </button>
         {page.instance.endDate === null &&
           modes.map(({ id, title }) => (
             <button
@@ -133,6 +144,19 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
           ))}
       </Head>
       <Failed error={error} />
+    </>
+  );
+  if (isReplayed) {
+    return (
+      <>
+        {head}
+        <Replay page={page} model={model} />
+      </>
+    );
+  }
+  return (
+    <>
+      {head}
       <Incidents
         page={page}
         model={model}

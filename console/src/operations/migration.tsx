@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/preact-query";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { lacking, permissionText } from "../access/denial.ts";
+import { address } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { searchAll } from "../api/paging.ts";
 import type { Definition, ProcessInstance } from "../api/types.ts";
@@ -23,20 +24,22 @@ import "./migration.css";
 interface Props {
   /** Instances of one definition. */
   instances: readonly ProcessInstance[];
+  /** The key of the target that is chosen at first. */
+  proposed: string | undefined;
   /** Receives the plan, or undefined while it is incomplete or has errors. */
   onChange: (details: Details | undefined) => void;
 }
 
-export function MigrationFields({ instances, onChange }: Props) {
-  const [first] = instances;
-  return first ? <Migration first={first} instances={instances} onChange={onChange} /> : null;
+export function MigrationFields(props: Props) {
+  const [first] = props.instances;
+  return first ? <Migration first={first} {...props} /> : null;
 }
 
-function Migration({ first, instances, onChange }: Props & { first: ProcessInstance }) {
+function Migration({ first, instances, proposed, onChange }: Props & { first: ProcessInstance }) {
   const access = useAccess();
   const tenant = access.tenantOf(first);
   const [process, setProcess] = useState(first.processDefinitionId);
-  const [wanted, setWanted] = useState("");
+  const [wanted, setWanted] = useState(proposed);
   const lacks = process === "" ? undefined : missingPermission(access, ACTIONS.migrate, process);
   const versions = useTargetVersions(process, tenant, process !== "" && !lacks);
   const others = versions.data?.filter(
@@ -76,6 +79,20 @@ function Migration({ first, instances, onChange }: Props & { first: ProcessInsta
               ))}
             </select>
           </label>
+        )}
+        {target && process === first.processDefinitionId && (
+          <a
+            href={address(["versions"], {
+              process,
+              tenant,
+              from: String(first.processDefinitionVersion),
+              to: String(target.version),
+            })}
+            target="_blank"
+            rel="noopener"
+          >
+            Compare the versions
+          </a>
         )}
       </div>
       <Failed error={failure} />

@@ -9,28 +9,32 @@ import type { ProcessInstance } from "../api/types.ts";
 import { count, many, words } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { valuesIn } from "../repair/current-values.ts";
 import { Fixes } from "../repair/fixes.tsx";
 import { useFixes } from "../repair/use-fixes.ts";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
-import { MigrationFields } from "./migration.tsx";
 import { MigrationOutcome } from "./migration-outcome.tsx";
 import { MoveFields } from "./move.tsx";
 import { blockers, CHECKED_MAX, type Preview, preview } from "./preview.ts";
 import { Progress } from "./progress.tsx";
 import { OneVersion } from "./source-version.tsx";
 
+const MigrationFields = lazy(async () => (await import("./migration.tsx")).MigrationFields);
+
 interface Props {
   action: Action;
   keys: readonly string[];
   /** Limits a retry to the incidents with this `causeHashCode`. */
   cause?: string;
+  /** The key of the definition that a migration proposes; by default the newest. */
+  target?: string;
   onClose: () => void;
 }
 
-export function PlanDialog({ action, keys, cause, onClose }: Props) {
+export function PlanDialog({ action, keys, cause, target, onClose }: Props) {
   const access = useAccess();
   const client = useQueryClient();
   const found = useQuery({
@@ -51,7 +55,9 @@ export function PlanDialog({ action, keys, cause, onClose }: Props) {
         {found.isPending && <Loading />}
         {found.data && (
           <OneVersion found={found.data} isNeeded={needsDetails(action)} onSwitch={found.refetch}>
-            {(it) => <Plan action={action} found={it} cause={cause} onClose={close} />}
+            {(it) => (
+              <Plan action={action} found={it} cause={cause} target={target} onClose={close} />
+            )}
           </OneVersion>
         )}
       </div>
@@ -63,10 +69,11 @@ interface PlanProps {
   action: Action;
   found: Preview;
   cause: string | undefined;
+  target: string | undefined;
   onClose: () => void;
 }
 
-function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
+function Plan({ action, found: { able, refused }, cause, target, onClose }: PlanProps) {
   const [details, setDetails] = useState<Details | undefined>(
     needsDetails(action) ? undefined : {},
   );
@@ -119,7 +126,7 @@ function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
         </p>
       )}
       {!isOver && action.id === "migrate" && (
-        <MigrationFields instances={able} onChange={setDetails} />
+        <MigrationFields instances={able} proposed={target} onChange={setDetails} />
       )}
       {!isOver && action.id === "move" && <MoveFields instances={able} onChange={setDetails} />}
       {!isOver && action.id === "repair" && cause && (

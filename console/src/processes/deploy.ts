@@ -16,6 +16,8 @@ export interface Dropped {
   changes: string[];
   /** Of a BPMN file. */
   model?: Model;
+  /** The text of a DMN file. */
+  dmn?: string;
 }
 
 export async function look(
@@ -23,6 +25,7 @@ export async function look(
   tenant: string | undefined,
   access: Access,
 ): Promise<Dropped> {
+  if (/\.dmn$/i.test(file.name)) return { file, changes: [], dmn: await textOf(file) };
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
   const processes = [...model.elements.values()].filter(

@@ -10,8 +10,13 @@ import { Diagram } from "../diagram/diagram.tsx";
 import { bytes } from "../format.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
+
+const DecisionImpact = lazy(
+  async () => (await import("../versions/decision-impact.tsx")).DecisionImpact,
+);
 
 /** Files may be dropped anywhere on the page, or chosen. */
 export function DropField() {
@@ -113,6 +118,7 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
                 ))}
               </ul>
             )}
+            {it.dmn && !sent.data && <DecisionImpact xml={it.dmn} tenantId={tenant} />}
             {it.model && sent.error instanceof Refusal && (
               <Findings dropped={it} refusal={sent.error.message} />
             )}
@@ -173,6 +179,9 @@ function Deployed({ deployment, tenant, onClose }: DeployedProps) {
                   `${it?.resourceName ?? "resource"} version ${it?.version ?? ""}`
                 )}
               </span>
+              {process && Number(it?.processDefinitionVersion) > 1 && (
+                <a href={address(["versions"], { process, tenant })}>Compare and migrate</a>
+              )}
             </li>
           );
         })}

@@ -192,6 +192,11 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
             Start instance
           </button>
         )}
+        {versions.data?.[1] && (
+          <a class="button" href={address(["versions"], { process, tenant })}>
+            Compare versions
+          </a>
+        )}
         <button type="button" onClick={() => change({ process: "" }, "push")}>
           Close
         </button>

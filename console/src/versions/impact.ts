@@ -1,0 +1,176 @@
+/**
+ * Evaluates a DMN file on the inputs of recorded evaluations, with dry runs that store nothing.
+ *
+ * The history has the values of input expressions, not variables. So the variables are rebuilt, and an evaluation counts
+ * only if its own version reproduces the recorded result from them, and neither version reads one that is unknown.
+ */
+import { callForText, post, Raw } from "../api/client.ts";
+import { searchAll } from "../api/paging.ts";
+import type { DecisionDryRun, DryRunResult } from "../api/schema.ts";
+import type { DecisionInstance, DecisionTrace, Variable } from "../api/types.ts";
+import { NO_KEY } from "../decisions/evaluations.tsx";
+import { type Inputs, rebuildInputs, withRequired } from "../decisions/inputs.ts";
+import { readTrace, xmlPath } from "../decisions/queries.ts";
+import { readDecisions } from "../decisions/table.ts";
+import { VARIABLES } from "../instance/scopes.ts";
+import { children, object } from "../json.ts";
+
+const INSTANCES = "/v2/decision-instances/search";
+/** Evaluations in one request. */
+const CHUNK = 100;
+/** Characters of variables in one dry run, well below the limit of a request body. */
+const CHUNK_CHARS = 500_000;
+
+export interface Outcome {
+  trace: DecisionTrace;
+  verdict: "same" | "changed" | "unknown";
+  result: DryRunResult;
+  /** Why the verdict is unknown. */
+  reason: string;
+  /** Variables that were not recorded, for which the instance's current values were used. */
+  assumed: string[];
+}
+
+export interface Check {
+  xml: string;
+  /** Selects the evaluations of one decision. */
+  filter: object;
+  max: number;
+  canReadVariables: boolean;
+  signal: AbortSignal;
+}
+
+interface Case {
+  trace: DecisionTrace;
+  inputs: Inputs;
+}
+
+/** The outcomes for the latest evaluations, the newest first. */
+export async function checkDecision(check: Check): Promise<Outcome[]> {
+  const { filter, max, signal } = check;
+  const sort = [{ field: "evaluationDate", order: "DESC" }];
+  const { items } = await searchAll<DecisionInstance>(INSTANCES, { filter, sort }, { max, signal });
+  const outcomes: Outcome[] = [];
+  for (const [definition, all] of Map.groupBy(items, (it) => it.decisionDefinitionKey)) {
+    const old = await callForText("GET", xmlPath(definition), { signal });
+    for (let at = 0; at < all.length; at += CHUNK)
+      outcomes.push(...(await checkChunk(check, old, all.slice(at, at + CHUNK))));
+  }
+  return outcomes.sort(
+    (one, other) => Date.parse(other.trace.evaluationDate) - Date.parse(one.trace.evaluationDate),
+  );
+}
+
+/** Checks evaluations of one version, whose file is `old`. */
+async function checkChunk(
+  check: Check,
+  old: string,
+  rows: readonly DecisionInstance[],
+): Promise<Outcome[]> {
+  const { xml, signal } = check;
+  const decisions = readDecisions(old);
+  const id = rows[0]?.decisionDefinitionId ?? "";
+  const ids = withRequired(id, decisions);
+  const filter = { decisionEvaluationKey: { $in: rows.map((it) => it.decisionEvaluationKey) } };
+  const all =
+    ids.size > 1
+      ? (await searchAll<DecisionInstance>(INSTANCES, { filter }, { signal })).items
+      : rows;
+  const traces = await Promise.all(
+    all
+      .filter((it) => ids.has(it.decisionDefinitionId))
+      .map((it) => readTrace(it.decisionEvaluationInstanceKey, signal)),
+  );
+  const together = Map.groupBy(traces, (it) => it.decisionEvaluationKey);
+  const own = traces.filter((it) => it.decisionDefinitionId === id);
+  const casesWith = (variables: readonly Variable[]): Case[] =>
+    own.map((trace) => {
+      const scopes = [trace.processInstanceKey, trace.elementInstanceKey];
+      const current = scopes.flatMap((scope) => variables.filter((it) => it.scopeKey === scope));
+      const values = new Map(current.map((it) => [it.name, it.value]));
+      return {
+        trace,
+        inputs: rebuildInputs(together.get(trace.decisionEvaluationKey) ?? [], decisions, values),
+      };
+    });
+  const runBoth = async (cases: Case[]) => ({
+    cases,
+    before: await dryRun(old, cases, signal),
+    after: await dryRun(xml, cases, signal),
+  });
+  let run = await runBoth(casesWith([]));
+  const read = new Set([...run.before, ...run.after].flatMap((it) => it.variablesRead));
+  const names = [...read].filter((name) =>
+    run.cases.some((it) => !it.inputs.recorded.includes(name)),
+  );
+  const scopes = own.flatMap((it) =>
+    it.processInstanceKey === NO_KEY ? [] : [it.processInstanceKey, it.elementInstanceKey],
+  );
+  if (check.canReadVariables && names.length > 0 && scopes.length > 0) {
+    const wanted = { scopeKey: { $in: scopes }, name: { $in: names } };
+    const found = await searchAll<Variable>(
+      `${VARIABLES}?truncateValues=false`,
+      { filter: wanted },
+      { signal },
+    );
+    if (found.items.length > 0) run = await runBoth(casesWith(found.items));
+  }
+  return run.cases.flatMap((it, at) => {
+    const [before, after] = [run.before[at], run.after[at]];
+    return before && after ? judge(it, before, after) : [];
+  });
+}
+
+async function dryRun(
+  xml: string,
+  cases: readonly Case[],
+  signal: AbortSignal,
+): Promise<DryRunResult[]> {
+  const chars = cases.reduce((sum, it) => sum + it.inputs.variables.length, 0);
+  if (chars > CHUNK_CHARS && cases.length > 1) {
+    const half = cases.length >> 1;
+    return [
+      ...(await dryRun(xml, cases.slice(0, half), signal)),
+      ...(await dryRun(xml, cases.slice(half), signal)),
+    ];
+  }
+  const texts = cases.map(({ trace, inputs }) =>
+    object([
+      ["decisionDefinitionId", JSON.stringify(trace.decisionDefinitionId)],
+      ["evaluationDate", JSON.stringify(trace.evaluationDate)],
+      ["variables", inputs.variables],
+    ]),
+  );
+  const body = new Raw(`{"xml":${JSON.stringify(xml)},"cases":[${texts.join(",")}]}`);
+  return (await post<DecisionDryRun>("/v2/decision-definitions/dry-run", body, signal)).results;
+}
+
+function judge({ trace, inputs }: Case, before: DryRunResult, after: DryRunResult): Outcome {
+  const known = children(inputs.variables);
+  const read = [...new Set([...before.variablesRead, ...after.variablesRead])];
+  const missing = read.filter((it) => !known.has(it));
+  const isRecorded = (it: DryRunResult) =>
+    trace.state === "FAILED"
+      ? it.failureMessage !== null
+      : it.failureMessage === null && canonical(it.output) === canonical(trace.result || "null");
+  const reason =
+    missing.length > 0
+      ? `These variables were not recorded: ${missing.sort().join(", ")}`
+      : isRecorded(before)
+        ? ""
+        : "Its own version gives another result from the recorded inputs";
+  const assumed = inputs.hasCurrent
+    ? after.variablesRead.filter((it) => !inputs.recorded.includes(it))
+    : [];
+  const verdict = reason ? "unknown" : isRecorded(after) ? "same" : "changed";
+  return { trace, verdict, result: after, reason, assumed };
+}
+
+/** The same JSON text for equal values, whatever the order of their members. */
+function canonical(json: string): string {
+  const members = [...children(json)].map(([name, it]) => [name, canonical(it)] as const);
+  if (json.startsWith("[")) return `[${members.map(([, it]) => it)}]`;
+  return json.startsWith("{")
+    ? object(members.sort(([one], [other]) => (one < other ? -1 : 1)))
+    : json;
+}
