@@ -52,6 +52,8 @@ const PLACES = [
 const placesOf = (access: Access) =>
   PLACES.filter(({ path }) => canOpen(access, path) && (path !== "admin" || access.session.user));
 
+const VersionsPage = lazy(async () => (await import("./versions/versions.tsx")).VersionsPage);
+
 /** Pages by the first part of their path, alone and with a key behind it. */
 const PAGES: Record<
   string,
@@ -65,6 +67,7 @@ const PAGES: Record<
   incidents: { title: "Incidents", list: () => <IncidentsPage /> },
   tasks: { title: "Tasks", list: () => <TasksPage />, one: (key) => <TasksPage task={key} /> },
   processes: { title: "Processes", list: () => <ProcessesPage /> },
+  versions: { title: "Versions", list: () => <VersionsPage /> },
   decisions: {
     title: "Decisions",
     list: () => <DecisionsPage />,

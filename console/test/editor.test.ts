@@ -138,7 +138,10 @@ it("corrects the model of an instance, deploys it and migrates the old version's
   await me.sees("Draft of version 1, saved in this browser");
   expect((await latest("process", "pay")).version).toBe(1);
 
-  await deploy(me);
+  await me.press("Deploy…");
+  await me.page.getByText("Compare with the deployed XML").click();
+  await me.page.locator(".text-diff .added", { hasText: 'type="right"' }).waitFor();
+  await me.press("Deploy");
   await me.press("Migrate 2 instances of version 1");
   await me.press("Migrate 2");
   const versions = async () =>
@@ -253,6 +256,7 @@ it("edits a decision table, and warns of a version that was deployed meanwhile",
   await server.deploy({ "fee.dmn": constant("fee", "8") });
   await me.press("Deploy…");
   await me.page.getByRole("dialog").getByText("Version 2 of fee is deployed").waitFor();
+  await me.sees("Effect on recorded evaluations");
   await me.press("Deploy");
   await me.sees("fee version 3");
   const evaluation = {

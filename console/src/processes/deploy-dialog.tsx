@@ -9,9 +9,15 @@ import { Refusal } from "../api/client.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { bytes } from "../format.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
 import { Deployed } from "./deployed.tsx";
+
+const DecisionImpact = lazy(
+  async () => (await import("../versions/decision-impact.tsx")).DecisionImpact,
+);
+const FileDiff = lazy(async () => (await import("../versions/file-diff.tsx")).FileDiff);
 
 interface Props {
   files: readonly File[];
@@ -116,12 +122,23 @@ function Findings({ dropped: { model, file }, refusal }: { dropped: Dropped; ref
 }
 
 /** The comparison of a file with its deployed version. */
-function Preview({ dropped }: { dropped: Dropped; tenant: string | undefined }) {
+function Preview({ dropped, tenant }: { dropped: Dropped; tenant: string | undefined }) {
+  const { changes, model, deployedXml, dmn } = dropped;
+  const [showsDiff, setShowsDiff] = useState(false);
   return (
-    <ul class="changes">
-      {dropped.changes.map((change) => (
-        <li key={change}>{change}</li>
-      ))}
-    </ul>
+    <>
+      <ul class="changes">
+        {changes.map((change) => (
+          <li key={change}>{change}</li>
+        ))}
+      </ul>
+      {model && deployedXml !== undefined && (
+        <details onToggle={(event) => setShowsDiff(event.currentTarget.open)}>
+          <summary>Compare with the deployed XML</summary>
+          {showsDiff && <FileDiff before={deployedXml} after={model.xml} />}
+        </details>
+      )}
+      {dmn && <DecisionImpact xml={dmn} tenantId={tenant} />}
+    </>
   );
 }

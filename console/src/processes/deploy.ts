@@ -16,6 +16,10 @@ export interface Dropped {
   changes: string[];
   /** Of a BPMN file. */
   model?: Model;
+  /** The newest deployed version of a BPMN file. */
+  deployedXml?: string | undefined;
+  /** The text of a DMN file. */
+  dmn?: string;
 }
 
 export async function look(
@@ -23,13 +27,15 @@ export async function look(
   tenant: string | undefined,
   access: Access,
 ): Promise<Dropped> {
+  if (/\.dmn$/i.test(file.name)) return { file, changes: [], dmn: await textOf(file) };
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
   const processes = [...model.elements.values()].filter(
     (it) => it.kind === "process" && access.canProcess("READ_PROCESS_DEFINITION", it.id),
   );
-  const changes = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
-  return { file, model, changes: changes.flat() };
+  const found = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
+  const deployedXml = found.find((it) => it.deployedXml)?.deployedXml;
+  return { file, model, deployedXml, changes: found.flatMap((it) => it.changes) };
 }
 
 /** Decodes UTF-16, the encoding of the XML declaration, or UTF-8. */
@@ -49,19 +55,19 @@ async function changesOf(
   process: string,
   tenant: string | undefined,
   model: Model,
-): Promise<string[]> {
+): Promise<Pick<Dropped, "changes" | "deployedXml">> {
   const { items } = await post<Found<Definition>>("/v2/process-definitions/search", {
     filter: { processDefinitionId: process, tenantId: tenant, isLatestVersion: true },
   });
   const [newest] = items;
-  if (!newest) return [`${process} is new`];
+  if (!newest) return { changes: [`${process} is new`] };
   const before = readModel(
     await callForText("GET", `/v2/process-definitions/${newest.processDefinitionKey}/xml`),
   );
   const changes = compare(before, model);
-  return changes.length > 0
-    ? changes
-    : [`${process} has the same elements as version ${newest.version}`];
+  if (changes.length === 0)
+    changes.push(`${process} has the same elements as version ${newest.version}`);
+  return { changes, deployedXml: before.xml };
 }
 
 /** Elements that came, went or do something else. */

@@ -3,6 +3,7 @@ import { useMutation } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
+import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { useVersionCounts } from "../api/ask.ts";
 import type { DeployedProcess, Deployment, DeploymentEntry } from "../api/schema.ts";
@@ -106,6 +107,9 @@ function NextSteps({ process }: { process: DeployedProcess }) {
           {many(activeOf(it), "instance")} of version {it.processDefinitionVersion}
         </button>
       ))}
+      {version > 1 && canOpen(access, "versions") && (
+        <a href={address(["versions"], { process: id, tenant })}>Compare and migrate</a>
+      )}
       <Failed error={counts.error ?? keys.error} />
       {keys.data && <PlanDialog action={ACTIONS.migrate} keys={keys.data} onClose={keys.reset} />}
       {isStarting && (
