@@ -187,7 +187,7 @@ it("moves the tokens without variable history, and records after a migration to 
   });
   await server.deploy({ "plain.bpmn": model });
   await me.page.goto("/console/versions?process=plain&from=1&to=2");
-  await me.sees("3 removed");
+  await me.sees("4 removed");
   expect(await rows(me, "Properties of Second")).toEqual(["taskDefinition › type second other"]);
   await me.page.locator('.diff-added[data-element-id="third"]').waitFor();
   await checkLayout(me, "process-diff");

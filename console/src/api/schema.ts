@@ -31,6 +31,7 @@ export type AnySchema =
   | CreatedBatchOperation
   | CreatedProcessInstance
   | DecisionDefinition
+  | DecisionDryRun
   | DecisionEvaluation
   | DecisionInstance
   | DecisionInstanceDetail
@@ -48,6 +49,7 @@ export type AnySchema =
   | DocumentLink
   | DocumentMetadata
   | DocumentReference
+  | DryRunResult
   | Durations
   | ElementCount
   | ElementInstance
@@ -104,6 +106,7 @@ export type AnySchema =
   | ProcessDefinition
   | ProcessInstance
   | ProcessInstanceReference
+  | ProcessInstanceStep
   | ProcessMetrics
   | PublishedMessage
   | Rates
@@ -118,6 +121,7 @@ export type AnySchema =
   | SequenceFlow
   | Session
   | SessionUser
+  | StepCoverage
   | StoredToken
   | Tenant
   | Topology
@@ -689,6 +693,28 @@ export interface DecisionDefinition {
   decisionRequirementsName: string;
   decisionRequirementsVersion: number;
   tenantId: string;
+}
+export interface DecisionDryRun {
+  /**
+   * One for each case, in the same order.
+   */
+  results: DryRunResult[];
+}
+export interface DryRunResult {
+  /**
+   * JSON text; `null` after a failure.
+   */
+  output: string;
+  failureMessage: string | null;
+  /**
+   * The matched rules of the decision's own table, counted from 1.
+   */
+  matchedRuleIndexes: number[];
+  /**
+   * The variables that the evaluation looked up, whether or not the case has them.
+   */
+  variablesRead: string[];
+  warnings: string[];
 }
 export interface DecisionEvaluation {
   decisionDefinitionId: string;
@@ -1496,6 +1522,90 @@ export interface ProcessDefinition {
   hasStartForm: boolean;
   state: "ACTIVE" | "DRAINING" | "DELETED";
 }
+export interface ProcessInstanceStep {
+  position: number;
+  ordinal: number;
+  type:
+    | "COMMAND"
+    | "GAP"
+    | "ELEMENT_COMPLETED"
+    | "ELEMENT_TERMINATED"
+    | "ELEMENT_ACTIVATED"
+    | "ELEMENT_MIGRATED"
+    | "ELEMENT_SNAPSHOT"
+    | "SEQUENCE_FLOW_TAKEN"
+    | "VARIABLE_CREATED"
+    | "VARIABLE_UPDATED"
+    | "VARIABLE_SNAPSHOT"
+    | "INCIDENT_CREATED"
+    | "INCIDENT_RESOLVED";
+  timestamp: string;
+  processInstanceKey: Key;
+  processDefinitionKey: Key;
+  elementInstanceKey: Key | null;
+  elementId: string | null;
+  elementType:
+    | (
+        | "UNSPECIFIED"
+        | "PROCESS"
+        | "SUB_PROCESS"
+        | "EVENT_SUB_PROCESS"
+        | "START_EVENT"
+        | "INTERMEDIATE_CATCH_EVENT"
+        | "INTERMEDIATE_THROW_EVENT"
+        | "BOUNDARY_EVENT"
+        | "END_EVENT"
+        | "SERVICE_TASK"
+        | "RECEIVE_TASK"
+        | "USER_TASK"
+        | "MANUAL_TASK"
+        | "TASK"
+        | "EXCLUSIVE_GATEWAY"
+        | "PARALLEL_GATEWAY"
+        | "EVENT_BASED_GATEWAY"
+        | "INCLUSIVE_GATEWAY"
+        | "SEQUENCE_FLOW"
+        | "MULTI_INSTANCE_BODY"
+        | "CALL_ACTIVITY"
+        | "BUSINESS_RULE_TASK"
+        | "SCRIPT_TASK"
+        | "SEND_TASK"
+        | "AD_HOC_SUB_PROCESS"
+        | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
+        | "UNKNOWN"
+      )
+    | null;
+  scopeKey: Key | null;
+  name: string | null;
+  value: string;
+  isTruncated: boolean;
+  cause:
+    | (
+        | "ENGINE"
+        | "CREATION"
+        | "JOB_COMPLETION"
+        | "JOB_FAILURE"
+        | "JOB_ERROR"
+        | "USER_TASK_COMPLETION"
+        | "MESSAGE"
+        | "SIGNAL"
+        | "TIMER"
+        | "CONDITION"
+        | "VARIABLE_UPDATE"
+        | "INCIDENT_RESOLUTION"
+        | "MODIFICATION"
+        | "MIGRATION"
+        | "CANCELLATION"
+        | "RESUMPTION"
+        | "BATCH_OPERATION"
+      )
+    | null;
+  causeKey: Key | null;
+  causeName: string | null;
+  worker: string | null;
+  actorId: string | null;
+  actorType: ("USER" | "CLIENT") | null;
+}
 export interface PublishedMessage {
   tenantId: string;
   messageKey: Key;
@@ -1555,6 +1665,12 @@ export interface Session {
 export interface SessionUser {
   id: string;
   isClient: boolean;
+}
+export interface StepCoverage {
+  processInstanceKey: Key;
+  isRecording: boolean;
+  isCurrent: boolean;
+  isComplete: boolean;
 }
 export interface StoredToken {
   value: string | null;

@@ -44,10 +44,7 @@ export async function processChanges(before: string, after: string): Promise<Ele
   const [old, next] = await Promise.all(
     [before, after].map((xml) => new BpmnModdle().fromXML(xml)),
   );
-  const found: Record<"_added" | "_removed" | "_changed" | "_layoutChanged", Ids> = diff(
-    old.rootElement,
-    next.rootElement,
-  );
+  const found: Record<"_changed" | "_layoutChanged", Ids> = diff(old.rootElement, next.rootElement);
   const [from, to] = [indexOf(before), indexOf(after)];
   const changes: ElementChange[] = [];
   for (const [id, element] of new Map([...from, ...to])) {
@@ -55,12 +52,14 @@ export async function processChanges(before: string, after: string): Promise<Ele
     const [was, is] = [from.get(id), to.get(id)];
     const properties = compare(propertiesOf(was, from), propertiesOf(is, to));
     const has = (ids: Ids) => Object.hasOwn(ids, id);
-    // The differ reports a move to another sub-process as both added and removed, and omits the content of a new one.
+    // The differ reports a change of a process at its pool, and the process is listed itself.
+    const isChanged = has(found._changed) && !element.hasAttribute("processRef");
+    // It omits the content of a new sub-process, so the ids tell what is added and removed.
     const kind: Kind | false = !was
       ? "added"
       : !is
         ? "removed"
-        : properties.length > 0 || has(found._changed) || has(found._added)
+        : properties.length > 0 || isChanged
           ? "changed"
           : has(found._layoutChanged) && "moved";
     const label = labelOf(element, is ? to : from);

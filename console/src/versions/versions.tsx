@@ -107,9 +107,10 @@ function Comparison<T extends Version>({
   return (
     <>
       <header class="row filters">
-        <h1>
-          Versions of <a href={back}>{newest.name || id}</a>
-        </h1>
+        <div>
+          <a href={back}>All versions</a>
+          <h1>{newest.name || id}</h1>
+        </div>
         <TenantLabel of={newest} />
         <span class="end" />
         {select("from", "From version", from)}
