@@ -28,6 +28,7 @@ const REQUIREMENTS = {
       ["RESOURCE:CREATE", "*"],
     ],
   ],
+  versions: [OPERATE],
   decisions: [
     OPERATE,
     [
@@ -35,6 +36,7 @@ const REQUIREMENTS = {
       ["DECISION_DEFINITION:READ_DECISION_DEFINITION"],
     ],
   ],
+  editor: [OPERATE, [["RESOURCE:CREATE", "*"]]],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
   analytics: [OPERATE, [INSTANCES], [["PROCESS_DEFINITION:READ_PROCESS_DEFINITION"]]],

@@ -4,6 +4,7 @@ import { useAccess } from "../access/context.ts";
 import { address, go } from "../address.ts";
 import type { DecisionDefinition } from "../api/types.ts";
 import { PREFIX } from "../base-path.ts";
+import { EditLink } from "../editor/link.tsx";
 import { Failed, Key, Loading } from "../parts/small.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
 import { Logic } from "./logic.tsx";
@@ -50,13 +51,27 @@ export function Definition({ definition }: { definition: DecisionDefinition }) {
                 ))}
               </nav>
             )}
+            <span class="end" />
+            {definition.version > 1 && (
+              <a
+                class="button"
+                href={address(["versions"], {
+                  decision: id,
+                  tenant: access.tenantOf(definition),
+                  to: String(definition.version),
+                })}
+              >
+                Compare versions
+              </a>
+            )}
             <a
-              class="button end"
+              class="button"
               href={PREFIX + xmlPath(key)}
               download={`${id}-${definition.version}.dmn`}
             >
               Download DMN
             </a>
+            <EditLink of={{ decision: key }} />
           </header>
           <Logic decision={decision} />
         </section>

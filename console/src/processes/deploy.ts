@@ -16,6 +16,10 @@ export interface Dropped {
   changes: string[];
   /** Of a BPMN file. */
   model?: Model;
+  /** The newest deployed version of a BPMN file. */
+  deployedXml?: string | undefined;
+  /** The text of a DMN file. */
+  dmn?: string;
 }
 
 export async function look(
@@ -23,40 +27,47 @@ export async function look(
   tenant: string | undefined,
   access: Access,
 ): Promise<Dropped> {
+  if (/\.dmn$/i.test(file.name)) return { file, changes: [], dmn: await textOf(file) };
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
   const processes = [...model.elements.values()].filter(
     (it) => it.kind === "process" && access.canProcess("READ_PROCESS_DEFINITION", it.id),
   );
-  const changes = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
-  return { file, model, changes: changes.flat() };
+  const found = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
+  const deployedXml = found.find((it) => it.deployedXml)?.deployedXml;
+  return { file, model, deployedXml, changes: found.flatMap((it) => it.changes) };
 }
 
-/** Editors save UTF-16, too. */
-async function textOf(file: File): Promise<string> {
+/** Decodes UTF-16, the encoding of the XML declaration, or UTF-8. */
+export async function textOf(file: File, options?: TextDecoderOptions): Promise<string> {
   const bytes = new Uint8Array(await file.arrayBuffer());
   const isWide = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[1] === 0 && bytes[0] !== 0);
   const isWideBig = (bytes[0] === 0xfe && bytes[1] === 0xff) || (bytes[0] === 0 && bytes[1] !== 0);
-  return new TextDecoder(isWide ? "utf-16le" : isWideBig ? "utf-16be" : "utf-8").decode(bytes);
+  const head = new TextDecoder().decode(bytes.subarray(0, 200));
+  const declared = /^<\?xml[^>]*\sencoding\s*=\s*["'](iso-8859-\d+|windows-125\d|latin1)["']/i.exec(
+    head,
+  )?.[1];
+  const encoding = isWide ? "utf-16le" : isWideBig ? "utf-16be" : (declared ?? "utf-8");
+  return new TextDecoder(encoding, options).decode(bytes);
 }
 
 async function changesOf(
   process: string,
   tenant: string | undefined,
   model: Model,
-): Promise<string[]> {
+): Promise<Pick<Dropped, "changes" | "deployedXml">> {
   const { items } = await post<Found<Definition>>("/v2/process-definitions/search", {
     filter: { processDefinitionId: process, tenantId: tenant, isLatestVersion: true },
   });
   const [newest] = items;
-  if (!newest) return [`${process} is new`];
+  if (!newest) return { changes: [`${process} is new`] };
   const before = readModel(
     await callForText("GET", `/v2/process-definitions/${newest.processDefinitionKey}/xml`),
   );
   const changes = compare(before, model);
-  return changes.length > 0
-    ? changes
-    : [`${process} has the same elements as version ${newest.version}`];
+  if (changes.length === 0)
+    changes.push(`${process} has the same elements as version ${newest.version}`);
+  return { changes, deployedXml: before.xml };
 }
 
 /** Elements that came, went or do something else. */

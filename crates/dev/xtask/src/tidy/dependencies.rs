@@ -93,6 +93,7 @@ const LAW: &[(&str, &[&str])] = &[
             "tls",
             "documents",
             "bpmn",
+            "dmn",
             "jwk",
             "rest-model",
         ],
@@ -126,6 +127,8 @@ const LAW: &[(&str, &[&str])] = &[
     (
         "server",
         &[
+            "bpmn",
+            "engine",
             "protocol",
             "env",
             "feed",

@@ -7,6 +7,7 @@ pub mod authentication;
 mod clock;
 pub(crate) mod command;
 pub(crate) mod connector_state;
+pub(crate) mod decision_dry_run;
 pub(crate) mod distributions;
 pub(crate) mod documents;
 pub mod identity;
@@ -63,6 +64,7 @@ struct Inner {
     policy: AccessPolicy,
     /// One of its ports listens beyond loopback.
     is_reachable: AtomicBool,
+    clock_mode: Mutex<clock::ClockMode>,
     audit: audit::AuditQueue,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
@@ -116,6 +118,7 @@ impl Gateway {
             address,
             policy,
             is_reachable: AtomicBool::new(false),
+            clock_mode: Mutex::default(),
             audit: audit::AuditQueue::default(),
             identity: OnceLock::new(),
         };

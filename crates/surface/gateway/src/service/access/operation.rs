@@ -100,6 +100,7 @@ operations! {
     // Commands.
     Topology "topology" Login(),
     Deploy "deploy" Global(Resource: Create),
+    LintResource "lint_resource" Global(Resource: Create),
     CreateInstance "create_instance" PerResource(ProcessDefinition: CreateProcessInstance),
     CreateInstanceWithResult "create_instance_with_result" PerResource(ProcessDefinition: CreateProcessInstance),
     CancelInstance "cancel_instance" PerResource(ProcessDefinition: CancelProcessInstance),
@@ -179,6 +180,8 @@ operations! {
     GetStartForm "get_start_form" PerResource(ProcessDefinition: ReadProcessDefinition),
     GetResource "get_resource" PerResource(Resource: Read),
     EvaluateExpression "evaluate_expression" Global(Expression: Evaluate),
+    DryRunDecisions "dry_run_decisions" Global(Resource: Create, Expression: Evaluate),
+    SearchInstanceSteps "search_instance_steps" PerResource(ProcessDefinition: ReadProcessInstance),
     SearchBatches "search_batch_operations" Global(Batch: Read),
     GetBatch "get_batch_operation" Global(Batch: Read),
     SearchBatchItems "search_batch_operation_items" Global(Batch: Read),

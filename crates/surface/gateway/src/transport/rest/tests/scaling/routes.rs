@@ -9,6 +9,7 @@ use super::*;
 const NOT_MEASURED: &str = "
     PUT /v2/clock, POST /v2/clock/reset, POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
+    POST /v2/decision-definitions/dry-run,
     POST /v2/process-instances, POST /v2/process-instances/{}/cancellation, POST /v2/process-instances/{}/deletion,
     POST /v2/process-instances/{}/business-id-assignment, POST /v2/process-instances/{}/modification,
     POST /v2/process-instances/{}/migration, POST /v2/process-instances/{}/suspension,
@@ -38,7 +39,7 @@ const NOT_MEASURED: &str = "
     DELETE /v2/user-tasks/{}/assignee,
     POST /v2/audit-logs/search, GET /v2/audit-logs/{}, POST /v2/user-tasks/{}/audit-logs/search,
     GET /, GET /console, GET /console/, GET /console/{}, GET /operate, GET /operate/, GET /operate/{}, GET /tasklist,
-    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes";
+    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes, POST /console/api/lint";
 
 /// A path with `with` in place of each parameter.
 pub(super) fn filled(path: &str, mut with: impl FnMut(&str) -> String) -> String {
