@@ -97,6 +97,25 @@ fn begin(context: &Context<'_>, command: &Command) -> Begun {
     Begun { entry, is_routine: is_of_worker(payload) && !is_foreign && !is_veto }
 }
 
+/// A person completes a job-based user task, so that is no worker's routine. The job is gone, and its event describes it.
+fn begin_task_completion(context: &Context<'_>, command: &Command) -> Option<Begun> {
+    let job = context.outcome.records.iter().find_map(|record| match &record.payload {
+        Payload::Job(JobIntent::Completed, job) if record.key == command.key => Some(job),
+        _ => None,
+    });
+    let job = job.filter(|it| it.job_type == skep_bpmn::job_types::USER_TASK)?;
+    let entry = AuditRecord {
+        category: "USER_TASKS".to_owned(),
+        tenant_id: tenant_or_default(&job.tenant_id).to_owned(),
+        bpmn_process_id: job.bpmn_process_id.clone(),
+        process_definition_key: job.process_definition_key,
+        process_instance_key: job.process_instance_key,
+        element_instance_key: job.element_instance_key,
+        ..begin(context, command).entry
+    };
+    Some(Begun { entry, is_routine: false })
+}
+
 impl Draft {
     /// Completes the entry from the command's records and its response, and writes it.
     pub(crate) fn write(self, context: &mut Context<'_>, command: &Command) {
@@ -116,6 +135,7 @@ impl Draft {
             _ => None,
         };
         let begun = begun.or_else(|| rejection.map(|_| begin(context, command)));
+        let begun = begun.or_else(|| begin_task_completion(context, command));
         let Some(Begun { mut entry, is_routine }) = begun else { return };
         if is_routine && rejection.is_none_or(|it| it.kind != RejectionType::Forbidden) {
             return;
