@@ -24,7 +24,7 @@ Schema = dict[str, Any]
 EXTENSIONS = {
     "auditLogKey": {"action", "sourceAddress", "reason", "count"},
     "elementName": {"elementInstanceScopeKey"},
-    "userTaskKey": {"hasVariableSnapshot"},
+    "userTaskKey": {"hasVariableSnapshot", "completedBy"},
 }
 
 

@@ -39,6 +39,8 @@ pub(crate) struct Batch {
     /// Incidents that are resolved.
     pub(crate) resolved: BTreeSet<Key>,
     pub(crate) jobs: Rows<Job>,
+    /// The job-based user tasks that were created or ended.
+    pub(crate) job_tasks: BTreeSet<Key>,
     pub(crate) user_tasks: Rows<UserTask>,
     /// In the order of the log.
     pub(crate) ended_tasks: Vec<EndedTask>,

@@ -21,7 +21,9 @@ use crate::limits::{
     STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
-use crate::{bodies, checksum, erase, files, functions, indexes, rollback, schema, states};
+use crate::{
+    bodies, checksum, erase, files, functions, indexes, job_assignments, rollback, schema, states,
+};
 
 /// See the module.
 #[derive(Debug)]
@@ -203,6 +205,7 @@ impl Database {
             let bodies = bodies::subtract(transaction, batch)?;
             batch.write(transaction)?;
             bodies.add(transaction, written.position)?;
+            job_assignments::write(transaction, &batch.job_tasks, written.position)?;
             if self.allows_rollback() {
                 rollback::note_position(transaction, written.position)?;
             }
@@ -359,6 +362,7 @@ fn prepare(
         }
     }
     bodies::catch_up(connection)?;
+    job_assignments::catch_up(connection)?;
     let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
     if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
         // Maintenance tries again, and reports a failure.

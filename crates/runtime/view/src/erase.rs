@@ -69,6 +69,7 @@ const OTHERS: &[&str] = &[
     "batch_operation",
     "batch_item",
     "audit_log",
+    "job_assignment",
     "job_count",
     "tenant_job_count",
     "usage",

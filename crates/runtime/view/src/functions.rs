@@ -21,6 +21,7 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("cause_hash", 4, flags, cause_hash)?;
     connection.create_scalar_function("common_message", 2, flags, common_message)?;
     connection.create_scalar_function("has_key", 2, flags, has_key)?;
+    connection.create_scalar_function("has_keyword", -1, flags, has_keyword)?;
     connection.create_scalar_function("is_match", 3, flags, is_match)?;
     connection.create_scalar_function("meets", 2, flags, meets)
 }
@@ -58,6 +59,14 @@ fn has_key(context: &Context<'_>) -> rusqlite::Result<bool> {
     };
     let (keys, _) = keys.as_chunks();
     Ok(keys.binary_search_by_key(&key.cast_unsigned(), |it| u64::from_le_bytes(*it)).is_ok())
+}
+
+/// `has_keyword(keyword, text, ...)`: whether one of the texts contains it, ignoring case. SQLite folds only ASCII.
+fn has_keyword(context: &Context<'_>) -> rusqlite::Result<bool> {
+    let keyword: Arc<String> =
+        context.get_or_create_aux(0, |keyword| keyword.as_str().map(str::to_lowercase))?;
+    let mut texts = (1..context.len()).filter_map(|index| context.get_raw(index).as_str().ok());
+    Ok(texts.any(|text| text.to_lowercase().contains(keyword.as_str())))
 }
 
 /// `cause_hash(definition, element_id, error_type, message)`: see [`cause::hash_code`].

@@ -18,6 +18,7 @@ const INDEXES: &[(&str, &str)] = &[
     ("message_subscription_element_id", "message_subscription (element_id)"),
     ("message_correlation_element_id", "message_correlation (element_id)"),
     ("job_element_id", "job (element_id)"),
+    ("job_task_ended", "job (ended) WHERE job_type = 'io.camunda.zeebe:userTask'"),
     ("element_instance_element_id", "element_instance (element_id)"),
 ];
 

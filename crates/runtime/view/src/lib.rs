@@ -55,6 +55,7 @@ mod filter;
 mod fold;
 mod functions;
 mod indexes;
+mod job_assignments;
 mod lag;
 mod lifecycle;
 pub mod limits;

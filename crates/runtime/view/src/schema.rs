@@ -20,6 +20,7 @@ const STEPS: &[&str] = &[
 const EXTENSIONS: &[(&str, &str)] = &[
     ("body_count", include_str!("schema/bodies.sql")),
     ("deleted_definition", include_str!("schema/deleted_definitions.sql")),
+    ("job_assignment", include_str!("schema/job_tasks.sql")),
     ("task_snapshot", include_str!("schema/task_snapshots.sql")),
 ];
 

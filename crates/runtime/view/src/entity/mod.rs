@@ -11,6 +11,7 @@ mod decision_requirements;
 mod element_instance;
 mod incident;
 mod job;
+mod job_user_task;
 mod message_correlation;
 mod message_subscription;
 mod process_definition;
@@ -34,6 +35,7 @@ pub use decision_requirements::DECISION_REQUIREMENTS;
 pub use element_instance::{ELEMENT_INSTANCES, ELEMENT_TYPES};
 pub use incident::{ERROR_TYPES, INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
 pub use job::JOBS;
+pub use job_user_task::JOB_USER_TASKS;
 pub use message_correlation::MESSAGE_CORRELATIONS;
 pub use message_subscription::MESSAGE_SUBSCRIPTIONS;
 pub use process_definition::PROCESS_DEFINITIONS;
@@ -109,7 +111,10 @@ impl Entity {
     /// The entity with this name.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
-        ALL.iter().copied().chain([&TASK_SNAPSHOT]).find(|entity| entity.name == name)
+        ALL.iter()
+            .copied()
+            .chain([&TASK_SNAPSHOT, &JOB_USER_TASKS])
+            .find(|entity| entity.name == name)
     }
 
     /// What requests may name.
@@ -213,6 +218,8 @@ pub(crate) struct Column {
     pub(crate) is_walked: bool,
     /// An indexed condition that holds for all rows with one of some values; `$` is a query for those.
     pub(crate) led: Option<&'static str>,
+    /// Like `led`, but it holds only for open rows.
+    pub(crate) open_index: Option<&'static str>,
     /// How many rows have one of its values.
     pub(crate) selectivity: Selectivity,
     /// It is NULL exactly for open rows, which have an index.
@@ -260,6 +267,46 @@ macro_rules! instances_of_business_ids {
 }
 use instances_of_business_ids;
 
+/// SQL for the user or client who completed a task, from the audit log. A listener may have denied earlier completions.
+macro_rules! completed_by {
+    ($task:literal, $is_completed:literal) => {
+        concat!(
+            "(SELECT iif(a.action = 'deny_user_task_change', NULL, a.actor) FROM audit_log a WHERE ",
+            $is_completed,
+            " AND a.entity = CAST(",
+            $task,
+            ".key AS TEXT) AND a.reason IS NULL \
+             AND a.action IN ('complete_user_task', 'complete_job', 'deny_user_task_change') ORDER BY a.key DESC LIMIT 1)"
+        )
+    };
+}
+use completed_by;
+
+/// The filter `keywords` of a task: each is one of its keys, or part of one of its names, ignoring case.
+macro_rules! keywords {
+    ($task:literal) => {
+        Column {
+            is_relation: true,
+            ..texts(
+                "keywords",
+                concat!(
+                    "(has_keyword($, coalesce(n.name, ",
+                    $task,
+                    ".element_id), d.name, d.id, p.business_id, ",
+                    $task,
+                    ".assignee) OR $ IN (CAST(",
+                    $task,
+                    ".key AS TEXT), CAST(",
+                    $task,
+                    ".instance AS TEXT)))"
+                ),
+            )
+            .hidden()
+        }
+    };
+}
+use keywords;
+
 /// How a field stands in answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shown {
@@ -298,6 +345,7 @@ impl Column {
             implies: None,
             is_walked: false,
             led: None,
+            open_index: None,
             selectivity: Selectivity::Any,
             is_end: false,
         }
@@ -353,6 +401,10 @@ impl Column {
 
     const fn led(self, sql: &'static str) -> Self {
         Self { led: Some(sql), ..self.lookup() }
+    }
+
+    const fn open_index(self, sql: &'static str) -> Self {
+        Self { open_index: Some(sql), ..self }
     }
 
     const fn lookup(self) -> Self {

@@ -2,8 +2,8 @@
 
 use super::state::TaskState;
 use super::{
-    Access, Column, Entity, boolean, choice, element_id, instances_of_business_ids, integer, key,
-    tenant, tenant_of, text, texts, time, variables,
+    Access, Column, Entity, boolean, choice, completed_by, element_id, instances_of_business_ids,
+    integer, key, keywords, tenant, tenant_of, text, texts, time, variables,
 };
 
 /// See the module.
@@ -58,4 +58,7 @@ const COLUMNS: &[Column] = &[
     boolean("hasVariableSnapshot", "EXISTS (SELECT 1 FROM task_snapshot WHERE task = u.key)")
         .only_shown()
         .detail(),
+    text("completedBy", completed_by!("u", "u.state = 5")).or_null().only_filters().detail(),
+    keywords!("u"),
 ];
+const _: () = assert!(TaskState::Completed as u8 == 5, "the SQL has the number");

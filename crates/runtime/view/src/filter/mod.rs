@@ -44,9 +44,16 @@ impl<'a> Query<'a> {
 
     /// Appends the filter of a search, restricted to the rows that the caller may read.
     pub(crate) fn conditions(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
-        let best = selectivity(entity, search);
+        let mut best = selectivity(entity, search);
+        let indexed =
+            open_index(entity, &search.conditions).filter(|_| best != Selectivity::Lookup);
+        let indexed = indexed.map(|(sql, condition)| {
+            best = Selectivity::Lookup;
+            sql.replace('$', &self.list(FieldKind::Text, &condition.operands))
+        });
         let (mut terms, related) =
             self.all_of(entity, &search.conditions, best, &RelatedTests::new())?;
+        terms.extend(indexed);
         let mut alternatives = Vec::new();
         for alternative in &search.any {
             let best = best.min(best_of(entity, &alternative.conditions));
@@ -240,6 +247,16 @@ fn selectivity_of(column: &Column, condition: &Condition) -> Selectivity {
         (Test::In, _) | (Test::Phrase, FieldKind::Prose) => column.selectivity,
         _ => Selectivity::Any,
     }
+}
+
+/// If a filter matches only open rows: the first of its conditions that has a [`Column::open_index`], with that index.
+fn open_index<'a>(
+    entity: &Entity,
+    conditions: &'a [Condition],
+) -> Option<(&'static str, &'a Condition)> {
+    let mut named = conditions.iter().filter_map(|it| Some((entity.column(it.field)?, it)));
+    named.clone().find_map(|(column, it)| implied(column, it))?;
+    named.find_map(|(column, it)| Some((column.open_index.filter(|_| it.test() == Test::In)?, it)))
 }
 
 /// Whether a condition names -1 for a key that responses show so when there is none.

@@ -8,6 +8,11 @@ use crate::entity::state::JobState;
 use crate::row::Job;
 
 pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, value: &JobRecord) {
+    if matches!(intent, JobIntent::Created | JobIntent::Completed | JobIntent::Canceled)
+        && value.job_type == skep_bpmn::job_types::USER_TASK
+    {
+        batch.job_tasks.insert(key);
+    }
     let row = batch.jobs.entry(key).or_default();
     let state = match intent {
         JobIntent::Created => {

@@ -165,8 +165,8 @@ fn condition(random: &mut SmallRng, entity: &Entity, rows: &[Whole]) -> Option<C
     let fields = entity.fields();
     let field = fields.choose(random)?;
     let is_compared = !matches!(field.kind, FieldKind::Variables | FieldKind::Or);
-    let is_beside = entity.column(field.number).is_some_and(|column| column.beside.is_some());
-    if !is_compared || !field.filters || is_beside {
+    let column = entity.column(field.number)?;
+    if !is_compared || !field.filters || column.beside.is_some() || column.is_relation {
         return None;
     }
     let value = |random: &mut SmallRng| {

@@ -66,6 +66,10 @@ impl Scope {
             ) => {
                 permission!(ProcessDefinition: UpdateProcessInstance)
             }
+            (
+                Operation::SearchStartableProcesses,
+                permission!(ProcessDefinition: ReadProcessDefinition),
+            ) => permission!(ProcessDefinition: CreateProcessInstance),
             (Operation::ChangeBatch, permission!(Batch: Read)) => permission!(Batch: Update),
             _ => read,
         }

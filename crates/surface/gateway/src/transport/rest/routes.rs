@@ -110,6 +110,8 @@ fn process_definitions() -> Vec<Route> {
     vec![
         search("POST /v2/process-definitions/search", "Search process definitions",
             Op::SearchProcessDefinitions, definitions),
+        search("POST /v2/process-definitions/startable/search", "Search the definitions that the caller may start",
+            Op::SearchStartableProcesses, definitions).note("A Skep extension."),
         lookup("GET /v2/process-definitions/{processDefinitionKey}", "Get a process definition",
             Op::GetProcessDefinition, definitions),
         xml("GET /v2/process-definitions/{processDefinitionKey}/xml", "Download the BPMN file",
@@ -222,6 +224,8 @@ fn user_tasks() -> Vec<Route> {
         route("POST /v2/user-tasks/{userTaskKey}/completion", "Complete a user task", user_tasks::complete),
         route("POST /v2/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),
         route("DELETE /v2/user-tasks/{userTaskKey}/assignee", "Unassign a user task", user_tasks::unassign),
+        search("POST /v2/job-based-user-tasks/search", "Search job-based user tasks", Op::SearchJobs, &entity::JOB_USER_TASKS)
+            .note("A Skep extension."),
         route("GET /v2/user-tasks/{userTaskKey}/form", "Get a task's form, if it has one", forms::of_user_task)
             .returns::<Form>().responds(204, None),
         listing(&entity::TASK_VARIABLES, route("POST /v2/user-tasks/{userTaskKey}/variables/search",

@@ -18,6 +18,7 @@ mod engine;
 mod filters;
 mod global_listeners;
 mod identity;
+mod inbox;
 mod incident_causes;
 mod incidents;
 mod instances;

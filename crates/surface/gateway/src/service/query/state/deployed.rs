@@ -61,7 +61,17 @@ impl Scope {
     pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>, GatewayError> {
         let (partition, key) = self.gateway().locate(key)?;
         let query = StateQuery::StartForm(key);
-        let result = self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
+        // The right to start a process includes its start form.
+        let read = permission!(ProcessDefinition: ReadProcessDefinition);
+        let ids =
+            match (self.ids(read), self.ids(permission!(ProcessDefinition: CreateProcessInstance)))
+            {
+                (Ids::Only(one), Ids::Only(other)) => one.union(&other).cloned().collect(),
+                (Ids::All, _) | (_, Ids::All) => Ids::All,
+                (Ids::None, ids) | (ids, Ids::None) => ids,
+            };
+        let scope = self.with_permission(read, ids);
+        let result = scope.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
         let StateResult::StartForm(found) = result else {
             return Err(GatewayError::unexpected_response("a query for a start form"));
         };

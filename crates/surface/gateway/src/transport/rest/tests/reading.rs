@@ -116,6 +116,7 @@ async fn a_user_task_is_found_with_its_form_and_variables() {
     let path = format!("/v2/user-tasks/{}", task["userTaskKey"].as_str().unwrap());
     let mut task = task;
     task["hasVariableSnapshot"] = json!(false);
+    task["completedBy"] = Value::Null;
     assert_eq!(get(&engine, &path).await, (200, task));
     let (status, form) = get(&engine, &format!("{path}/form")).await;
     assert_eq!((status, &form["schema"], &form["version"]), (200, &json!(FORM), &json!(1)));

@@ -27,6 +27,7 @@ const CONSTANT: &[&str] = &[
     "GET /v2/global-task-listeners/{id}",
     "POST /v2/global-task-listeners/search",
     "POST /v2/cluster-variables/search",
+    "POST /v2/process-definitions/startable/search",
     "GET /v2/process-definitions/{processDefinitionKey}",
     "GET /v2/process-definitions/{processDefinitionKey}/xml",
     "GET /v2/process-definitions/{processDefinitionKey}/connectors",
@@ -212,6 +213,7 @@ impl Requests {
             FieldKind::Time => json!({"$gte": "2000-01-01T00:00:00Z"}),
             FieldKind::Boolean => json!(true),
             FieldKind::Integer => json!(1),
+            FieldKind::All => json!(["common"]),
             FieldKind::Variables => json!([{"name": "a", "value": "\"a\""}]),
             _ => json!("common"),
         }
@@ -386,6 +388,10 @@ impl Requests {
         ] {
             self.search(list, filter, growth).body["sort"] =
                 json!([{"field": newest, "order": "DESC"}]);
+        }
+        // The history has only other jobs.
+        for state in ["CREATED", "COMPLETED"] {
+            self.search("job-based-user-tasks", json!({"state": state}), Constant).finds = false;
         }
         self.search(instances, json!({"hasRetriesLeft": true}), Open).finds = false;
         self.search(
