@@ -18,8 +18,9 @@ export default async function setup(project: TestProject): Promise<() => Promise
   const teardown = async () => own?.kill();
   // The workers of the test files start later, and inherit it.
   process.env.SKEP_REST_ADDRESS = url;
-  const isSkipped = process.env.SKEP_FILL === "off";
-  if (isSkipped) console.warn("SKIPPED filling the test server: SKEP_FILL=off");
+  const isSkipped = ["off", "login"].includes(process.env.SKEP_FILL ?? "");
+  if (isSkipped)
+    console.warn(`SKIPPED filling the test server: SKEP_FILL=${process.env.SKEP_FILL}`);
   try {
     project.provide("filled", isSkipped ? null : await fill(new RestClient(url)));
   } catch (error) {

@@ -24,7 +24,7 @@ const CONCURRENCY = 32;
 const BACKOFF_MS = { first: 25, last: 30_000 };
 
 /** A debug build's view lags behind the fill, on a busy machine by minutes. */
-const CATCH_UP_MS = 600_000;
+export const CATCH_UP_MS = 600_000;
 
 /** Deployed last, to mark a server as filled. */
 const MARKER = "fill-complete";
@@ -65,7 +65,7 @@ async function withBackoff(action: Action, index: number): Promise<unknown> {
   }
 }
 
-async function times(count: number, action: Action): Promise<void> {
+export async function times(count: number, action: Action): Promise<void> {
   let next = 0;
   const worker = async () => {
     while (next < count) await withBackoff(action, next++);
@@ -74,7 +74,7 @@ async function times(count: number, action: Action): Promise<void> {
 }
 
 /** Skipping the start event saves a third of an instance's records. */
-const startingAt = (elementId: string) => ({ startInstructions: [{ elementId }] });
+export const startingAt = (elementId: string) => ({ startInstructions: [{ elementId }] });
 
 async function create(client: RestClient, models: readonly PublicModel[]): Promise<void> {
   await client.deploy(MODELS);
