@@ -14,7 +14,7 @@ it("the first page is small, with and without a diagram", () => {
   const first = sum(/^index\.html|^assets\/index-/);
   // Parts that several viewers share have names of their own.
   const diagram = sum(
-    /^assets\/(?!index-|admin-|analytics-|form-viewer|graph-viewer|json-codemirror)/,
+    /^assets\/(?!index-|admin-|analytics-|inbox-|form-viewer|graph-viewer|json-codemirror)/,
   );
   const editor = sum(/^assets\/json-codemirror-/);
   expect(editor).toBeGreaterThan(10 * KB);

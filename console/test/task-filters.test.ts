@@ -100,11 +100,9 @@ it("filters native tasks by date and priority, and keeps the filter when one is 
 it("filters job-based tasks, and says what does not apply to them", async () => {
   await threeTasks("tf-job", jobUserTask("check", "Check", ATTRIBUTES));
   const me = await at("/tasks?process=tf-job&sort=dueDate");
-  await lists(me, "a", "b", "c");
-  await me.sees("This sort order does not apply to them");
+  await lists(me, "c", "a", "b");
   await filter(me, "Candidate user", "ann");
-  await lists(me, "a", "c");
-  await me.sees("your browser filters them");
+  await lists(me, "c", "a");
   await me.press("Dates and priority");
   await filter(me, "Min. priority", "51");
   await me.sees("the priority filter hides them");

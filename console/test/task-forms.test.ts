@@ -104,7 +104,9 @@ it.each(["opened", "focused"])(
     const before = await variablesOf(key);
     expect(Object.keys(before)).toHaveLength(cases.length);
     if (how === "focused") {
-      for (const input of await me.page.locator(".form .fjs-input, .form textarea").all()) {
+      for (const input of await me.page
+        .locator(".form :is(.fjs-input, textarea):not(:disabled)")
+        .all()) {
         await input.focus();
         await me.key("Escape");
       }

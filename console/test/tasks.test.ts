@@ -1,6 +1,6 @@
 /** User tasks: forms keep data intact, claims are exclusive, and every task is listed. */
 import { expect, it } from "vitest";
-import { form, startFormTask } from "./forms.ts";
+import { field, form, startFormTask } from "./forms.ts";
 import { forEach, jobUserTask, line, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
 import { api, deploy, search, start, stateOf, variablesOf } from "./server.ts";
@@ -99,6 +99,18 @@ it("lets only one of two users claim a task", async () => {
   await first.press("Unassign");
   await first.page.getByRole("button", { name: "Claim", exact: true }).waitFor();
   expect((await taskOf(key)).assignee).toBeNull();
+});
+
+it("keeps a draft when a name is entered, and records that name with the completion", async () => {
+  const [me, key] = await openForm("ut-name", [field("textfield", "note")], "{}");
+  await me.type("note", "typed");
+  await me.type("I am", "ada");
+  await me.key("Tab");
+  await me.sees("Restored your draft");
+  await me.press("Complete and next");
+  await me.sees("Choose a task.");
+  expect(await taskOf(key)).toMatchObject({ state: "COMPLETED", assignee: "ada" });
+  expect(await variablesOf(key)).toEqual({ note: '"typed"' });
 });
 
 it("lists and completes job-based user tasks, each with the variables of its iteration", async () => {

@@ -76,6 +76,7 @@ export type AnySchema =
   | InstancesByVersionStatistic
   | Job
   | JobActivity
+  | JobBasedUserTask
   | JobErrorsStatistic
   | JobMetricsConfiguration
   | JobSeriesStatistic
@@ -1366,6 +1367,37 @@ export interface JobActivity {
   count: number;
   lastUpdatedAt: string | null;
 }
+export interface JobBasedUserTask {
+  jobKey: Key;
+  name: string | null;
+  state:
+    | "CREATING"
+    | "CREATED"
+    | "ASSIGNING"
+    | "UPDATING"
+    | "COMPLETING"
+    | "COMPLETED"
+    | "CANCELING"
+    | "CANCELED"
+    | "FAILED";
+  assignee: string | null;
+  elementId: string;
+  candidateGroups: string[];
+  candidateUsers: string[];
+  processDefinitionId: string;
+  creationDate: string | null;
+  completionDate: string | null;
+  followUpDate: string | null;
+  dueDate: string | null;
+  tenantId: string;
+  elementInstanceKey: Key;
+  processName: string | null;
+  processDefinitionKey: Key;
+  processInstanceKey: Key;
+  businessId: string | null;
+  formKey: string | null;
+  completedBy: string | null;
+}
 export interface JobErrorsStatistic {
   errorCode: string;
   errorMessage: string;
@@ -1631,6 +1663,7 @@ export interface UserTaskDetail {
   formKey: Key | null;
   tags: string[];
   hasVariableSnapshot: boolean;
+  completedBy: string | null;
 }
 export interface UserTaskVariable {
   variableKey: Key;

@@ -14,7 +14,13 @@ const limited = (height: number) => Math.round(Math.min(HEIGHT_MAX, Math.max(HEI
 /** A height in pixels; setting `undefined` restores the default. */
 export function useHeight(name: string): [number, (height: number | undefined) => void] {
   const key = `diagram-height ${name}`;
-  const [chosen, setChosen] = useState(() => Number(localStorage.getItem(key)) || undefined);
+  const [chosen, setChosen] = useState(() => {
+    try {
+      return Number(localStorage.getItem(key)) || undefined;
+    } catch {
+      return undefined;
+    }
+  });
   const [initial] = useState(innerHeight * SCREEN_SHARE);
   const choose = (height: number | undefined) => {
     setChosen(height);

@@ -6,7 +6,7 @@ import type { Query } from "../address.ts";
 import type { InstancePage, WaitState } from "../api/types.ts";
 import { duration, many, moment } from "../format.ts";
 import type { Model } from "../model/model.ts";
-import { USER_TASK_JOB } from "../tasks/jobs.ts";
+import { USER_TASK_JOB } from "../tasks/job-type.ts";
 import { isBlocked } from "./jobs.ts";
 
 const SHOWN = 4;

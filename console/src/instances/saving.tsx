@@ -1,39 +1,77 @@
 /** Filters under names of one's own, in this browser. */
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { BASE } from "../address.ts";
 import { Icon } from "../parts/icon.tsx";
-import { Nothing } from "../parts/small.tsx";
+import { Failed, Nothing } from "../parts/small.tsx";
 import { type Saved as Filters, forget, read, remember } from "./saved.ts";
 
-const KEY = "skep-filters";
+interface Props {
+  /** The parameters of the list as it is. */
+  text: string;
+  /** The path of the list. */
+  page?: string;
+  storageKey?: string;
+}
 
-/** `text`: the parameters of the list as it is. */
-export function Saved({ text }: { text: string }) {
-  const [saved, setSaved] = useState<Filters>(() => read(localStorage.getItem(KEY)));
+function stored(key: string): Filters {
+  try {
+    return read(localStorage.getItem(key));
+  } catch {
+    return [];
+  }
+}
+
+export function Saved({ text, page = "instances", storageKey = "skep-filters" }: Props) {
+  const [saved, setSaved] = useState(() => stored(storageKey));
   const [name, setName] = useState("");
-  const keep = (next: Filters) => {
-    localStorage.setItem(KEY, JSON.stringify(next));
-    setSaved(next);
+  const [error, setError] = useState<Error>();
+  const menu = useRef<HTMLDetailsElement>(null);
+  const close = () => {
+    menu.current?.removeAttribute("open");
+    menu.current?.querySelector("summary")?.focus();
+  };
+  // Another tab may have changed them.
+  const keep = (change: (now: Filters) => Filters) => {
+    const next = change(stored(storageKey));
+    menu.current?.querySelector("input")?.focus();
+    try {
+      localStorage.setItem(storageKey, JSON.stringify(next));
+      setSaved(next);
+      setError(undefined);
+    } catch {
+      setError(
+        new Error(
+          "Not saved: this browser's storage is full or disabled. Bookmark the page instead.",
+        ),
+      );
+    }
   };
   const save = () => {
     if (name.trim() === "") return;
-    keep(remember(saved, name.trim(), text));
+    keep((now) => remember(now, name.trim(), text));
     setName("");
   };
   return (
-    <details class="menu" name="menu">
+    <details
+      class="menu"
+      name="menu"
+      ref={menu}
+      onKeyDown={(event) => event.key === "Escape" && close()}
+    >
       <summary class="button">Saved filters</summary>
       <div class="sheet padded stack">
         {saved.length === 0 && <Nothing>No saved filters in this browser.</Nothing>}
         {saved.map((it) => (
           <span class="row" key={it.name}>
-            <a href={`${BASE}/instances${it.query === "" ? "" : `?${it.query}`}`}>{it.name}</a>
+            <a href={`${BASE}/${page}${it.query === "" ? "" : `?${it.query}`}`} onClick={close}>
+              {it.name}
+            </a>
             <span class="end" />
             <button
               type="button"
               class="bare"
               aria-label={`Delete filter ${it.name}`}
-              onClick={() => keep(forget(saved, it.name))}
+              onClick={() => keep((now) => forget(now, it.name))}
             >
               <Icon name="close" />
             </button>
@@ -52,6 +90,7 @@ export function Saved({ text }: { text: string }) {
             Save filter
           </button>
         </span>
+        <Failed error={error} />
       </div>
     </details>
   );

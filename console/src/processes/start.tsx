@@ -16,9 +16,12 @@ import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
 export function StartDialog({
   definition,
   onClose,
+  onStarted,
 }: {
   definition: Definition;
   onClose: () => void;
+  /** Replaces the change to the new instance's page. */
+  onStarted?: (key: string) => void;
 }) {
   const access = useAccess();
   const tenant = access.tenantOf(definition);
@@ -48,7 +51,10 @@ export function StartDialog({
         new Raw(`{"processDefinitionKey":"${key}","variables":${variables}${ids}}`),
       );
     },
-    onSuccess: (it) => it && canFollow && go(address(["instances", it.processInstanceKey])),
+    onSuccess: (it) => {
+      if (it && onStarted) onStarted(it.processInstanceKey);
+      else if (it && canFollow) go(address(["instances", it.processInstanceKey]));
+    },
   });
   const isBlocked = start.isPending || form.isPending || (!form.data && wrong !== undefined);
   const submit = () => {

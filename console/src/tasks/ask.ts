@@ -1,43 +1,27 @@
-/** User tasks: the lists, one of them with its form and variables, and what is done with it. */
+/** User tasks: one of them with its form and variables, and what is done with it. */
 
 import { useQuery } from "@tanstack/preact-query";
-import { useAccess } from "../access/context.ts";
 import { call, get, post, Raw } from "../api/client.ts";
-import { searchAll, usePaged } from "../api/paging.ts";
-import type { Job, UserTask, Variable } from "../api/types.ts";
-import { canSearch, splitDate, type TaskFilter, taskSearch } from "./filter.ts";
+import { searchAll } from "../api/paging.ts";
+import type { UserTask, Variable } from "../api/types.ts";
 import type { FormSchema } from "./form.tsx";
 
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
 export type Task = Omit<
   UserTask,
-  | "creationDate"
-  | "state"
-  | "processDefinitionVersion"
-  | "customHeaders"
-  | "rootProcessInstanceKey"
-  | "tags"
+  "creationDate" | "processDefinitionVersion" | "customHeaders" | "rootProcessInstanceKey" | "tags"
 > & {
-  state: UserTask["state"] | Job["state"];
   creationDate: string | null;
   isJob?: boolean;
 };
 
-/** The native tasks. `undated` is enabled only while the list is split; see `splitDate`. */
-export function useTasks(filter: TaskFilter) {
-  const enabled = useAccess().canReadTasks && canSearch(filter);
-  const search = taskSearch(filter);
-  const date = splitDate(filter);
-  const having = ($exists: boolean) =>
-    date ? { ...search, filter: { ...search.filter, [date]: { $exists } } } : search;
-  const path = "/v2/user-tasks/search";
-  return {
-    tasks: usePaged<Task>(["changing", "tasks"], path, having(true), { enabled }),
-    undated: usePaged<Task>(["changing", "undated-tasks"], path, date ? having(false) : {}, {
-      enabled: enabled && date !== undefined,
-    }),
-  };
-}
+export const TASK_SEARCH = "/v2/user-tasks/search";
+export const JOB_SEARCH = "/v2/job-based-user-tasks/search";
+
+export const namesOf = (task: Task): { name: string; instance: string } => ({
+  name: task.name || task.elementId,
+  instance: task.businessId || task.processName || task.processDefinitionId,
+});
 
 export interface TaskPage {
   task: Task;
@@ -75,6 +59,13 @@ export function useTask(key: string, read: typeof readTask) {
 /** Fails if somebody else claimed the task first. */
 export const claim = (key: string, assignee: string): Promise<void> =>
   post(`/v2/user-tasks/${key}/assignment`, { assignee, allowOverride: false });
+
+/** Fails if the assignee is no longer the one that the page shows. */
+export const assign = (task: Task, assignee: string): Promise<void> =>
+  post(`/v2/user-tasks/${task.userTaskKey}/assignment`, {
+    assignee,
+    expectedAssignee: task.assignee ?? "",
+  });
 
 /** Fails if the assignee is no longer the one that the page shows. */
 export async function unassign(task: Task): Promise<void> {

@@ -17,7 +17,8 @@ interface Update {
 export class Baseline {
   /** The path that each row of a dynamic list had when it was removed, in the order of removal. */
   readonly removed: Path[] = [];
-  private readonly cleared: [Path, unknown][] = [];
+  /** The values that the viewer cleared, each with its original path. */
+  readonly cleared: [Path, unknown][] = [];
 
   /** Create it before the schema is imported. */
   constructor(
@@ -40,7 +41,7 @@ export class Baseline {
       const { type } = (form.get("formFieldRegistry") as FormFieldRegistry).get(id);
       const isCleared = value === null || Array.isArray(value);
       if (appeared.has(instanceId) && CHOICES.includes(type) && isCleared) {
-        this.cleared.push([this.removed.reduceRight(beforeRemoval, valuePath), value]);
+        this.cleared.push([this.original(valuePath), value]);
       }
     });
     form.on("repeatRenderManager.remove", (row: { dataPath: Path; index: number }) => {
@@ -49,6 +50,11 @@ export class Baseline {
     form.on("reset", () => {
       this.removed.length = 0;
     });
+  }
+
+  /** The path that a value had before any row was removed. */
+  original(path: Path): Path {
+    return this.removed.reduceRight(beforeRemoval, path);
   }
 
   /** The form's data before any edit. */

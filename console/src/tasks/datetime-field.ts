@@ -1,12 +1,14 @@
 /**
  * Adapts the viewer's date-time field. The built-in one rewrites its value whenever it is drawn or loses the focus: it
- * rounds to the field's interval, changes the offset, and clears a date that the picker does not offer.
+ * rounds to the field's interval, changes the offset, and clears a date that the picker does not offer. It also knows
+ * only the browser's time zone, so it gets and returns wall-clock times without an offset.
  */
 import { Datetime, type Form, type FormFields } from "@bpmn-io/form-js-viewer";
+import { zoneChanges } from "../zone.ts";
+import { fromWall, toWall } from "./zoned-time.ts";
 
 /** The viewer's default, in minutes. */
 const DEFAULT_INTERVAL = 15;
-const MINUTE_MS = 60_000;
 const OPTIONS = ".flatpickr-day, .fjs-dropdownlist-item";
 
 /** The picker dispatches events of its own, which are not trusted. */
@@ -15,13 +17,33 @@ function isEdit(event: Event, target: Element): boolean {
   return event.type === "input" ? event.isTrusted : target.closest(OPTIONS) !== null;
 }
 
-/** A time without a date is taken as today's. */
-function dateOf(value: unknown): Date {
-  const isTime = /^\d\d:/.test(String(value));
-  return new Date(isTime ? `${new Date().toISOString().slice(0, 10)}T${value}` : String(value));
+/** The minute of the day of a wall-clock time; NaN without one. */
+function minuteOf(wall: unknown): number {
+  const [, hours, minutes] = /(\d\d):(\d\d)$/.exec(String(wall)) ?? [];
+  return Number(hours) * 60 + Number(minutes);
 }
 
-const minuteOf = (value: unknown): number => Math.floor(dateOf(value).getTime() / MINUTE_MS);
+interface Picker {
+  props: { time: number; setTime: (time: number) => void; setDate: (date: Date) => void };
+}
+
+/**
+ * The viewer reads the time from a `Date`, which moves one that the browser's own zone skips for daylight saving. Then its
+ * pickers are corrected.
+ */
+function keepSkippedTime(field: ReturnType<typeof Datetime>, wall: string): void {
+  const [time, read] = [minuteOf(wall), new Date(wall)];
+  if (Number.isNaN(time + read.getTime()) || read.getHours() * 60 + read.getMinutes() === time)
+    return;
+  const [{ props: date }, , { props: clock }]: [Picker, unknown, Picker] =
+    field.props.children[0].props.children;
+  const { setDate } = date;
+  clock.time = time;
+  date.setDate = (day) => {
+    setDate(day);
+    clock.setTime(time);
+  };
+}
 
 export function registerDatetimeField(
   form: Form,
@@ -41,22 +63,37 @@ export function registerDatetimeField(
   }
   // Both put other values into the same inputs.
   for (const type of ["reset", "repeatRenderManager.remove"]) form.on(type, () => edited.clear());
+  const redraw = () => {
+    edited.clear();
+    form._setState({});
+  };
+  zoneChanges.addEventListener("change", redraw, { signal });
 
   /** The DOM IDs of the fields that had a time between two intervals. They show and accept any minute. */
   const exact = new Set<string>();
 
   function Field(props: Parameters<typeof Datetime>[0]) {
     const { field, domId, value } = props;
-    if (dateOf(value).getMinutes() % (field.timeInterval ?? DEFAULT_INTERVAL) > 0) exact.add(domId);
-    return Datetime({
+    const hasTime = field.subtype !== "date";
+    const wall = hasTime && typeof value === "string" ? toWall(value) : value;
+    if (minuteOf(wall) % (field.timeInterval ?? DEFAULT_INTERVAL) > 0) exact.add(domId);
+    const drawn = Datetime({
       ...props,
-      field: exact.has(domId) ? { ...field, timeInterval: 1 } : field,
-      onChange: (update: { value: unknown }) => {
-        if (edited.has(domId) && minuteOf(update.value) !== minuteOf(value)) {
-          props.onChange({ value: update.value });
-        }
+      value: wall,
+      field: {
+        ...field,
+        timeSerializingFormat: "no_timezone",
+        ...(exact.has(domId) && { timeInterval: 1 }),
+      },
+      onChange: ({ value: entered }: { value: string | null }) => {
+        if (!edited.has(domId) || entered === wall) return;
+        props.onChange({
+          value: hasTime && entered ? fromWall(entered, field.timeSerializingFormat) : entered,
+        });
       },
     });
+    if (field.subtype === "datetime") keepSkippedTime(drawn, wall);
+    return drawn;
   }
 
   const fields = form.get("formFields") as FormFields;

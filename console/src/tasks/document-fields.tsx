@@ -24,7 +24,7 @@ export interface Portal {
 }
 
 /** Until the form is submitted, a picker's value is a key of the viewer's file registry. */
-const isFileKey = (value: unknown): value is string =>
+export const isFileKey = (value: unknown): value is string =>
   typeof value === "string" && value.startsWith("files::");
 
 /** `open` shows a portal, and returns the function that closes it. */

@@ -1,6 +1,6 @@
 /** The task list's filter and order: read from the URL, written as searches. */
 import { parameter, sortBy } from "../api/parameters.ts";
-import type { Task } from "./ask.ts";
+import { looksLikeCondition, parseCondition, type VariableFilter } from "../search/condition.ts";
 
 export const LISTS = {
   open: "Open",
@@ -63,6 +63,10 @@ export interface TaskFilter extends Viewer {
   /** The candidate group and the candidate user. */
   group: string | undefined;
   user: string | undefined;
+  completedBy: string | undefined;
+  /** The search text: words, or one condition on a variable. */
+  keywords: string[] | undefined;
+  variable: VariableFilter | undefined;
   priority: { $gte: number; $lte: number } | undefined;
   dates: Partial<Record<(typeof DATES)[number]["field"], Period>>;
   /** What is wrong with the URL. Nothing is searched then, because ignoring a filter would widen the list. */
@@ -95,6 +99,10 @@ export function readFilter(query: URLSearchParams, viewer: Viewer): TaskFilter {
       faults.push(`"${title} from" must be earlier than "${title} before".`);
     }
   }
+
+  const q = text("q");
+  const variable = q && looksLikeCondition(q) ? parseCondition(q) : undefined;
+  if (typeof variable === "string") faults.push(`"${q}" is not a condition: ${variable}.`);
   return {
     ...viewer,
     list,
@@ -103,6 +111,9 @@ export function readFilter(query: URLSearchParams, viewer: Viewer): TaskFilter {
     process: text("process"),
     group: text("group"),
     user: text("user"),
+    completedBy: text("completedBy"),
+    keywords: variable ? undefined : q?.split(/\s+/),
+    variable: typeof variable === "object" ? variable : undefined,
     priority: min || max ? priority : undefined,
     dates,
     faults,
@@ -136,6 +147,9 @@ export function taskSearch(filter: TaskFilter) {
       processDefinitionId: filter.process,
       candidateGroup: list === "groups" ? { $in: myGroups, $eq: group } : group,
       candidateUser: filter.user,
+      completedBy: filter.completedBy,
+      keywords: filter.keywords,
+      processInstanceVariables: filter.variable && [filter.variable],
       priority: filter.priority,
       ...filter.dates,
       ...(list === "mine" && { assignee: me }),
@@ -152,27 +166,13 @@ export function taskSearch(filter: TaskFilter) {
 export const splitDate = ({ sort, dates }: TaskFilter) =>
   (sort === "dueDate" || sort === "followUpDate") && !dates[sort] ? sort : undefined;
 
-/** Whether the filter tests something that a job has only in its headers, which the API cannot search. */
-export const needsHeaders = ({ list, group, user, dates }: TaskFilter): boolean =>
-  (list !== "open" && list !== "done") ||
-  Boolean(group || user || dates.dueDate || dates.followUpDate);
-
-export function matchesHeaders(task: Task, filter: TaskFilter): boolean {
-  const { list, group, user, dates } = filter;
-  return (
-    (list !== "mine" || task.assignee === filter.me) &&
-    (list !== "free" || task.assignee === null) &&
-    (list !== "groups" || task.candidateGroups.some((it) => filter.myGroups.includes(it))) &&
-    (!group || task.candidateGroups.includes(group)) &&
-    (!user || task.candidateUsers.includes(user)) &&
-    isWithin(task.dueDate, dates.dueDate) &&
-    isWithin(task.followUpDate, dates.followUpDate)
-  );
+/** The same search for job-based user tasks, which have no priority and fewer states. */
+export function jobSearch(filter: TaskFilter) {
+  const sort = filter.sort.endsWith("priority") ? "creationDate" : filter.sort;
+  const search = taskSearch({ ...filter, sort, priority: undefined });
+  const state = filter.list === "done" ? "COMPLETED" : { $in: ["CREATED", "FAILED"] };
+  return { ...search, filter: { ...search.filter, state } };
 }
 
-function isWithin(date: string | null, period: Period | undefined): boolean {
-  if (!period) return true;
-  const { $gte, $lt } = period;
-  const at = Date.parse(date ?? "");
-  return (!$gte || at >= Date.parse($gte)) && (!$lt || at < Date.parse($lt));
-}
+export const excludesJobs = ({ priority }: TaskFilter): boolean =>
+  priority !== undefined && (priority.$gte > DEFAULT_PRIORITY || priority.$lte < DEFAULT_PRIORITY);

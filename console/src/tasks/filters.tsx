@@ -5,19 +5,33 @@ import { change, usePlace } from "../address.ts";
 import { FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
 import { DATES, defaultSort, RANGE_PARAMETERS, SORTS, type TaskFilter } from "./filter.ts";
+import { TaskSearch } from "./search.tsx";
 
-export const FILTER_PARAMETERS = ["tenant", "process", "group", "user", ...RANGE_PARAMETERS];
+const FIELD_PARAMETERS = ["tenant", "process", "group", "user", "completedBy", ...RANGE_PARAMETERS];
+export const FILTER_PARAMETERS = ["q", ...FIELD_PARAMETERS];
 
 export function TaskFilters({ filter }: { filter: TaskFilter }) {
   const { query } = usePlace();
   const { list, sort, tenant, process = "", myGroups } = filter;
   const ranges = RANGE_PARAMETERS.filter((it) => query.has(it)).length;
   const [showsRanges, setShowsRanges] = useState(ranges > 0);
+  // Only a narrow screen folds the fields away.
+  const [showsFields, setShowsFields] = useState(false);
+  const fields = FIELD_PARAMETERS.filter((it) => query.has(it)).length;
   const sorts = [...SORTS].filter(
     ([it]) => it === sort || it !== "-completionDate" || list === "done",
   );
   return (
     <FilterBar names={FILTER_PARAMETERS}>
+      <TaskSearch />
+      <button
+        type="button"
+        class="task-fold"
+        aria-expanded={showsFields}
+        onClick={() => setShowsFields(!showsFields)}
+      >
+        Filters{fields > 0 && <span class="count">{fields}</span>}
+      </button>
       <TenantFilter />
       <ProcessInput
         label="Process"
@@ -32,6 +46,9 @@ export function TaskFilters({ filter }: { filter: TaskFilter }) {
         suggestions={myGroups.map((it) => [it, it])}
       />
       <TextFilter name="user" title="Candidate user" />
+      {(list === "done" || filter.completedBy) && (
+        <TextFilter name="completedBy" title="Completed by" />
+      )}
       <SelectFilter
         name="sort"
         title="Sort by"

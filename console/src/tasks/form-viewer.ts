@@ -4,6 +4,8 @@ export { Uploads } from "../documents/upload.ts";
 export { Baseline } from "./baseline.ts";
 export { registerDatetimeField } from "./datetime-field.ts";
 export { registerDocumentFields } from "./document-fields.tsx";
+export { addDropdownRoles } from "./dropdown-roles.ts";
+export { trackEdits } from "./form-draft.ts";
 export { readForm } from "./read-form.ts";
 
 import "@bpmn-io/form-js-viewer/dist/assets/form-js.css";

@@ -9,6 +9,7 @@ import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
 import type { Filled } from "./changes.ts";
 import type { Portal } from "./document-fields.tsx";
+import type { FormEdits } from "./form-draft.ts";
 import "./form.css";
 
 export interface FormSchema {
@@ -34,12 +35,16 @@ interface Props {
   isReadOnly?: boolean;
   /** The tenant of the files that it uploads. */
   tenant: string | undefined;
+  /** The edits of a draft, which the form opens with. */
+  restored?: FormEdits | undefined;
+  /** Called after each edit; without edits if the form is as it was stored. */
+  onEdit?: (edits: FormEdits | undefined) => void;
   /** Called when the user presses a submit button of the form itself. */
   onSubmit: () => void;
 }
 
-/** The form viewer has no setting for the time zone. */
-const DATE_TIME_FIELD = /"type"\s*:\s*"datetime"/;
+const TIME_FIELD = /"subtype"\s*:\s*"(date)?time"/;
+const POPUP = ".flatpickr-calendar.open, .fjs-dropdownlist";
 
 export function FormView({
   schema,
@@ -47,16 +52,21 @@ export function FormView({
   handle,
   isReadOnly = false,
   tenant,
+  restored,
+  onEdit,
   onSubmit,
 }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
   const [stored] = useState(variables);
+  // A change of rights creates the form again.
+  const edits = useRef(restored);
+  const report = useRef(onEdit);
+  report.current = onEdit;
   const [portals, setPortals] = useState<readonly Portal[]>([]);
   const [uploading, setUploading] = useState<File>();
   const zone = useZone();
-  const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const rounded = useMemo(
     () =>
       [...children(stored)].flatMap(([name, json]) => {
@@ -79,8 +89,20 @@ export function FormView({
         return () => setPortals((all) => all.filter((it) => it !== portal));
       });
       viewer.registerDatetimeField(form, options.container, mounted.signal);
+      viewer.addDropdownRoles(options.container, mounted.signal);
       const uploads = new viewer.Uploads(setUploading, mounted.signal, tenant);
       const baseline = new viewer.Baseline(form, options.container, mounted.signal);
+      viewer.trackEdits({
+        form,
+        baseline,
+        container: options.container,
+        signal: mounted.signal,
+        restored: edits.current,
+        onEdit: (now) => {
+          edits.current = now;
+          report.current?.(now);
+        },
+      });
       await form.importSchema(JSON.parse(schema), JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
       handle.current = {
@@ -103,11 +125,7 @@ export function FormView({
     <>
       {state === "loading" && <Loading />}
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
-      {zone !== LOCAL && zone !== browserZone && DATE_TIME_FIELD.test(schema) && (
-        <p class="told warned">
-          Times in this form are in your browser's time zone, {browserZone}, and not in {zone}.
-        </p>
-      )}
+      {zone !== LOCAL && TIME_FIELD.test(schema) && <p class="quiet">Times are in {zone}.</p>}
       {rounded.length > 0 && (
         <p class="told warned">
           The form rounds long numbers for display. They keep every digit unless you edit them:{" "}
@@ -128,6 +146,8 @@ export function FormView({
           // Enter confirms a date or an option. It must not also submit the form.
           if (event.key === "Enter" && event.target instanceof HTMLInputElement)
             event.preventDefault();
+          // Escape closes a popup, and not also the task or the dialog.
+          if (event.key === "Escape" && place.current?.querySelector(POPUP)) event.preventDefault();
         }}
       />
       {uploading && (

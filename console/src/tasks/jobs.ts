@@ -1,120 +1,29 @@
 /** Job-based user tasks: a user task without `zeebe:userTask` is a job, with its attributes in headers. */
-import { useAccess } from "../access/context.ts";
 import { callForText, get, post } from "../api/client.ts";
-import { searchAll, usePaged } from "../api/paging.ts";
-import { sortBy } from "../api/parameters.ts";
-import type { ElementInstance, Found, Job, Variable } from "../api/types.ts";
-import type { Task, TaskPage } from "./ask.ts";
-import {
-  canSearch,
-  DEFAULT_PRIORITY,
-  matchesHeaders,
-  needsHeaders,
-  type TaskFilter,
-} from "./filter.ts";
+import { searchAll } from "../api/paging.ts";
+import type { JobBasedUserTask } from "../api/schema.ts";
+import type { ElementInstance, Found, Variable } from "../api/types.ts";
+import { JOB_SEARCH, type Task, type TaskPage } from "./ask.ts";
+import { DEFAULT_PRIORITY } from "./filter.ts";
 import type { FormSchema } from "./form.tsx";
 
-export const USER_TASK_JOB = "io.camunda.zeebe:userTask";
 const EMBEDDED_FORM = "camunda-forms:bpmn:";
-/** Headers cannot be searched, so a filtered list reads larger pages and filters them here. */
-const FILTERED_PAGE = 1_000;
 
-function taskOf(job: Job): Task {
-  const header = (name: string) => {
-    const value = job.customHeaders[`io.camunda.zeebe:${name}`];
-    return typeof value === "string" ? value : null;
-  };
-  const date = (name: string) => header(name)?.replace(/\[.*\]$/, "") ?? null;
-  const formKey = header("formKey");
+export function taskOf({ jobKey, formKey, ...job }: JobBasedUserTask): Task {
   const isOwnForm = formKey === null || /^\d+$/.test(formKey) || formKey.startsWith(EMBEDDED_FORM);
   return {
+    ...job,
     isJob: true,
-    userTaskKey: job.jobKey,
-    name: null,
-    state: job.endTime === null && job.retries > 0 ? "CREATED" : job.state,
-    assignee: header("assignee"),
-    candidateGroups: JSON.parse(header("candidateGroups") ?? "[]"),
-    candidateUsers: JSON.parse(header("candidateUsers") ?? "[]"),
-    creationDate: job.creationTime,
-    dueDate: date("dueDate"),
-    followUpDate: date("followUpDate"),
-    completionDate: job.endTime,
+    userTaskKey: jobKey,
     priority: DEFAULT_PRIORITY,
     formKey: isOwnForm ? formKey : null,
     externalFormReference: isOwnForm ? null : formKey,
-    elementId: job.elementId ?? "",
-    elementInstanceKey: job.elementInstanceKey,
-    processInstanceKey: job.processInstanceKey,
-    processDefinitionKey: job.processDefinitionKey,
-    processDefinitionId: job.processDefinitionId,
-    processName: null,
-    businessId: job.businessId,
-    tenantId: job.tenantId,
   };
 }
-
-/** The list's orders that jobs have too, by the job's field. */
-const JOB_SORTS = new Map([
-  ["creationDate", "creationTime"],
-  ["-creationDate", "-creationTime"],
-  ["-completionDate", "-endTime"],
-]);
-
-export function useJobs(filter: TaskFilter) {
-  const search = {
-    filter: {
-      type: USER_TASK_JOB,
-      state: filter.list === "done" ? "COMPLETED" : { $in: OPEN },
-      tenantId: filter.tenant,
-      processDefinitionId: filter.process,
-      creationTime: filter.dates.creationDate,
-    },
-    sort: sortBy(JOB_SORTS.get(filter.sort) ?? "creationTime"),
-  };
-  return usePaged<Job>(["changing", "job-tasks"], "/v2/jobs/search", search, {
-    enabled: useAccess().canProcess("READ_PROCESS_INSTANCE") && canSearch(filter),
-    ...(needsHeaders(filter) && !excludesJobs(filter) && { size: FILTERED_PAGE }),
-  });
-}
-
-export const excludesJobs = ({ priority }: TaskFilter): boolean =>
-  priority !== undefined && (priority.$gte > DEFAULT_PRIORITY || priority.$lte < DEFAULT_PRIORITY);
-
-/** The loaded jobs that match the part of the filter that the server cannot evaluate. */
-export const jobTasks = (found: Found<Job> | undefined, filter: TaskFilter): Task[] =>
-  excludesJobs(filter)
-    ? []
-    : (found?.items.map(taskOf).filter((it) => matchesHeaders(it, filter)) ?? []);
-
-/** Where the filter or the order applies differently to job-based tasks. */
-export function jobNotes(filter: TaskFilter): string[] {
-  const priority = `They have no priority and count as ${DEFAULT_PRIORITY}`;
-  if (excludesJobs(filter)) return [`${priority}, so the priority filter hides them.`];
-  const notes = filter.priority ? [`${priority}.`] : [];
-  if (needsHeaders(filter)) {
-    notes.push(
-      "The server cannot search their assignee, candidates, due date or follow-up date, so your browser filters them.",
-    );
-  }
-  if (!JOB_SORTS.has(filter.sort) && !filter.sort.endsWith("priority")) {
-    notes.push("This sort order does not apply to them: the oldest come first.");
-  }
-  return notes;
-}
-
-const OPEN = [
-  "CREATED",
-  "FAILED",
-  "MIGRATED",
-  "PRIORITY_UPDATED",
-  "RETRIES_UPDATED",
-  "TIMED_OUT",
-  "TIMEOUT_UPDATED",
-];
 
 export async function readJobTask(key: string, signal: AbortSignal): Promise<TaskPage> {
-  const filter = { jobKey: key, type: USER_TASK_JOB };
-  const [job] = (await post<Found<Job>>("/v2/jobs/search", { filter }, signal)).items;
+  const filter = { jobKey: key };
+  const [job] = (await post<Found<JobBasedUserTask>>(JOB_SEARCH, { filter }, signal)).items;
   if (!job) throw new Error(`There is no job-based user task with the key ${key}.`);
   const task = taskOf(job);
   const [form, variables] = await Promise.all([

@@ -1,105 +1,172 @@
 /** The task list: native user tasks, then job-based ones. Each part is a search with its own pages. */
-import { useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { usePlace } from "../address.ts";
+import { usePaged } from "../api/paging.ts";
+import type { JobBasedUserTask } from "../api/schema.ts";
 import { Empty } from "../cluster/health.tsx";
-import { count, many } from "../format.ts";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
-import { type Task, useTasks } from "./ask.ts";
-import { DEFAULT_PRIORITY, LISTS, needsHeaders, splitDate, type TaskFilter } from "./filter.ts";
+import { JOB_SEARCH, namesOf, TASK_SEARCH, type Task } from "./ask.ts";
+import { type Drafts, draftChanges } from "./drafts.ts";
+import {
+  canSearch,
+  DEFAULT_PRIORITY,
+  excludesJobs,
+  jobSearch,
+  LISTS,
+  splitDate,
+  type TaskFilter,
+  taskSearch,
+} from "./filter.ts";
 import { FILTER_PARAMETERS } from "./filters.tsx";
-import { excludesJobs, jobNotes, jobTasks, useJobs } from "./jobs.ts";
-import { useNames } from "./task.tsx";
+import { taskOf } from "./jobs.ts";
+import { focusRow, onRowKey } from "./keyboard.ts";
 
 /** More native tasks than this push the job-based ones out of view. */
 const ROWS_IN_VIEW = 8;
 
-export function useTaskList(filter: TaskFilter) {
-  const { tasks, undated } = useTasks(filter);
-  const jobs = useJobs(filter);
-  /** Reads the list again, and returns its tasks in order. */
-  const reload = async (): Promise<Task[]> => {
-    const [first, second, third] = await Promise.all([
-      tasks.isEnabled ? tasks.refetch() : undefined,
-      undated.isEnabled ? undated.refetch() : undefined,
-      jobs.isEnabled ? jobs.refetch() : undefined,
-    ]);
-    return [
-      first?.data?.items ?? [],
-      second?.data?.items ?? [],
-      jobTasks(third?.data, filter),
-    ].flat();
-  };
-  return { tasks, undated, jobs, reload };
+interface Source<T> {
+  path: string;
+  search: { filter: object; sort: object };
+  enabled: boolean;
+  toTask: (row: T) => Task;
 }
 
-/** A disabled search keeps the rows of the previous filter as a placeholder. */
-const current = <T,>(search: { isEnabled: boolean; data: T | undefined }): T | undefined =>
-  search.isEnabled ? search.data : undefined;
+/** One search. `isUndated` selects the tasks without the date by which the list is split; see `splitDate`. */
+function usePart<T>(source: Source<T>, date: string | undefined, isUndated: boolean) {
+  const { path, search, toTask } = source;
+  const enabled = source.enabled && (!isUndated || date !== undefined);
+  const filter = { ...search.filter, ...(date && { [date]: { $exists: !isUndated } }) };
+  const key = ["changing", "tasks", String(isUndated)];
+  const query = usePaged<T>(key, path, { ...search, filter }, { enabled });
+  // A disabled search keeps the rows of the previous filter as a placeholder.
+  const rows = (enabled && query.data?.items.map(toTask)) || [];
+  const reload = async () => (enabled && (await query.refetch()).data?.items.map(toTask)) || [];
+  return { query, rows, reload, isUndated };
+}
+
+export function useTaskList(filter: TaskFilter) {
+  const access = useAccess();
+  const date = splitDate(filter);
+  const native: Source<Task> = {
+    path: TASK_SEARCH,
+    search: taskSearch(filter),
+    enabled: access.canReadTasks && canSearch(filter),
+    toTask: (it) => it,
+  };
+  const ofJobs: Source<JobBasedUserTask> = {
+    path: JOB_SEARCH,
+    search: jobSearch(filter),
+    enabled: access.canProcess("READ_PROCESS_INSTANCE") && canSearch(filter),
+    toTask: taskOf,
+  };
+  const tasks = [usePart(native, date, false), usePart(native, date, true)];
+  const jobs = [usePart(ofJobs, date, false), usePart(ofJobs, date, true)];
+  const shown = excludesJobs(filter) ? tasks : [...tasks, ...jobs];
+  return {
+    tasks,
+    jobs,
+    rows: shown.flatMap((it) => it.rows),
+    /** Reads the list again, and returns its tasks in order. */
+    reload: async () => (await Promise.all(shown.map((it) => it.reload()))).flat(),
+  };
+}
+
+type List = ReturnType<typeof useTaskList>;
 
 interface Props {
   filter: TaskFilter;
-  searches: ReturnType<typeof useTaskList>;
+  list: List;
   /** The key of the open task. */
   open: string | undefined;
+  drafts: Drafts;
   link: (task: Task) => string;
 }
 
-export function TaskList({ filter, searches: { tasks, undated, jobs }, open, link }: Props) {
+export function TaskList({ filter, list: { tasks, jobs, rows }, open, drafts, link }: Props) {
   const { query } = usePlace();
-  const jobsHeading = useRef<HTMLHeadingElement>(null);
-  const searches = [tasks, undated, jobs].filter((it) => it.isEnabled);
-  const rows = current(tasks)?.items ?? [];
-  const undatedRows = current(undated)?.items ?? [];
-  const jobRows = jobTasks(current(jobs), filter);
-  const hasJobs = (current(jobs)?.items.length ?? 0) > 0;
-  const hasMoreJobs = hasJobs && jobs.hasNextPage && !excludesJobs(filter);
-  const notes = hasJobs ? jobNotes(filter) : [];
-  const showsJobs = jobRows.length > 0 || hasMoreJobs || (hasJobs && excludesJobs(filter));
-  const isEmpty =
-    searches.every((it) => it.isSuccess && !it.isPlaceholderData) &&
-    rows.length + undatedRows.length + jobRows.length === 0 &&
-    !hasMoreJobs;
-  const lines = (them: readonly Task[]) => (
-    <ul class="plain">
-      {them.map((it) => (
-        <li key={it.userTaskKey}>
-          <TaskLine it={it} href={link(it)} isOpen={it.userTaskKey === open} sort={filter.sort} />
-        </li>
-      ))}
-    </ul>
+  const section = useRef<HTMLElement>(null);
+  const [focused, setFocused] = useState<string>();
+  const drafted = useDrafted(drafts);
+  const searches = [...tasks, ...jobs].map((it) => it.query).filter((it) => it.isEnabled);
+  const isBusy = searches.some((it) => it.isLoading || it.isPlaceholderData);
+  const isEmpty = !isBusy && searches.every((it) => it.isSuccess) && rows.length === 0;
+  const firstJob = jobs.flatMap((it) => it.rows)[0];
+  const tabStop = [focused, open, rows[0]?.userTaskKey].find((key) =>
+    rows.some((it) => it.userTaskKey === key),
   );
+  const passFocus = () => {
+    if (!isBusy && document.activeElement === section.current) focusRow(1);
+  };
+  useEffect(passFocus);
+  // Only the list scrolls, and only if the open task is outside of it.
+  useLayoutEffect(() => {
+    const [list, row] = [section.current, document.getElementById(`task-${open}`)];
+    if (list && row && row.offsetTop + row.offsetHeight > list.scrollTop + list.clientHeight) {
+      list.scrollTop = row.offsetTop - list.clientHeight / 2;
+    }
+  }, [open, isBusy]);
+  const part = ({ query, rows, isUndated }: List["tasks" | "jobs"][number]) =>
+    rows.length > 0 && (
+      <div key={String(isUndated)}>
+        {isUndated && (
+          <h2>Without a {splitDate(filter) === "dueDate" ? "due" : "follow-up"} date</h2>
+        )}
+        <ul class="plain">
+          {rows.map((it) => (
+            <li key={it.userTaskKey}>
+              <a
+                id={`task-${it.userTaskKey}`}
+                href={link(it)}
+                class="task"
+                aria-current={it.userTaskKey === open ? "true" : undefined}
+                tabIndex={it.userTaskKey === tabStop ? 0 : -1}
+                onFocus={() => setFocused(it.userTaskKey)}
+                onKeyDown={onRowKey}
+                onClick={() =>
+                  it.userTaskKey === open && document.getElementById("task-name")?.focus()
+                }
+              >
+                <TaskLine
+                  it={it}
+                  sort={filter.sort}
+                  hasDraft={drafted.includes(it.userTaskKey) && drafts.of(it) !== undefined}
+                />
+              </a>
+            </li>
+          ))}
+        </ul>
+        <MorePages list={query} what="tasks" />
+      </div>
+    );
   if (filter.faults.length > 0) return <Failed error={new Error(filter.faults.join("\n"))} />;
   return (
     <section
-      class="sheet"
+      id="task-list"
+      ref={section}
+      class="sheet task-list"
+      tabIndex={-1}
       aria-label={LISTS[filter.list]}
-      aria-busy={searches.some((it) => it.isLoading || it.isPlaceholderData)}
+      aria-busy={isBusy}
+      // After the render that the search causes.
+      onFocus={() => setTimeout(() => section.current?.ariaBusy === "false" && passFocus())}
     >
       <Failed error={searches.find((it) => it.error)?.error} />
       {searches.some((it) => it.isLoading) && <Loading />}
-      {showsJobs && rows.length + undatedRows.length > ROWS_IN_VIEW && (
+      {firstJob && rows.findIndex((it) => it.isJob) > ROWS_IN_VIEW && (
         <p class="padded">
           <button
             type="button"
-            onClick={() => jobsHeading.current?.scrollIntoView({ block: "center" })}
+            onClick={() => document.getElementById(`task-${firstJob.userTaskKey}`)?.focus()}
           >
             Go to job-based user tasks
           </button>
         </p>
       )}
-      {lines(rows)}
-      {tasks.isEnabled && <MorePages list={tasks} what="tasks" />}
-      {undatedRows.length > 0 && (
-        <>
-          <h2>Without a {splitDate(filter) === "dueDate" ? "due" : "follow-up"} date</h2>
-          {lines(undatedRows)}
-          <MorePages list={undated} what="tasks" />
-        </>
-      )}
+      {tasks.map(part)}
       {filter.list === "mine" && filter.me === "" ? (
-        <Nothing>Enter your name at the top right.</Nothing>
+        <Nothing>Enter your name under "I am".</Nothing>
       ) : (
         isEmpty && (
           <Empty
@@ -107,39 +174,42 @@ export function TaskList({ filter, searches: { tasks, undated, jobs }, open, lin
           />
         )
       )}
-      {showsJobs && (
-        <>
-          <h2 ref={jobsHeading}>Job-based user tasks</h2>
-          {notes.length > 0 && <p class="padded quiet task-notes">{notes.join(" ")}</p>}
-          {lines(jobRows)}
-          {hasMoreJobs && needsHeaders(filter) && (
-            <p class="padded warned">
-              Incomplete: {many(jobRows.length, "match", "matches")} among the first{" "}
-              {count(jobs.data?.items.length ?? 0)}.
+      {firstJob && (
+        <div>
+          <h2>Job-based user tasks</h2>
+          {filter.priority && (
+            <p class="padded quiet task-notes">
+              They have no priority and count as {DEFAULT_PRIORITY}
+              {excludesJobs(filter) && ", so the priority filter hides them"}.
             </p>
           )}
-          {hasMoreJobs && (
-            <MorePages list={jobs} what={needsHeaders(filter) ? "searched" : "tasks"} />
-          )}
-        </>
+          {!excludesJobs(filter) && jobs.map(part)}
+        </div>
       )}
     </section>
   );
 }
 
-interface LineProps {
-  it: Task;
-  href: string;
-  isOpen: boolean;
-  sort: string;
+/** The keys of the tasks with a draft. Typing renders the list again only if they change. */
+function useDrafted(drafts: Drafts): string[] {
+  const [keys, setKeys] = useState("");
+  useEffect(() => {
+    const update = () => setKeys(drafts.keys().sort().join());
+    update();
+    draftChanges.addEventListener("change", update);
+    return () => draftChanges.removeEventListener("change", update);
+  }, [drafts]);
+  return keys.split(",");
 }
 
-function TaskLine({ it, href, isOpen, sort }: LineProps) {
-  const names = useNames(it);
+function TaskLine({ it, sort, hasDraft }: { it: Task; sort: string; hasDraft: boolean }) {
+  const names = namesOf(it);
   const tenant = useAccess().tenantOf(it);
-  const isLate =
-    it.dueDate !== null && it.completionDate === null && Date.parse(it.dueDate) < Date.now();
+  const isOpen = it.completionDate === null;
+  const isLate = isOpen && it.dueDate !== null && Date.parse(it.dueDate) < Date.now();
   const candidates = [...it.candidateGroups, ...it.candidateUsers].join(", ");
+  const unassigned = isOpen && (candidates ? `Unassigned (${candidates})` : "Unassigned");
+  const person = it.completedBy ?? it.assignee ?? unassigned;
   const date = (title: string, at: string | null, style = "") =>
     at && (
       <span class={style}>
@@ -147,11 +217,12 @@ function TaskLine({ it, href, isOpen, sort }: LineProps) {
       </span>
     );
   return (
-    <a href={href} class="task" aria-current={isOpen ? "true" : undefined}>
+    <>
       <b>{names.name}</b>
       <span>{names.instance}</span>
       <span class="quiet task-facts">
-        <span>{it.assignee ?? (candidates ? `Unassigned (${candidates})` : "Unassigned")}</span>
+        {hasDraft && isOpen && <span class="warned">Draft</span>}
+        {person && <span>{person}</span>}
         {it.priority !== DEFAULT_PRIORITY && <span>priority {it.priority}</span>}
         {tenant && <span>tenant {tenant}</span>}
         {sort.endsWith("creationDate") && date("created", it.creationDate)}
@@ -159,6 +230,6 @@ function TaskLine({ it, href, isOpen, sort }: LineProps) {
         {date("follow-up", it.followUpDate)}
         {date("completed", it.completionDate)}
       </span>
-    </a>
+    </>
   );
 }

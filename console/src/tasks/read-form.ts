@@ -7,8 +7,8 @@ import { NO_FILES, type Path, submission } from "./submission.ts";
 
 type Tree = { [name: string]: unknown };
 
-interface FieldInstances {
-  getAllKeyed(): { id: string; valuePath: Path }[];
+export interface FieldInstances {
+  getAllKeyed(): { id: string; valuePath: Path; indexes?: Record<string, number> }[];
 }
 
 function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
@@ -17,8 +17,18 @@ function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
 }
 
 /** The viewer commits a date or time in an effect, which runs after the frame in which its input lost the focus. */
-const afterPaint = (): Promise<void> =>
+export const afterPaint = (): Promise<void> =>
   new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+
+/** A group with an invalid field is marked too, and a field's first control may be hidden. */
+function focusInvalidField(container: HTMLElement): void {
+  const controls =
+    ".fjs-has-errors:not(:has(.fjs-has-errors)) :is(input, textarea, button, [tabindex])";
+  for (const control of container.querySelectorAll<HTMLElement>(controls)) {
+    control.focus();
+    if (document.activeElement === control) return;
+  }
+}
 
 export async function readForm(
   form: Form,
@@ -29,7 +39,11 @@ export async function readForm(
 ): Promise<Filled | undefined> {
   await afterPaint();
   const { data: entered, errors, files } = form.submit();
-  if (Object.keys(errors).length > 0) return undefined;
+  if (Object.keys(errors).length > 0) {
+    await afterPaint();
+    focusInvalidField(container);
+    return undefined;
+  }
   // The viewer still owns the values, and needs them unchanged for a retry.
   const data = JSON.parse(JSON.stringify(entered));
   const instances = (form.get("formFieldInstanceRegistry") as FieldInstances).getAllKeyed();

@@ -1,0 +1,92 @@
+/** The draft of the open task, and what the user is told about it. */
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Values } from "../conflicts/resolver.ts";
+import { pretty } from "../json.ts";
+import { Failed, Time } from "../parts/small.tsx";
+import type { Task } from "./ask.ts";
+import { baseOf, changedSince, type Drafts, type Edits, namesIn, withBase } from "./drafts.ts";
+import type { FormEdits } from "./form-draft.ts";
+
+export function useDraft(drafts: Drafts, task: Task, current: Values) {
+  const key = task.userTaskKey;
+  const [restored] = useState(() => drafts.of(task));
+  /** The variables that the edits are measured against. */
+  const [opened] = useState(() => withBase(current, restored));
+  const [exists, setExists] = useState(restored !== undefined);
+  const [failure, setFailure] = useState<string>();
+  const isDiscarded = useRef(false);
+  const save = (edits: Edits | undefined) => {
+    if (isDiscarded.current) return;
+    if (!edits) drafts.remove(key);
+    setFailure(edits && drafts.save(task, edits));
+    setExists(edits !== undefined);
+  };
+  const discard = () => {
+    isDiscarded.current = true;
+    drafts.remove(key);
+  };
+  const hasEnded = task.completionDate !== null;
+  useEffect(() => {
+    if (hasEnded) discard();
+    // The storage may have room by now.
+    else if (drafts.isUnsaved(key)) save(drafts.of(task));
+  }, [hasEnded]);
+  return {
+    restored,
+    opened,
+    current,
+    exists,
+    failure,
+    discard,
+    saveForm: (form: FormEdits | undefined) =>
+      save(form && { form, base: baseOf(opened, new Map(form.values).keys()) }),
+    saveText: (text: string) =>
+      save(text.trim() === "" ? undefined : { text, base: baseOf(opened, namesIn(text)) }),
+  };
+}
+
+type Draft = ReturnType<typeof useDraft>;
+
+/** Above the form: that it shows a draft, and what the draft lacks or hides. */
+export function DraftNotice({ draft: { restored, current } }: { draft: Draft }) {
+  if (!restored) return null;
+  const changed = changedSince(current, restored);
+  return (
+    <div class="stack">
+      <p class="quiet">
+        Restored your draft of <Time at={restored.savedAt} />.
+      </p>
+      {restored.form?.hasFiles && (
+        <p class="told warned">A draft cannot hold files. Choose them again.</p>
+      )}
+      {changed.length > 0 && (
+        <div class="told warned stack">
+          <p>These variables changed after you began it. Their current values are:</p>
+          {changed.map((name) => (
+            <pre key={name}>
+              {name}: {pretty(current.get(name) ?? "") || "not set"}
+            </pre>
+          ))}
+        </div>
+      )}
+    </div>
+  );
+}
+
+export function DraftStatus({ draft, onDiscard }: { draft: Draft; onDiscard: () => void }) {
+  if (!draft.exists) return null;
+  return (
+    <div class="row">
+      {draft.failure ? (
+        <Failed error={new Error(`Your draft is not saved: ${draft.failure}.`)}>
+          It is lost if you reload or close this tab.
+        </Failed>
+      ) : (
+        <span class="quiet">Draft saved in this browser.</span>
+      )}
+      <button type="button" onClick={onDiscard}>
+        Discard draft
+      </button>
+    </div>
+  );
+}
