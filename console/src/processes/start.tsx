@@ -16,12 +16,15 @@ import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
 export function StartDialog({
   definition,
   onClose,
+  onStarted,
 }: {
   definition: Pick<
     Definition,
     "processDefinitionKey" | "processDefinitionId" | "name" | "version" | "tenantId"
   >;
   onClose: () => void;
+  /** Replaces the change to the new instance's page. */
+  onStarted?: (key: string) => void;
 }) {
   const access = useAccess();
   const tenant = access.tenantOf(definition);
@@ -51,7 +54,10 @@ export function StartDialog({
         new Raw(`{"processDefinitionKey":"${key}","variables":${variables}${ids}}`),
       );
     },
-    onSuccess: (it) => it && canFollow && go(address(["instances", it.processInstanceKey])),
+    onSuccess: (it) => {
+      if (it && onStarted) onStarted(it.processInstanceKey);
+      else if (it && canFollow) go(address(["instances", it.processInstanceKey]));
+    },
   });
   const isBlocked = start.isPending || form.isPending || (!form.data && wrong !== undefined);
   const submit = () => {

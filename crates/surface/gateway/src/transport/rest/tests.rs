@@ -19,6 +19,7 @@ mod engine;
 mod filters;
 mod global_listeners;
 mod identity;
+mod inbox;
 mod incident_causes;
 mod incidents;
 mod instances;
