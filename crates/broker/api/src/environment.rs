@@ -8,10 +8,10 @@ use skep_env::{
     TcpNetwork,
 };
 
-/// The clock that a node runs by.
+/// A node's clock.
 #[derive(Clone, Debug)]
 pub enum NodeClock {
-    /// A clock that nobody moves.
+    /// A free-running clock.
     Free(Arc<dyn Clock>),
     /// A clock that tests move: `serve --virtual-time`.
     Controlled(Arc<ControlledClock>),
@@ -36,7 +36,7 @@ pub struct Environment {
     pub disk: Arc<dyn Disk>,
     /// The network between nodes.
     pub network: Arc<dyn Network>,
-    /// Where work runs.
+    /// Starts tasks and threads.
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers.
     pub random: Arc<dyn Random>,
@@ -45,7 +45,7 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// The machine itself.
+    /// The real clock, disk, network and threads.
     #[must_use]
     pub fn system() -> Self {
         Self {
@@ -58,7 +58,7 @@ impl Environment {
         }
     }
 
-    /// The machine itself, with a clock that can be moved.
+    /// Like [`Environment::system`], with a virtual clock.
     #[must_use]
     pub fn virtual_time() -> Self {
         Self {

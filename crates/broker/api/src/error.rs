@@ -2,25 +2,24 @@
 
 use crate::settings::SettingsError;
 
-/// Why a command got no answer from the engine. Each kind says what the caller should do.
+/// Why a command got no response from the engine. Each kind says what the caller should do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BrokerError {
-    /// Exhausted: too much is under way, or the disk is full. The command was not taken; send it
-    /// again later.
+    /// Backpressure, or a full disk. The command was not accepted; retry it later.
     #[error("{reason}")]
     Exhausted {
-        /// Why, for people.
+        /// Cause and remedy.
         reason: String,
     },
     /// Unavailable: this node does not lead the partition, or it is starting or stopping.
     #[error("{reason}")]
     Unavailable {
-        /// Why, for people.
+        /// The cause.
         reason: String,
-        /// The command was certainly not taken: it may go to another partition.
+        /// The command was definitely not accepted, so it may be sent to another partition.
         not_accepted: bool,
     },
-    /// The answer did not come in time. The command may still take effect.
+    /// The request timed out. The command may still take effect.
     #[error("the request timed out after {timeout_ms} ms; the command may still take effect")]
     Timeout {
         /// How long the caller waited.
@@ -29,7 +28,7 @@ pub enum BrokerError {
     /// Internal: the partition has failed; its health says why.
     #[error("{reason}")]
     Internal {
-        /// Why, for people.
+        /// The cause.
         reason: String,
     },
 }
@@ -41,7 +40,7 @@ impl From<SettingsError> for BrokerError {
 }
 
 impl BrokerError {
-    /// The command was certainly not taken, so that sending it again cannot do it twice.
+    /// Whether the command was definitely not accepted, so that a retry cannot apply it twice.
     #[must_use]
     pub fn not_accepted(&self) -> bool {
         match self {

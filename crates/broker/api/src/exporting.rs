@@ -6,48 +6,48 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_protocol::PartitionId;
 
-/// What one exporter shall do, on all brokers.
+/// The desired state of one exporter, on all brokers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredExporterState {
-    /// It exports nothing, and no log is kept for it.
+    /// It exports nothing, and no log is retained for it.
     pub disabled: bool,
-    /// It stands still, and the log is kept.
+    /// It is paused, and the log is retained.
     pub paused: bool,
-    /// It stands still until this time, epoch milliseconds.
+    /// It is paused until this time, in epoch milliseconds.
     pub paused_until_ms: Option<i64>,
-    /// Records up to these positions are left out.
+    /// Records up to these positions are skipped.
     pub skip_to: BTreeMap<PartitionId, u64>,
-    /// How often it was told to export again what the log holds.
+    /// The number of resets, each of which exports the retained log again.
     pub resets: u64,
 }
 
-/// Something else that an exporter shall do.
+/// A change of an exporter's desired state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ExporterChange {
-    /// Export, from what comes next.
+    /// Export, starting with the next record.
     Enable,
     /// Export nothing.
     Disable,
-    /// Stand still.
+    /// Pause.
     Pause {
-        /// Until then, epoch milliseconds; without it until it is resumed.
+        /// The end of the pause, in epoch milliseconds; `None` pauses until it is resumed.
         until_ms: Option<i64>,
     },
-    /// Go on after a pause.
+    /// Resume after a pause.
     Resume,
-    /// Leave out records up to these positions; without any, those that cannot be sent now.
+    /// Skip the records up to these positions; without any, skip those that are failing now.
     Skip {
         /// The positions.
         to: BTreeMap<PartitionId, u64>,
     },
-    /// Export again what the log still holds.
+    /// Export the retained log again.
     Reset,
 }
 
 impl DesiredExporterState {
-    /// The wish after a change.
+    /// The desired state after a change.
     #[must_use]
     pub fn after(&self, change: &ExporterChange) -> Self {
         let mut wish = self.clone();
@@ -70,17 +70,17 @@ impl DesiredExporterState {
     }
 }
 
-/// What all exporters shall do.
+/// The desired state of all exporters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exporting {
-    /// What holds for all of them.
+    /// The state that applies to all of them.
     pub state: ExportingState,
-    /// What holds for one, by its name.
+    /// The state of single exporters, by name.
     pub exporters: BTreeMap<String, DesiredExporterState>,
 }
 
-/// What exporters do, cluster wide.
+/// The cluster-wide exporting state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum ExportingState {
@@ -89,12 +89,12 @@ pub enum ExportingState {
     Exporting,
     /// They export, but positions are not acknowledged: the log keeps what they export.
     SoftPaused,
-    /// They stand still.
+    /// They are paused.
     Paused,
 }
 
 impl ExportingState {
-    /// The name in answers.
+    /// Its name in responses.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -105,7 +105,7 @@ impl ExportingState {
     }
 }
 
-/// What operators want of an exporter, for them.
+/// An exporter's desired state, as the management API shows it.
 pub fn exporter_state_json(wish: Option<&DesiredExporterState>) -> Value {
     let wish = wish.cloned().unwrap_or_default();
     json!({

@@ -26,14 +26,14 @@ impl Inspection {
         summary
     }
 
-    /// A number that two replicas of a partition at one position have in common.
+    /// A digest that is equal for replicas of a partition at the same position.
     #[must_use]
     pub fn digest(&self) -> u64 {
         self.summary().digest
     }
 }
 
-/// What can be said of the state of a replica without holding it: enough to compare replicas.
+/// Row counts and a digest of a replica's state: enough to compare replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateSummary {
     /// The last entry in it.
@@ -42,21 +42,20 @@ pub struct StateSummary {
     pub position: u64,
     /// How many rows it has.
     pub rows: usize,
-    /// A number that two replicas of a partition at one position have in common: FNV-1a over every row,
-    /// with its lengths.
+    /// An FNV-1a hash of all rows and their lengths. It is equal for replicas of a partition at the same position.
     pub digest: u64,
-    /// How many rows each table has that has any, by name.
+    /// The row count of each non-empty table, by name.
     pub tables: BTreeMap<&'static str, usize>,
 }
 
 impl StateSummary {
-    /// Of a state that has no rows.
+    /// The summary of an empty state.
     #[must_use]
     pub fn of(entry: Option<EntryId>, position: u64) -> Self {
         Self { entry, position, rows: 0, digest: fnv::EMPTY, tables: BTreeMap::new() }
     }
 
-    /// Adds the next row, in their order.
+    /// Adds a row. Rows must come in table and key order.
     pub fn add(&mut self, table: u8, key: &[u8], value: &[u8]) {
         self.digest = fnv::add(self.digest, &[table]);
         for part in [key, value] {

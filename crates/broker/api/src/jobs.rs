@@ -30,15 +30,16 @@ pub trait JobStream: Send {
     ) -> std::task::Poll<Option<Box<dyn Delivery>>>;
 }
 
-/// A poll's subscription to new jobs. It resolves with `None` to say "ask again", or with the jobs of its parked activation.
+/// A long poll's subscription to new jobs. It resolves with `None` when the caller should poll again, or with the jobs
+/// of its parked activation.
 pub trait JobSubscription: Future<Output = Option<Box<dyn Delivery>>> + Send + Unpin {
-    /// Lets a local partition run this activation, after every partition has had nothing.
+    /// Lets a local partition run this activation, after all partitions have returned no jobs.
     fn park(&mut self, caller: Caller, request: JobBatchRecord);
 
-    /// Parks at once, if another poll proves that no partition has anything.
+    /// Parks without querying the partitions, if another poll proves that they have no jobs. Returns whether it did.
     fn park_behind(&mut self, caller: Caller, request: &JobBatchRecord) -> bool;
 
-    /// Makes it resolve: at once, unless jobs are being activated for it.
+    /// Unsubscribes. It then resolves at once, unless jobs are being activated for it.
     fn withdraw(&mut self);
 }
 

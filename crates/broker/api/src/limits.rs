@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-/// Heartbeat interval of an idle link: a tenth of the silence that breaks it.
+/// Heartbeat interval of an idle link: a tenth of the timeout that closes it.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// A link that hears nothing for this long is broken, unless a long election timeout extends it. A stopped process must be noticed before clients
-/// notice; a busy machine must not be taken for a stopped one.
+/// A link that receives nothing for this long is closed, unless a long election timeout extends it. A stopped process
+/// must be detected before clients notice, but a busy machine must not be mistaken for one.
 pub const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 /// Clocks of two nodes that differ by more are reported, in milliseconds. NTP keeps them within tens of milliseconds,

@@ -15,104 +15,104 @@ use crate::refusal::Refusal;
 /// A request about backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BackupCall {
-    /// Begin one; the answer is null.
+    /// Starts a backup; returns null.
     Take {
-        /// Its number.
+        /// Its id.
         id: BackupId,
     },
-    /// Begin one with an id of the node's choice; the answer is that id.
+    /// Starts a backup with an id of the node's choice, and returns that id.
     TakeNext,
     /// The recovery windows: a list of [`crate::backup::RestoreRange`].
     Ranges,
-    /// All of them: a list of [`crate::backup::BackupStatus`].
+    /// Lists all backups, as [`crate::backup::BackupStatus`].
     List,
-    /// One of them: a [`crate::backup::BackupStatus`].
+    /// Returns the [`crate::backup::BackupStatus`] of one backup.
     Get {
-        /// Its number.
+        /// Its id.
         id: BackupId,
     },
-    /// Remove one; the answer is null.
+    /// Deletes a backup; returns null.
     Delete {
-        /// Its number.
+        /// Its id.
         id: BackupId,
     },
 }
 
-/// A request for the coordinator.
+/// A management request. The coordinator serves it, unless the variant says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ManageRequest {
-    /// The cluster as it is.
+    /// Returns the cluster configuration.
     Cluster,
-    /// Another cluster.
+    /// Changes the topology.
     Change {
-        /// What is wanted.
+        /// The requested change.
         wanted: TopologyChange,
         /// Only plan it.
         dry_run: bool,
-        /// Do it without those that are lost, and give up data that cannot be copied.
+        /// Proceed without lost brokers, and give up data that cannot be copied.
         force: bool,
     },
-    /// How far a change is.
+    /// Returns the progress of a change.
     ShowChange {
-        /// Its number.
+        /// Its id.
         id: u64,
     },
-    /// Drop what is not done yet of a change.
+    /// Cancels the remaining operations of a change.
     CancelChange {
-        /// Its number.
+        /// Its id.
         id: u64,
     },
-    /// Give every partition the leader that its priorities want.
+    /// Transfers each partition to its preferred leader.
     Rebalance,
-    /// The zones of the brokers, and the quorums that depend on one; any node answers.
+    /// The zones of the brokers, and the quorums that depend on one; any node serves it.
     Zones,
-    /// What exporters do, on all nodes.
+    /// Gets or sets the cluster-wide exporting state.
     Exporting {
-        /// What they shall do; without it: what they do.
+        /// The new state; `None` only reads it.
         state: Option<ExportingState>,
     },
-    /// Let one exporter do something else, on all nodes.
+    /// Changes the desired state of one exporter.
     Exporter {
-        /// What it is called.
+        /// The exporter's name.
         name: String,
-        /// What it shall do.
+        /// The change.
         change: ExporterChange,
     },
-    /// What all exporters tell; any node answers.
+    /// Returns the status of all exporters; any node serves it.
     Exporters,
-    /// List, retry or discard dead letters; any node answers.
+    /// Lists, retries or discards dead letters; any node serves it.
     DeadLetters(DeadLetterRequest),
-    /// Delete all data. Earlier releases send a variant without fields, also for a dry run; that one is not read.
+    /// Deletes all data. Earlier releases send a variant without fields, even for a dry run, so that one is rejected.
     Purge {
         /// Only plan it.
         dry_run: bool,
     },
-    /// Something about backups; any node with a store answers.
+    /// A backup request; any node with a store serves it.
     Backups(BackupCall),
 }
 
-/// The answer to a [`ManageRequest`].
+/// The response to a [`ManageRequest`].
 pub type ManageResult = Result<Value, Refusal>;
 
-/// What an operator wants of the cluster.
+/// A requested change of the cluster's topology.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum TopologyChange {
     /// Scaling: replicas are rebalanced with as few moves as possible.
     Shape {
-        /// The brokers, when they change.
+        /// The brokers, if they change.
         brokers: Option<BrokerSelection>,
-        /// The number of partitions, when it changes.
+        /// The partition count, if it changes.
         partition_count: Option<u32>,
-        /// The replicas of each partition, when they change.
+        /// The replication factor, if it changes.
         replication_factor: Option<u32>,
     },
-    /// A broker more, without replicas yet.
+    /// Adds a broker, without replicas.
     AddBroker(u32),
-    /// A broker less; only what it holds is moved.
+    /// Removes a broker, and moves only its replicas.
     RemoveBroker(u32),
-    /// One more replica of a partition.
+    /// Adds a replica of a partition.
     Join {
         /// The broker that gets it.
         broker: u32,
@@ -121,9 +121,9 @@ pub enum TopologyChange {
         /// Its priority.
         priority: u32,
     },
-    /// One replica less.
+    /// Removes a replica of a partition.
     Leave {
-        /// The broker that gives it up.
+        /// The broker that has it.
         broker: u32,
         /// The partition.
         partition: PartitionId,
@@ -136,19 +136,19 @@ impl TopologyChange {
         Self::Shape { brokers: None, partition_count: None, replication_factor: None };
 }
 
-/// The brokers that are wanted.
+/// The requested set of brokers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum BrokerSelection {
-    /// These.
+    /// Exactly these brokers.
     Exactly(BTreeSet<u32>),
-    /// So many: those with the lowest numbers stay, the lowest free numbers come.
+    /// This many brokers. Those with the lowest ids stay, and new ones get the lowest free ids.
     Count(u32),
-    /// Others than now.
+    /// The current brokers, with additions and removals.
     Other {
-        /// Come.
+        /// The brokers to add.
         add: BTreeSet<u32>,
-        /// Go.
+        /// The brokers to remove.
         remove: BTreeSet<u32>,
     },
 }
@@ -193,15 +193,15 @@ pub fn no_broker(broker: u32) -> Refusal {
     Refusal::not_found(format!("broker {broker} is not part of the cluster"))
 }
 
-/// What the replicas of this node shall do.
+/// A control command for this node's replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaControl {
-    /// Refuse commands and let due dates wait, or not. It survives a restart.
+    /// Pauses or resumes commands and due work. It survives a restart.
     PauseProcessing(bool),
-    /// Let exporters stand still, or not. It survives a restart.
+    /// Pauses or resumes the exporters. It survives a restart.
     PauseExporting(bool),
-    /// Write a checkpoint of what is new.
+    /// Writes a checkpoint, if the state has changed.
     TakeSnapshot,
-    /// Accept so many requests at a time; None: as many as are answered in time.
+    /// Fixes the limit of requests in flight; `None` makes it adaptive.
     LimitRequests(Option<u32>),
 }

@@ -4,16 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::rpc_error::RpcError;
 
-/// What the asker should do about it.
+/// The kind of a [`Refusal`], by what the caller should do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RefusalKind {
-    /// Ask for something else.
+    /// The request is invalid: correct it.
     Invalid,
-    /// There is no such thing.
+    /// Its target does not exist.
     NotFound,
-    /// Something else is under way: wait for its end, then ask again.
+    /// Another operation is in progress: retry when it has finished.
     Conflict,
-    /// Nobody can do it at the moment: ask again later.
+    /// No node can serve it at the moment: retry later.
     Unavailable,
     /// The settings do not allow it: change them.
     Forbidden,
@@ -21,14 +21,14 @@ pub enum RefusalKind {
     Unsupported,
 }
 
-/// A request that is not done.
+/// A refused management request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{reason}")]
 #[serde(deny_unknown_fields)]
 pub struct Refusal {
-    /// What the asker should do.
+    /// Its kind.
     pub kind: RefusalKind,
-    /// Why, for people.
+    /// Cause and remedy.
     pub reason: String,
 }
 

@@ -46,7 +46,7 @@ pub struct NodeVersion {
     pub max_feature_level: Option<u8>,
 }
 
-/// What a [`DataLoss`] is about.
+/// The kind of data in a [`DataLoss`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LossKind {
     /// Ended instances, and other rows of the view.
@@ -88,25 +88,25 @@ pub struct ReplicaReport {
     pub divergence: Option<Divergence>,
     /// Commands are refused.
     pub processing_paused: bool,
-    /// Exporters stand still.
+    /// Exporters are paused.
     pub exporting_paused: bool,
     /// Requests that were accepted and are not committed yet.
     pub requests: usize,
-    /// How many there may be.
+    /// The limit of those requests.
     pub requests_limit: usize,
 }
 
-/// What a broker knows of itself that the others do not. What an older one does not tell is missing.
+/// A broker's local status. Fields that an older release does not send have their defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BrokerReport {
-    /// The disk with its data; none when that is in memory.
+    /// The disk with its data; `None` if that is in memory.
     pub disk: Option<DiskSpace>,
-    /// Faults that are armed in it, in words.
+    /// Descriptions of its armed faults.
     pub faults: Vec<String>,
-    /// How its views are.
+    /// The status of its views.
     pub views: Vec<ViewState>,
-    /// By job type and name, the workers that ask it for jobs or have streams, and how many there are of this name.
+    /// The number of workers that poll it or have streams, by job type and name.
     pub workers: BTreeMap<String, BTreeMap<String, u32>>,
     /// By job type, the workers that lack the right to get any job. They are not among `workers`.
     pub unauthorized_workers: BTreeMap<String, BTreeSet<String>>,
@@ -114,17 +114,17 @@ pub struct BrokerReport {
     pub allows_purge: bool,
 }
 
-/// How much room a disk has, in bytes.
+/// The size and free space of a disk, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DiskSpace {
-    /// What the broker may still write.
+    /// The space that is available to the broker.
     pub free: u64,
-    /// All of it.
+    /// The total size.
     pub total: u64,
 }
 
-/// How the view of a partition is.
+/// The status of a partition's view.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ViewState {
@@ -132,8 +132,8 @@ pub struct ViewState {
     pub partition: PartitionId,
     /// `searchable`, `seeding` or `stopped`.
     pub state: String,
-    /// How many records it is behind.
+    /// Its lag, in records.
     pub lag_records: u64,
-    /// How long ago those were committed, milliseconds.
+    /// Its lag, in milliseconds.
     pub lag_ms: u64,
 }

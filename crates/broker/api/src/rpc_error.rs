@@ -1,21 +1,21 @@
 //! Errors of requests between nodes.
 
-/// Whoever asked may ask again, or somebody else; what may be done already has to be looked at first.
+/// Why a request to another node failed. If it may have taken effect, check that before a retry.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
     /// It was not sent.
     #[error("node {0} is not connected")]
     NotConnected(u32),
-    /// It was not sent, because too much waits for that node.
+    /// It was not sent, because the send queue is full.
     #[error("the send queue to node {0} is full; try again later")]
     Busy(u32),
-    /// The connection broke before the answer came.
+    /// The connection broke before the response arrived.
     #[error("the connection to node {0} was lost; the request may have taken effect")]
     Lost(u32),
-    /// The answer did not come in time.
+    /// The response did not arrive in time.
     #[error("the request to node {0} timed out; it may have taken effect")]
     TimedOut(u32),
-    /// The node that was asked says why not. Only this text travels.
+    /// The peer refused it, for this reason. Only the text is sent over the link.
     #[error("{0}")]
     Refused(String),
 }

@@ -4,28 +4,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Name of a cluster that was not given one.
+/// The default cluster id.
 pub const CLUSTER_ID_DEFAULT: &str = "skep-cluster";
 
-/// What a node was told makes no sense: it does not start until its operator corrects it.
+/// Invalid cluster settings, with which a node does not start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
-    /// The cluster has an empty name.
+    /// The cluster id is empty.
     #[error("a cluster needs an id; set it with --cluster-id")]
     NoClusterName,
-    /// Something is no address that can be dialled.
+    /// An address is not a valid `host:port`.
     #[error("{setting}: an address is host:port, for example 127.0.0.1:26502")]
     Address {
-        /// What was said.
+        /// The setting and its value.
         setting: String,
     },
     /// Two brokers have this address.
     #[error("--peers lists {0} twice; every broker needs a unique address")]
     AddressTwice(String),
-    /// A node is to join nobody.
+    /// `--join` was given without `--peers`.
     #[error("--join needs --peers: the brokers of the cluster to join")]
     NobodyToJoin,
-    /// The node is not one of its cluster.
+    /// The node is not in `--peers`.
     #[error(
         "this is node {node_id}, but --peers lists only {peers}; add this node to it, correct \
          --node-id, or pass --join to join an existing cluster"
@@ -33,7 +33,7 @@ pub enum SettingsError {
     NotAmongPeers {
         /// The node.
         node_id: u32,
-        /// The numbers of those that are.
+        /// The ids in `--peers`.
         peers: String,
     },
     /// A timeout is out of its range.
@@ -53,20 +53,20 @@ pub enum SettingsError {
     NoBrokers,
 }
 
-/// A broker's cluster, as its flags say it.
+/// A broker's cluster settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSettings {
-    /// Name of the cluster; nodes of another name are refused.
+    /// The cluster id. Nodes with another one are rejected.
     pub cluster_id: String,
-    /// All brokers of the cluster, this one among them, and where they are dialled (`host:port`).
+    /// All brokers of the cluster, including this one, with their addresses (`host:port`).
     pub peers: BTreeMap<u32, String>,
-    /// Copies of each partition.
+    /// The replication factor.
     pub replication_factor: u32,
-    /// Where other nodes are listened for; where the peers dial this node by default.
+    /// The address to listen on for other nodes; by default this node's address in `peers`.
     pub bind: Option<String>,
-    /// What the others are told to dial; where this node listens by default.
+    /// The address that other nodes dial; by default this node's address in `peers`, or else the one it listens on.
     pub advertise: Option<String>,
-    /// The cluster exists without this broker: it waits until an operator adds it.
+    /// The cluster exists without this broker, which waits until an operator adds it.
     pub join: bool,
 }
 
@@ -84,10 +84,10 @@ impl Default for ClusterSettings {
 }
 
 impl ClusterSettings {
-    /// Whether what was said makes sense for this node.
+    /// Validates the settings for this node.
     ///
     /// # Errors
-    /// With what to do.
+    /// With the cause and the remedy.
     pub fn check(&self, node_id: u32) -> Result<(), SettingsError> {
         if self.cluster_id.trim().is_empty() {
             return Err(SettingsError::NoClusterName);
@@ -112,13 +112,13 @@ impl ClusterSettings {
         Ok(())
     }
 
-    /// Where this node listens for others, when it does.
+    /// The address on which this node listens for others, if any.
     #[must_use]
     pub fn listens_at(&self, node_id: u32) -> Option<String> {
         self.bind.clone().or_else(|| self.peers.get(&node_id).cloned())
     }
 
-    /// The brokers that the first configuration of the cluster has.
+    /// The brokers of the cluster's initial configuration.
     #[must_use]
     pub fn founders(&self, node_id: u32, address: &str) -> BTreeMap<u32, String> {
         if self.peers.is_empty() {
@@ -129,7 +129,7 @@ impl ClusterSettings {
     }
 }
 
-/// Refuses what is not `host:port` with a port that can be dialled; `setting` names it for people.
+/// Checks that an address is `host:port` with a port other than 0. `setting` names it in the error.
 pub fn check_address(address: &str, setting: impl FnOnce() -> String) -> Result<(), SettingsError> {
     let is_address = address.rsplit_once(':').is_some_and(|(host, port)| {
         let port = port.parse::<u16>().unwrap_or(0);
@@ -150,10 +150,10 @@ pub struct GatewayConfig {
 }
 
 impl GatewayConfig {
-    /// Whether what was said makes sense.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// With what to do.
+    /// With the cause and the remedy.
     pub fn check(&self) -> Result<(), SettingsError> {
         if self.brokers.is_empty() {
             return Err(SettingsError::NoBrokers);

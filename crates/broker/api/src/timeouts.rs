@@ -49,7 +49,8 @@ impl Timeouts {
         within("flush-timeout", self.flush, FLUSH, "")
     }
 
-    /// A link that is silent for this long is broken. That starts an election, so it must not come before the timeouts do.
+    /// The heartbeat timeout of a link. Closing a link starts an election, so it must not expire before Raft's timeouts
+    /// do.
     pub fn link_silence(&self) -> Duration {
         (self.election * 2).max(skep_env::knob!(SILENCE_MAX))
     }

@@ -4,30 +4,30 @@ use std::fmt;
 
 use skep_protocol::PartitionId;
 
-/// What a node does for a partition.
+/// A replica's role in its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartitionRole {
     /// Processes commands.
     Leader,
-    /// Applies what the leader decided.
+    /// Applies the leader's log.
     Follower,
-    /// Nothing: its replica has stopped.
+    /// The replica has stopped.
     Inactive,
 }
 
-/// Whether a partition works.
+/// The health of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PartitionHealth {
     /// It works.
     Healthy,
-    /// It works again by itself as soon as the cause is gone.
+    /// It recovers automatically when the cause is gone.
     Unhealthy {
-        /// The cause, for people.
+        /// The cause.
         reason: String,
     },
-    /// It has stopped; only a restart, perhaps of a repaired node, helps.
+    /// It has stopped, and needs a restart, perhaps after a repair.
     Dead {
-        /// The cause, for people.
+        /// The cause.
         reason: String,
     },
 }
@@ -35,45 +35,45 @@ pub enum PartitionHealth {
 /// One replica of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionStatus {
-    /// Number, from 1.
+    /// The partition id, from 1.
     pub id: PartitionId,
-    /// What its node does for it.
+    /// Its role.
     pub role: PartitionRole,
-    /// Whether it works.
+    /// Its health.
     pub health: PartitionHealth,
     /// Position of the last committed record.
     pub last_position: u64,
 }
 
-/// What one partition has to hand to another and the other has not acknowledged.
+/// The commands that one partition distributes to another, and that are not acknowledged yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DistributionStatus {
     /// The partition that distributes.
     pub partition: PartitionId,
     /// The partition that has not acknowledged.
     pub receiver: PartitionId,
-    /// How many, counted up to ten thousand.
+    /// Their number, capped at ten thousand.
     pub count: u64,
-    /// The oldest of them.
+    /// The key of the oldest.
     pub oldest_key: u64,
-    /// Since when that one is pending, epoch milliseconds.
+    /// Since when the oldest is pending, in epoch milliseconds.
     pub oldest_since_ms: i64,
-    /// How often that one was sent in vain, since the leader leads.
+    /// How often the current leader has sent the oldest.
     pub attempts: u32,
     /// Value type of its command.
     pub value_type: String,
     /// Intent of its command.
     pub intent: String,
-    /// Nobody waits for the receiver: it did not answer in time, or cannot be reached.
+    /// The receiver timed out or is unreachable, so responses no longer wait for it.
     pub away: bool,
 }
 
 /// A broker that can be reached.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerStatus {
-    /// Number.
+    /// Its node id.
     pub node_id: u32,
-    /// Where clients reach it, `host:port`; empty when it takes none.
+    /// The `host:port` for clients; empty if it serves none.
     pub client_address: String,
     /// Version of Skep that it runs.
     pub version: String,
@@ -92,13 +92,13 @@ pub struct Topology {
     pub cluster_size: u32,
     /// Number of partitions.
     pub partition_count: u32,
-    /// Copies of each partition.
+    /// The replication factor.
     pub replication_factor: u32,
-    /// The last change of the cluster's configuration that is done, when there was one.
+    /// The id of the last finished cluster change, if any.
     pub last_completed_change: Option<u64>,
     /// The brokers that can be reached, ascending.
     pub brokers: Vec<BrokerStatus>,
-    /// Partitions of which this node is to have a replica, those that are being added among them.
+    /// The partitions that are assigned to this node, including those that are being added.
     pub assigned: Vec<PartitionId>,
 }
 
@@ -118,7 +118,7 @@ impl Topology {
         }
     }
 
-    /// Whether every partition has a leader that works, as far as this node knows.
+    /// Whether every partition has a healthy leader, as far as this node knows.
     #[must_use]
     pub fn is_led(&self) -> bool {
         let works = |partition| {
@@ -127,7 +127,7 @@ impl Topology {
         self.partition_count > 0 && (1..=self.partition_count).all(works)
     }
 
-    /// Partitions of which this node is to have a replica and has none yet.
+    /// The assigned partitions whose replica has not started on this node.
     pub fn missing(&self) -> impl Iterator<Item = PartitionId> {
         let is_there = |id: &PartitionId| self.local().iter().any(|replica| replica.id == *id);
         self.assigned.iter().copied().filter(move |id| !is_there(id))
@@ -149,17 +149,17 @@ impl Topology {
     }
 }
 
-/// A node as the others know it. Brokers have numbers; gateways are told apart by their lives.
+/// The name of a node in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum NodeName {
-    /// A broker, by its number.
+    /// A broker, by its node id.
     Broker(u32),
-    /// A standalone gateway, by the random number of its life.
+    /// A standalone gateway, by the random id of its process.
     Gateway(u64),
 }
 
 impl NodeName {
-    /// The number, when it is a broker.
+    /// The node id, if it is a broker.
     #[must_use]
     pub fn broker(self) -> Option<u32> {
         match self {

@@ -10,7 +10,7 @@ use skep_env::{Disk, DiskFile, IncrementalSync, OpenMode, remove_tree};
 
 use crate::limits::BACKUP_WRITE_BYTES;
 
-/// What the name of a file ends in while it is written.
+/// The suffix of a file while it is being written.
 const UNFINISHED: &str = ".unfinished";
 
 /// Backups in a folder: `<folder>/<id>/<name>`.
@@ -21,7 +21,7 @@ pub struct FolderStore {
 }
 
 impl FolderStore {
-    /// Backups in this folder; it is made with the first one.
+    /// A store in this folder, which is created with the first backup.
     pub fn new(disk: Arc<dyn Disk>, folder: impl Into<PathBuf>) -> Self {
         Self { disk, folder: folder.into() }
     }
@@ -135,7 +135,7 @@ impl BackupStore for FolderStore {
             Some(_) => Ok(false),
             None => self.put(id, name, bytes).map(|()| true),
         });
-        // A leftover is deleted with the backup.
+        // If this fails, the lock file is deleted with the backup.
         drop(self.disk.remove(&lock));
         written
     }
@@ -191,7 +191,7 @@ impl NewFile for FolderFile {
     }
 }
 
-/// A file of the disk from its beginning.
+/// A sequential reader of a file.
 struct FileReader {
     file: Arc<dyn DiskFile>,
     offset: u64,

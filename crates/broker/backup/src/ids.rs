@@ -1,7 +1,7 @@
 //! Backup ids and checkpoint ids.
 //!
-//! A backup's checkpoint normally has the backup's id. From feature level 3 it may have another one, which the request
-//! names, so that a checkpoint id from the future blocks nothing. While the log is archived, odd checkpoints are
+//! A backup's checkpoint normally has the backup's id. From feature level 3 the request may name another, so that one
+//! checkpoint id from a wrong clock does not block all later backups. While the log is archived, odd checkpoints are
 //! *markers*: cuts for which partitions write no files.
 
 use skep_broker_api::{BackupError, BackupId};
@@ -28,7 +28,7 @@ pub(crate) fn is_future(at_ms: i64, now_ms: i64) -> bool {
     at_ms > now_ms.saturating_add(limits::BACKUP_CLOCK_SKEW_MS)
 }
 
-/// The ids that a new backup can have.
+/// The rules for the id and the checkpoint of a new backup.
 pub(crate) struct IdRules {
     pub(crate) now_ms: i64,
     /// The cluster is at feature level 3: a backup's id and its checkpoint's may differ.
@@ -45,7 +45,8 @@ impl IdRules {
         is_future(i64::try_from(id).unwrap_or(i64::MAX), self.now_ms)
     }
 
-    /// Ids increase, but one from the future only constrains others of its kind.
+    /// Whether an earlier id rules out this one. Ids must increase, but one from the future only constrains other such
+    /// ids.
     fn blocks(&self, earlier: u64, id: BackupId) -> bool {
         earlier >= id && (!self.can_differ || !self.is_ahead(earlier) || self.is_ahead(id))
     }
@@ -77,7 +78,7 @@ impl IdRules {
         Ok(())
     }
 
-    /// The lowest id from `wanted` on that follows the earlier ones.
+    /// The lowest id from `wanted` on that is above the earlier ones.
     pub(crate) fn first_from(&self, wanted: BackupId) -> BackupId {
         let earlier =
             self.own.iter().copied().chain((!self.has_markers).then_some(self.last_checkpoint));
@@ -89,7 +90,8 @@ impl IdRules {
     pub(crate) fn checkpoint_for(&self, id: BackupId) -> u64 {
         let mut last = self.last_checkpoint;
         if self.has_markers {
-            // Markers go on while the request is written, and must not pass the checkpoint that it names.
+            // Leave room for the markers that are created while the request is written: they must not overtake its
+            // checkpoint.
             last = next_checkpoint(last, true) + limits::BACKUP_MARKERS_SKIPPED;
         }
         let follows = Self::fits_checkpoint(id) && is_after(id, last);

@@ -1,14 +1,13 @@
 //! Backups: a consistent cut through all partitions, in a store, under one manifest.
 //!
-//! 1. The node that is asked (the *driver*) reserves the backup id in the store, and sends CHECKPOINT CREATE to every
-//!    partition. Commands
-//!    between partitions carry the last checkpoint of their sender, and a receiver makes it first,
-//!    so the positions of CHECKPOINT CREATED are a consistent cut.
-//! 2. When CHECKPOINT CREATED is committed, the partition's leader writes its *part*: the state as
-//!    of its last stored checkpoint, and the log from there to CHECKPOINT CREATED. The log is kept
-//!    until it is copied; everything else goes on meanwhile.
-//! 3. The driver sees the parts appear in the store and writes the manifest, last. A backup without
-//!    a valid manifest is none.
+//! 1. The *driver* on the node that receives the request reserves the backup id in the store, and sends CHECKPOINT
+//!    CREATE to every partition. Commands between partitions carry their sender's last checkpoint, and a receiver
+//!    creates it before it processes them. So the positions of CHECKPOINT CREATED form a consistent cut.
+//! 2. When CHECKPOINT CREATED is committed, the partition's leader writes its *part*: the state as of its last stored
+//!    checkpoint, and the log from there to CHECKPOINT CREATED. The log is retained until it is copied, and processing
+//!    continues.
+//! 3. The driver polls the store for the parts, and writes the manifest last. A backup is complete only with a valid
+//!    manifest.
 //!
 //! An incremental backup replaces step 2 by the log archive (module `archive`).
 //!
@@ -19,8 +18,8 @@
 //! partition's thread or a shared runtime. The scheduler and the retention are clients of the driver.
 //!
 //! # Layout of a backup
-//! - `request.json`: who takes it, until when it is believed to be alive, why it failed.
-//! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: what node N wrote.
+//! - `request.json`: the coordinating node, its lease, and the reason of a failure.
+//! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: the part that node N wrote, or its failure.
 //! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
 //! - `successor.txt`: when a later incarnation began (ADR 39).

@@ -1,7 +1,7 @@
 //! Limits, each with its unit and its reason.
 
-/// Largest entry in a log file of a backup, in bytes: twice what the journal takes, so that a damaged
-/// length is no allocation.
+/// Largest entry in a log file of a backup, in bytes: twice the journal's limit, so that a corrupt length cannot cause
+/// a huge allocation.
 pub const BACKUP_ENTRY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Queued requests to the backup driver; an operator or a script sends one at a time.
@@ -40,14 +40,15 @@ pub const BACKUP_CLEANUP_RETRY_MS: i64 = 600_000;
 /// Backups deleted before the schedule is checked again, so that a long cleanup delays no backup much.
 pub const BACKUP_CLEANUP_BATCH: usize = 32;
 
-/// A partition without a part is asked again after this, in microseconds: its leader may be new.
+/// Interval at which the checkpoint is requested again from a partition without a part, in microseconds: its leader may
+/// be new.
 pub const BACKUP_ASK_AGAIN_US: u64 = 2_000_000;
 
-/// How long a partition may go without an answer before its backup fails, in microseconds: elections
-/// take less than a second, restarts some seconds.
+/// How long a partition may not respond before its backup fails, in microseconds: elections take less than a second,
+/// restarts some seconds.
 pub const BACKUP_SILENCE_US_MAX: u64 = 60_000_000;
 
-/// Longest backup, in microseconds: a node that hangs must not hold the next backup up for ever.
+/// Timeout of a backup, in microseconds: a node that hangs must not block the next backup forever.
 pub const BACKUP_US_MAX: u64 = 3_600_000_000;
 
 /// The same for object storage, where every request has a timeout: the largest file takes a day at 2.5 MB/s.
@@ -105,7 +106,7 @@ pub const BACKUP_VIEW_TIMEOUT: std::time::Duration = std::time::Duration::from_s
 pub(crate) const INCARNATION_RECORD_POLL: std::time::Duration =
     std::time::Duration::from_millis(200);
 
-/// Pause after the store has refused that, which may be for good if it is read-only.
+/// Pause after that write has failed, which is permanent on a read-only store.
 pub(crate) const INCARNATION_RECORD_RETRY: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Bytes of one write to a backup file, so that it can be synced in small steps.

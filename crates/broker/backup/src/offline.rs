@@ -13,7 +13,7 @@ use crate::status::{Requester, get, list};
 pub struct OfflineStore<'a> {
     /// The store.
     pub store: &'a dyn BackupStore,
-    /// The current time, in epoch milliseconds: it decides whether a coordinator is still alive.
+    /// The current time, in epoch milliseconds, to check the leases of coordinators.
     pub now_ms: i64,
 }
 

@@ -22,14 +22,15 @@ impl Owner {
         Some(Self { cluster_id: backup.cluster_id.clone()?, lineage })
     }
 
-    /// Whether a backup with these marks is its own. Earlier releases wrote no lineage, and a cluster id only on completion.
+    /// Whether a backup with this cluster id and lineage belongs to it. Earlier releases wrote no lineage, and a
+    /// cluster id only on completion.
     pub(crate) fn owns(&self, cluster_id: Option<&str>, lineage: Option<Lineage>) -> bool {
         cluster_id.is_none_or(|it| it == self.cluster_id)
             && lineage.unwrap_or_default().id == self.lineage.id
     }
 }
 
-/// What backups need to know of the cluster.
+/// The properties of the cluster that backups depend on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterFacts {
     /// Its id and lineage.
@@ -40,17 +41,17 @@ pub struct ClusterFacts {
     pub level: FeatureLevel,
     /// The access control that the cluster has run with.
     pub protection: Protection,
-    /// Its partitions.
+    /// The number of partitions.
     pub partition_count: u32,
-    /// The partitions that correlation keys are hashed over.
+    /// The number of partitions over which correlation keys are hashed.
     pub message_partitions: u32,
-    /// The replicas of each partition.
+    /// The replication factor.
     pub replication_factor: u32,
 }
 
 type Read = Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>;
 
-/// The running node, for the parts of it that start earlier than it does. Leave it at its default.
+/// A late-bound source of [`ClusterFacts`], for components that start before the node does. The node connects it.
 #[derive(Clone, Default)]
 pub struct ClusterSource(Arc<OnceLock<Read>>);
 

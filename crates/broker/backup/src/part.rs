@@ -27,7 +27,7 @@ use crate::owner::ClusterSource;
 /// Opens the state as of the last stored checkpoint.
 pub(crate) type OpenView = Box<dyn Fn() -> Result<Box<dyn StateView + Send>, StateError> + Send>;
 
-/// How a partition writes its parts.
+/// The settings and dependencies of a replica's part uploads.
 pub struct PartSettings {
     /// The backup store.
     pub store: Arc<dyn BackupStore>,
@@ -39,13 +39,13 @@ pub struct PartSettings {
     pub node_id: u32,
     /// Opens the state as of the last checkpoint.
     pub view: OpenView,
-    /// What can be searched in.
+    /// The view, whose database is part of the backup.
     pub history: Option<View>,
-    /// Keeps a failure that cannot be written to the store.
+    /// Records a failure that cannot be written to the store.
     pub status: Arc<SharedStatus>,
     /// The cluster's identity and size, once it has formed.
     pub cluster: ClusterSource,
-    /// The node archives its log.
+    /// Whether the node archives its log, so that odd checkpoints are markers.
     pub has_markers: bool,
 }
 
@@ -75,7 +75,7 @@ impl PartWriter for PartSettings {
     }
 }
 
-/// Tells the partition of a step, however it ends.
+/// Reports a step to the partition when dropped, on every exit path.
 struct StepGuard {
     inbox: Arc<Inbox>,
     step: PartStep,
@@ -87,11 +87,11 @@ impl Drop for StepGuard {
     }
 }
 
-/// Where a part of a node is.
+/// The upload of one part.
 struct PartUpload {
     store: Arc<dyn BackupStore>,
     clock: Arc<dyn Clock>,
-    /// Known once the request is found.
+    /// The backup id, once its request is found; until then the checkpoint id.
     id: BackupId,
     checkpoint: u64,
     cluster: ClusterSource,
@@ -99,11 +99,11 @@ struct PartUpload {
     node_id: u32,
     history: Option<View>,
     status: Arc<SharedStatus>,
-    /// The checkpoint is not new.
+    /// Whether this is a retry for an existing checkpoint.
     is_repeated: bool,
 }
 
-/// Writes a part on a thread of its own, or writes why it cannot be.
+/// Writes a part, or the reason why it failed, on a thread of its own.
 fn write_part(
     settings: &PartSettings,
     inbox: &Arc<Inbox>,
@@ -124,7 +124,7 @@ fn write_part(
         status: settings.status.clone(),
         is_repeated: wanted.is_repeated,
     };
-    // Made here, so that they are dropped even when there is no thread to be had.
+    // Created outside the thread, so that the steps are reported even if it cannot be spawned.
     let tell = |step| StepGuard { inbox: inbox.clone(), step };
     let (ended, copied) = (tell(PartStep::Ended(id)), tell(PartStep::LogCopied(id)));
     let body: MakeBody = Box::new(move || {
@@ -142,7 +142,7 @@ fn write_part(
 
 impl PartUpload {
     async fn write(mut self, captured: Result<CapturedPart, PartFailure>, copied: StepGuard) {
-        // The driver asks again.
+        // The cluster has not formed yet; the driver retries.
         let Some(cluster) = self.cluster.facts() else { return };
         match BackupRequest::backup_of(&*self.store, &cluster, self.checkpoint, self.is_repeated) {
             Ok(Some(id)) => self.id = id,
@@ -168,7 +168,7 @@ impl PartUpload {
         }
     }
 
-    /// Nothing is written for a backup that nobody takes: its driver asks again, or there is none.
+    /// Writes nothing if the backup has no request: either its driver retries, or the backup was deleted.
     fn write_failure(&self, failure: &PartFailure) -> io::Result<()> {
         if !self.is_requested()? {
             return Ok(());
@@ -185,7 +185,7 @@ impl PartUpload {
         Ok(BackupRequest::read(&*self.store, self.id)?.is_some())
     }
 
-    /// Whether this node wrote it in an earlier life, or nobody wants it any more: the backup is complete.
+    /// Whether there is nothing to write: the backup is complete, or this node wrote the part before.
     fn is_known(&self) -> io::Result<bool> {
         Ok(self.store.get(self.id, MANIFEST)?.is_some()
             || self.store.get(self.id, &self.name(PART_SUFFIX))?.is_some())
@@ -202,7 +202,7 @@ impl PartUpload {
         if self.is_known().map_err(failed)? {
             return Ok(());
         }
-        // The view holds its snapshot for less time than a long log takes to upload.
+        // Take the view's snapshot concurrently: the view does not hold it for as long as a long log takes to upload.
         let history = self.history(captured.position);
         let log = self.write_log(&mut captured).inspect(|_| drop(copied));
         let (log, history) = try_join(log, history).await?;
@@ -271,7 +271,7 @@ impl PartUpload {
         file.finish()
     }
 
-    /// The state of the view; nothing in a partition that never stored a checkpoint.
+    /// Uploads the state; `None` for a partition that has never stored a checkpoint.
     fn write_snapshot(&self, view: &dyn StateView) -> Result<Option<StoredFile>, PartFailure> {
         let Some(meta) = view.meta().map_err(PartFailure::new)? else { return Ok(None) };
         let mut file = self.create(".snapshot")?;
@@ -280,7 +280,7 @@ impl PartUpload {
         file.finish().map(Some)
     }
 
-    /// The view as of the checkpoint; nothing on a node that keeps none on its disk.
+    /// A snapshot of the view as of the checkpoint; `None` on a node without a view on disk.
     async fn history(&self, position: u64) -> Result<Option<Snapshot>, PartFailure> {
         let Some(view) = self.history.as_ref().filter(|it| !it.is_in_memory()) else {
             return Ok(None);

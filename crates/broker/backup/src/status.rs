@@ -16,7 +16,7 @@ use crate::ids::is_future;
 use crate::limits;
 use crate::owner::Owner;
 
-/// A part that is complete, whoever wrote it; or why there will be none.
+/// A partition's completed part, from any node, or else the reason why it failed; `None` if the store has neither.
 pub(crate) fn part_of(
     store: &dyn Listing,
     id: BackupId,
@@ -36,15 +36,15 @@ pub(crate) fn part_of(
     Ok(None)
 }
 
-/// Who asks, and when.
+/// The reader of a status. Ownership and leases are evaluated from its point of view.
 #[derive(Clone, Debug)]
 pub(crate) struct Requester {
-    /// Its cluster; none without a node, and until the cluster has formed.
+    /// Its cluster; `None` without a node, and until the cluster has formed.
     pub(crate) owner: Option<Owner>,
     /// None for a command that reads the store without a node.
     pub(crate) node_id: Option<u32>,
     pub(crate) incarnation: u64,
-    /// The backup that it takes itself.
+    /// The backup that it is coordinating.
     pub(crate) running: Option<BackupId>,
     pub(crate) now_ms: i64,
 }
@@ -94,7 +94,6 @@ pub(crate) fn get(
     found.pop().ok_or(BackupError::NotFound { id })
 }
 
-/// How a backup is.
 fn status_of(store: &dyn Listing, id: BackupId, asker: &Requester) -> io::Result<BackupStatus> {
     if let Some(bytes) = store.get(id, MANIFEST)? {
         let request = || -> io::Result<BackupRequest> {
@@ -133,7 +132,7 @@ fn status_of(store: &dyn Listing, id: BackupId, asker: &Requester) -> io::Result
     let alive = if is_own && Some(request.node_id) == asker.node_id {
         request.incarnation == asker.incarnation && asker.running == Some(id)
     } else {
-        // The lease of a coordinator whose clock was ahead must not outlast it by that much.
+        // Distrust a lease that was renewed in the future, or it would outlast its coordinator by the clock's error.
         let renewed_ms = request.alive_until_ms.saturating_sub(limits::BACKUP_DRIVER_LEASE_MS);
         asker.now_ms <= request.alive_until_ms && !is_future(renewed_ms, asker.now_ms)
     };

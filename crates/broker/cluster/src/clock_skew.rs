@@ -15,11 +15,11 @@ use crate::limits::CLOCK_SAMPLE_AGE_MAX_US;
 pub struct Exchange {
     /// This node's wall clock before the request.
     pub sent_ms: i64,
-    /// The same after the response.
+    /// This node's wall clock after the response.
     pub received_ms: i64,
     /// The broker's wall clock in between.
     pub peer_ms: i64,
-    /// By the monotonic clock.
+    /// The round-trip time, by the monotonic clock.
     pub round_trip_us: u64,
 }
 
@@ -43,7 +43,8 @@ impl Exchange {
 pub struct ClockFilter(BTreeMap<u32, (ClockOffset, u64)>);
 
 impl ClockFilter {
-    /// Keeps a more precise sample while the new one is consistent with it, so that one slow response ends no alarm.
+    /// Adds a sample. A recent, more precise one is kept if the two are consistent, so that one slow response does not
+    /// clear an alarm.
     pub fn add(&mut self, sample: ClockOffset, now_us: u64) {
         let is_better = |(kept, taken_us): &(ClockOffset, u64)| {
             kept.uncertainty_ms <= sample.uncertainty_ms

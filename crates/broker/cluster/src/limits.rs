@@ -2,41 +2,41 @@
 
 use std::time::Duration;
 
-/// How long the other side may take for its part of a handshake: it may have to wait for
-/// `SILENCE_MAX` to know that an earlier life of this node is over.
+/// Timeout of each handshake step. The peer may first have to wait for `SILENCE_MAX`, to be sure that this node's
+/// previous process is gone.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// Connections before the end of their handshake: every broker of a large cluster at once. Further ones wait, at most
-/// for [`HANDSHAKE_TIMEOUT`].
+/// Inbound connections that have not sent their hello yet: every broker of a large cluster at once. Further ones wait,
+/// at most for [`HANDSHAKE_TIMEOUT`].
 pub const STRANGERS_MAX: usize = 64;
 
-/// First pause before a node that did not answer is dialled again.
+/// Initial backoff before an unreachable node is dialled again.
 pub const BACKOFF_MIN: Duration = Duration::from_millis(20);
 
-/// Longest pause before a node that did not answer is dialled again: a restarted node is back in
-/// the cluster after this at the latest.
+/// Maximum backoff before an unreachable node is dialled again, and so the longest delay until a restarted node is
+/// connected.
 pub const BACKOFF_MAX: Duration = Duration::from_millis(250);
 
 /// Attempts to bind the broker's own name, [`BACKOFF_MAX`] apart, between two warnings: half a minute.
 pub const BIND_ATTEMPTS_PER_WARNING: u32 = 120;
 
-/// How long a starting node waits to hear whether the others refuse it: on a local network they
-/// answer within a millisecond, and a node that is away must not hold up the start.
+/// How long a starting node waits to learn whether the others reject it. On a local network they respond within a
+/// millisecond, and a node that is down must not delay the start.
 pub const INTRODUCTION_WAIT: Duration = Duration::from_millis(700);
 
-/// Bytes that wait for one link. Appends of a partition have a window of 8 MB; beyond this the other
-/// side does not keep up, and more waiting would only be waiting.
+/// Send queue of one link, in bytes. The appends of a partition have a window of 8 MB; with more queued the peer is not
+/// keeping up, and a longer queue would only add latency.
 pub const LINK_QUEUE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Answers may exceed the queue's limit by this factor before the link is given up: an answer
-/// that is dropped silently would leave its caller waiting.
+/// Responses may exceed the queue's limit by this factor before the link is closed: dropping one silently would leave
+/// its caller waiting.
 pub const LINK_ANSWERS_FACTOR: usize = 2;
 
 /// Pending requests on one link: more than the peer's partitions could serve in time.
 pub const LINK_REQUESTS_MAX: usize = 100_000;
 
-/// Numbers of requests and of deliveries of jobs that a link remembers, to serve none twice: 8 KiB for each. As
-/// far as a frame is overtaken at the rates of one link within `SILENCE_MAX`.
+/// Size of a link's deduplication windows for request and delivery ids, which take 8 KiB each. It covers the reordering
+/// that the frame rate of one link allows within `SILENCE_MAX`.
 pub const SEEN_NUMBERS: u64 = 65_536;
 
 /// Interval at which a node repeats its roles, in case a change was lost.
@@ -53,11 +53,11 @@ pub const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Pause before a request is retried at a node that rejected it.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
 
-/// Bytes that a fault holds back on one direction of a link: as many as wait for a link that does not
-/// keep up; what comes beyond is lost, as on a wire.
+/// Bytes that an injected delay holds back in one direction of a link: as many as its send queue. Further frames are
+/// dropped, as in a congested network.
 pub const HELD_BYTES_MAX: usize = LINK_QUEUE_BYTES_MAX;
 
-/// What a held message costs besides its bytes.
+/// Memory of a delayed frame in addition to its bytes.
 pub const HELD_OVERHEAD_BYTES: usize = 128;
 
 /// Introductions, [`BACKOFF_MIN`] apart, after which a broker stops waiting to be dialled by one with a newer

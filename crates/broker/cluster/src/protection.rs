@@ -40,7 +40,8 @@ impl ProtectionRecord {
         Protection::from_number(self.current.load(Ordering::Acquire))
     }
 
-    /// What other nodes are told. A gateway may have outlived the cluster that it received a level from.
+    /// The level that is announced to other nodes. A gateway announces only its own, because it may have outlived the
+    /// cluster that it received a level from.
     pub(crate) fn announced(&self) -> Protection {
         match self.folder {
             Some(_) => self.current(),

@@ -9,13 +9,13 @@ use skep_storage::StateStore;
 /// Where state and log are kept.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DataLocation {
-    /// Nowhere: everything is gone when the process ends. For tests and trying things out.
+    /// In memory, and lost when the process exits. For tests and experiments.
     Memory,
-    /// In this folder; it is made if needed, and belongs to one process at a time.
+    /// In this folder, which is created if needed and locked by one process at a time.
     Folder(PathBuf),
 }
 
-/// Opens the state store of a partition in place of the usual one.
+/// A factory of state stores that replaces the default one. Its argument is the replica's slot.
 #[derive(Clone)]
 pub struct OpenState(pub Arc<dyn Fn(u32) -> Arc<dyn StateStore> + Send + Sync>);
 

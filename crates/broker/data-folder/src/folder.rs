@@ -1,4 +1,4 @@
-//! The data folder of a node: opened once, before anything runs.
+//! The data folder of a node, which is opened once, before any replica starts.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ use crate::slots::Slots;
 /// Name of the folder, inside the data folder, that keeps the state of diverged replicas.
 const DIVERGED_FOLDER: &str = "diverged";
 
-/// What is opened before any partition starts.
+/// An open, locked data folder.
 pub struct DataFolder {
     /// The disk that it is on.
     pub disk: Arc<dyn Disk>,
@@ -47,12 +47,12 @@ pub struct DataFolder {
     states: Mutex<BTreeMap<u32, Weak<dyn StateStore>>>,
 }
 
-/// What others are told who want the same folder.
+/// The name of this process in the folder's lock, which another process shows in its error.
 fn holder() -> String {
     format!("process {}", std::process::id())
 }
 
-/// What no other journal is called.
+/// A unique name for a new journal.
 pub fn journal_name(identity: &Identity, clock: &dyn Clock) -> String {
     format!("journal of node {}, made at {}", identity.node_id, clock.now_ms())
 }
@@ -62,7 +62,7 @@ fn failed(error: &dyn std::fmt::Display) -> BrokerError {
 }
 
 impl DataFolder {
-    /// Opens the folder, which must be this node's.
+    /// Opens and locks the folder, and checks that it belongs to this node.
     pub fn open(
         config: FolderConfig,
         env: &Environment,
@@ -77,7 +77,7 @@ impl DataFolder {
         };
         let (disk, folder): (Arc<dyn Disk>, _) = match &config.data {
             DataLocation::Memory => {
-                // What is reserved on this disk is taken from memory.
+                // Space that is reserved on this disk would take memory.
                 options.ballast_bytes = 0;
                 options.segment_bytes = options.segment_bytes.min(limits::SMALL_SEGMENT_BYTES);
                 (Arc::new(MemoryDisk::new()), PathBuf::from("/memory"))
@@ -131,7 +131,7 @@ impl DataFolder {
         })
     }
 
-    /// The state of a partition.
+    /// Opens the state store of a replica.
     pub fn store(&self, partition: PartitionId) -> Result<Store, BrokerError> {
         let config = &self.config;
         let slot = self.slots.slot(partition);
@@ -161,7 +161,7 @@ impl DataFolder {
         Ok(Store::new(tables, self.disk.clone(), snapshots))
     }
 
-    /// Tells a replica from earlier ones of the same partition.
+    /// The slot of a replica, which distinguishes it from earlier ones of the same partition.
     pub fn slot(&self, partition: PartitionId) -> u32 {
         self.slots.slot(partition)
     }
@@ -171,7 +171,7 @@ impl DataFolder {
         self.journal.stream(self.slots.slot(partition))
     }
 
-    /// What this node knows of the cluster, and the state of its replica of the metadata group.
+    /// The store of the cluster configuration, and of this node's replica of the metadata group.
     pub fn metadata_store(&self) -> std::io::Result<MetadataStore> {
         let folder = self.folder.join(CLUSTER_FOLDER);
         let slot = self.slots.slot(METADATA_PARTITION);
@@ -183,7 +183,7 @@ impl DataFolder {
         let slot = self.slots.slot(partition);
         let stream = self.journal.stream(slot);
         self.slots.end_life(partition)?;
-        // From here on the data belongs to nobody; what is left of it only takes space.
+        // The data is unreachable from here on, so a crash only leaks its space.
         if let Some(last) = stream.last_index() {
             stream.purge_to(last);
         }
@@ -191,7 +191,7 @@ impl DataFolder {
         Ok(self.slots.folder(slot).unwrap_or(usual))
     }
 
-    /// Removes the data of a replica that has ended and will not go on.
+    /// Deletes the data of a replica that has stopped and was removed.
     pub fn forget(&self, partition: PartitionId) -> std::io::Result<()> {
         let folder = self.retire(partition)?;
         if let Err(error) = unless_missing(skep_env::remove_tree(&*self.disk, &folder)) {
@@ -200,7 +200,8 @@ impl DataFolder {
         Ok(())
     }
 
-    /// Keeps the state of a stopped, diverged replica for inspection, in place of an earlier one; returns where.
+    /// Moves the state of a stopped, diverged replica aside for inspection, replacing an earlier copy. Returns its new
+    /// folder.
     pub fn set_aside(&self, partition: PartitionId, reason: &str) -> std::io::Result<PathBuf> {
         let disk = &*self.disk;
         let kept = self.folder.join(DIVERGED_FOLDER).join(format!("partition-{partition}"));
@@ -214,7 +215,8 @@ impl DataFolder {
         Ok(kept)
     }
 
-    /// Keys and correlation keys name partitions: their number is fixed with the first start.
+    /// Stores the partition count at the first start, and checks it at later ones: keys and correlation keys depend on
+    /// it.
     pub fn keep_partitions(&self, partitions: u32) -> Result<(), BrokerError> {
         keep_partitions(&*self.disk, &self.folder, partitions)
     }

@@ -3,8 +3,8 @@
 /// A disk with less free space gets small segments, in bytes: the log keeps two of them at all times.
 pub const SMALL_DISK_BYTES: u64 = 1024 * 1024 * 1024;
 
-/// Largest segment of a journal that lies in memory or on a small disk, in bytes: two of them are reserved,
-/// and the largest entry is half of one, which has to hold the largest outcome of a command.
+/// Largest segment of a journal in memory or on a small disk, in bytes. Two are preallocated, and the largest entry is
+/// half of one, which has to hold the largest output of a command.
 pub const SMALL_SEGMENT_BYTES: u32 = 32 * 1024 * 1024;
 
 /// The state caches get the node's memory divided by this.

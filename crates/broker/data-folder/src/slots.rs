@@ -1,8 +1,7 @@
 //! Replica slots: a removed replica leaves no data that a later one of the same partition could take for its own.
 //!
-//! Log streams cannot begin anew, so each life of a replica has a slot of its own: the number of its
-//! stream in the journal, which also names its folder. The slot of the first life is the number of
-//! the partition.
+//! A journal stream cannot be reset, so each generation of a replica has its own *slot*: the id of its stream, which
+//! also names its folder. The slot of the first generation is the partition id.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,10 +12,10 @@ use parking_lot::Mutex;
 use skep_env::{Disk, read_file, replace_file};
 use skep_protocol::PartitionId;
 
-/// Name of the file that says which life of each replica is the current one.
+/// The file with the current generation of each replica.
 const SLOTS_NAME: &str = "replicas.json";
 
-/// Lives are counted above the number of the partition, which is below 2^13.
+/// The generation is in the bits above the partition id, which is below 2^13.
 const LIFE_SHIFT: u32 = 16;
 
 /// The slots of a node's replicas.
@@ -27,7 +26,7 @@ pub(crate) struct Slots {
 }
 
 impl Slots {
-    /// Reads what the data folder says.
+    /// Loads the generations from the data folder.
     pub(crate) fn open(disk: Arc<dyn Disk>, folder: PathBuf) -> io::Result<Self> {
         let lives = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
             Some(bytes) => serde_json::from_slice(&bytes)?,
@@ -42,14 +41,14 @@ impl Slots {
         partition | life << LIFE_SHIFT
     }
 
-    /// The folder of a slot's state and snapshots, inside the data folder, when it is not the usual
-    /// one of the partition.
+    /// The folder of a slot's state and snapshots; `None` for a first generation, which uses the partition's default
+    /// folder.
     pub(crate) fn folder(&self, slot: u32) -> Option<PathBuf> {
         let (partition, life) = (slot & ((1 << LIFE_SHIFT) - 1), slot >> LIFE_SHIFT);
         (life > 0).then(|| self.folder.join(format!("partition-{partition}-life-{life}")))
     }
 
-    /// A replica has ended for good: the next one of this partition begins with nothing.
+    /// Durably starts the next generation of a replica, which has no data.
     pub(crate) fn end_life(&self, partition: PartitionId) -> io::Result<()> {
         let mut lives = self.lives.lock();
         let mut next = lives.clone();

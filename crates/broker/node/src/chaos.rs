@@ -8,7 +8,7 @@ use skep_env::fault::{
     ChaosClock, ChaosDisk, CrashPoint, FaultKind, FaultParts, FaultPoints, Targets,
 };
 
-/// The places of this crate at which a crash can be armed.
+/// The crash points of the broker crates.
 const CRASH_POINTS: [CrashPoint; 7] = [
     CrashPoint {
         name: "partition.committed",
@@ -38,15 +38,14 @@ const CRASH_POINTS: [CrashPoint; 7] = [
     },
 ];
 
-/// The places at which a crash can be armed in a broker.
+/// All crash points of a broker.
 #[must_use]
 pub fn crash_points() -> Vec<CrashPoint> {
     skep_storage::CRASH_POINTS.into_iter().chain(CRASH_POINTS).collect()
 }
 
-/// The machine with faults in front of its disk and clock, and with fault points for the links and the
-/// places of a node. `node` is none for a gateway; `has_disk` whether what the node keeps is on the
-/// disk of this machine.
+/// Wraps an environment's disk and clock for fault injection, and adds fault points for links and crashes. `node` is
+/// `None` for a gateway; `has_disk` says whether the node keeps its data on disk.
 #[must_use]
 pub fn with_faults(
     machine: Environment,
@@ -57,7 +56,7 @@ pub fn with_faults(
     let base = machine.clock.clock();
     let clock = match &machine.clock {
         NodeClock::Free(clock) => Some(Arc::new(ChaosClock::new(clock.clone()))),
-        // It is moved by hand already.
+        // A virtual clock is already under the test's control.
         NodeClock::Controlled(_) => None,
     };
     let own = node.map_or_else(|| "gateway".to_owned(), |id| name_of(NodeName::Broker(id)));
@@ -78,7 +77,7 @@ pub fn with_faults(
     }
 }
 
-/// What faults of messages may name in a cluster of these brokers: gateways as one.
+/// The targets that message faults can name in a cluster of these brokers. All gateways share one name.
 #[must_use]
 pub fn targets(
     own: Option<u32>,

@@ -16,38 +16,37 @@ use skep_view::View;
 
 use crate::limits;
 
-/// Options of a node. The defaults are right for most.
+/// The settings of a broker.
 #[derive(Clone, Debug)]
 pub struct BrokerConfig {
     /// Where state and log are kept.
     pub data: DataLocation,
-    /// Number of this node, from 0.
+    /// The node id, from 0.
     pub node_id: u32,
-    /// Number of partitions, from 1; fixed when the data folder is made.
+    /// The number of partitions; fixed when the data folder is created.
     pub partitions: u32,
-    /// Memory that the state of all partitions may take, in bytes. Beyond its share a partition
-    /// writes a checkpoint at once, so that cold state can leave memory.
+    /// The memory budget for the state of all partitions, in bytes. A partition that exceeds its share writes a
+    /// checkpoint at once, so that cold state can be evicted.
     pub memory_bytes: usize,
     /// Limits on runaway models.
     pub runaway: RunawayLimits,
     /// Size of a segment of the journal, in bytes; it is preallocated.
     pub journal_segment_bytes: u64,
-    /// Log written since the last checkpoint that makes the next one due, in bytes per partition:
-    /// it bounds how long a restart takes.
+    /// Bytes of log per partition after which a checkpoint is due. It bounds the replay time of a restart.
     pub checkpoint_log_bytes: u64,
-    /// Longest time without a checkpoint while anything is new, in milliseconds.
+    /// The longest time that changed state waits for a checkpoint, in milliseconds.
     pub checkpoint_interval_ms: u64,
-    /// The cluster that this node belongs to; without it the node is alone.
+    /// The cluster that this node belongs to; `None` for a standalone broker.
     pub cluster: Option<ClusterSettings>,
     /// The failure domain of this broker; replicas are spread across them.
     pub zone: Option<Zone>,
-    /// When other brokers are given up.
+    /// Heartbeat, election and flush timeouts.
     pub timeouts: Timeouts,
-    /// Time between two comparisons of the replicas of each partition that this node leads; zero for none.
+    /// The interval at which the replicas of each led partition are compared; zero disables it.
     pub state_check_interval: Duration,
     /// This broker keeps the feature level from rising above this one. It never lowers it.
     pub max_feature_level: FeatureLevel,
-    /// Where clients reach this node, `host:port`: what topologies show.
+    /// The `host:port` that the topology advertises to clients.
     pub client_address: String,
     /// Folder that backups are written to, on a share that every broker of the cluster sees.
     pub backup_dir: Option<PathBuf>,
@@ -55,12 +54,11 @@ pub struct BrokerConfig {
     pub backups: BackupSettings,
     /// Whether this broker agrees to a purge, which deletes all data of the cluster.
     pub allows_purge: bool,
-    /// For tests and simulation: stores that live in memory and outlive a simulated crash. Without
-    /// it a data folder has stores of its own.
+    /// Replaces the state stores, in tests and in the simulation, with ones in memory that survive a simulated crash.
     pub state: Option<OpenState>,
-    /// Who reads the committed logs of this node.
+    /// The log readers of each replica, such as exporters.
     pub readers: Readers,
-    /// What can be searched in; it reads the logs, too.
+    /// The searchable view, which is a log reader too.
     pub view: Option<View>,
 }
 
@@ -110,7 +108,7 @@ impl BrokerConfig {
     }
 }
 
-/// Where backups go, if anywhere. What is kept in memory is not backed up.
+/// The backup store, if any. A broker that keeps its data in memory has none.
 pub(crate) fn store_of(
     config: &BrokerConfig,
     disk: &Arc<dyn Disk>,

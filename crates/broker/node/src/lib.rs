@@ -5,10 +5,27 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `node` | start and stop, readiness, management requests, forced reconfiguration, and the control plane that makes the replicas follow the cluster configuration |
+//! | `backend` | the implementation of `Backend`, which delegates to `node` |
+//! | `node` | [`RunningNode`] and its shared state; see below |
 //! | `replica` | starts one replica: state store, Raft, log readers, stream processor |
 //! | `rpc`, `remote_views` | management requests and view queries between nodes |
 //! | [`chaos`] | fault injection |
+//!
+//! The parts of `node` are methods on one shared `NodeState`, and call each other through it:
+//!
+//! | part | contents |
+//! |---|---|
+//! | `start` | opens the data folder, joins the cluster and starts the replicas |
+//! | `control` | the control plane: runs the metadata group, reconciles the replicas, and serves other nodes' requests |
+//! | `force` | forced reconfiguration after the loss of a quorum (ADR 40) |
+//! | `state_check`, `resync` | compares the replicas' states, and repairs a diverged one (ADR 22) |
+//! | `upgrade`, `protection` | raises the feature level, and the recorded access control |
+//! | `read`, `search` | routes state queries and view queries |
+//! | `manage` | dispatches management requests to `backups`, `exporting`, `purge`, `force` or the coordinator |
+//! | `operate`, `pause`, `time` | operator commands for this node's replicas, and virtual time |
+//! | `readiness`, `outage`, `losses` | readiness and health (ADR 42) |
+//! | `report`, `gauges`, `inspection` | status reports, sampled metrics and state dumps |
+//! | `history`, `first_partition` | the views of removed replicas, and commands for partition 1 |
 //!
 //! Clock, disk, network, tasks and randomness come from `skep-env`, so all of this runs unchanged in the deterministic
 //! simulation (`skep-sim`). The crate contains no HTTP or gRPC types.

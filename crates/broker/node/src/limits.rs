@@ -14,8 +14,8 @@ pub const CHECKPOINT_LOG_BYTES: u64 = 32 * 1024 * 1024;
 /// Longest time without a checkpoint while anything is new, in milliseconds.
 pub const CHECKPOINT_INTERVAL_MS: u64 = 30_000;
 
-/// Room in the log that new work leaves to what frees space, in bytes, or a quarter of a segment if that is
-/// less: cancelling an instance takes some hundred bytes.
+/// Log space that is reserved for commands that free space, in bytes, or a quarter of a segment if that is less:
+/// cancelling an instance takes some hundred bytes.
 pub const LOG_RESERVE_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Interval at which free disk space is read, in microseconds: a fast disk writes some megabytes meanwhile.

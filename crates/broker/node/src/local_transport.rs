@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_partition::{ReplicaRegistry, Transport};
 use skep_protocol::{Command, PartitionId};
 
-/// Straight into the inboxes.
+/// Puts commands directly into the local inboxes.
 pub(crate) struct LocalTransport(pub(crate) Arc<ReplicaRegistry>);
 
 impl Transport for LocalTransport {

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use crate::rpc::{NodeRequest, encode};
 
-/// The other nodes that are to have a replica of a partition, the leader last: it has most to do.
+/// The other brokers that are assigned a replica of a partition. The leader is last, because it is the busiest.
 pub(crate) fn remote_replicas(cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
     let config = cluster.config();
     let members = config.iter().flat_map(|config| config.members(partition));
@@ -24,7 +24,7 @@ pub(crate) fn remote_replicas(cluster: &Cluster, partition: PartitionId) -> Vec<
     nodes
 }
 
-/// What the view of this node knows of the others.
+/// The local view's access to the views of other brokers.
 #[derive(Debug)]
 pub(crate) struct RemoteViews(pub(crate) Weak<Cluster>);
 

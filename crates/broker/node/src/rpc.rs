@@ -9,97 +9,97 @@ use skep_feed::DeadLetterRequest;
 use skep_partition::Comparison;
 use skep_protocol::{EntryId, PartitionId};
 
-/// A question, as JSON in a Manage frame.
+/// A request between nodes, as JSON in a `Manage` frame. The variant and field names are a wire format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) enum NodeRequest {
-    /// For the coordinator; answered with a `Managed`.
+    /// For the coordinator; returns a `ManageResult`.
     Manage(ManageRequest),
-    /// For a broker with a store of backups; answered with a `Managed`.
+    /// For a broker with a backup store; returns a `ManageResult`.
     Backups(BackupCall),
-    /// For any broker; answered with `PartFailures`. Earlier releases refuse it.
+    /// For any broker; returns `PartFailures`. Earlier releases refuse it.
     BackupFailures {
-        /// The backup.
+        /// The backup's checkpoint id.
         id: u64,
         /// The coordinator's object storage, if it uses one.
         url: Option<String>,
     },
-    /// For a broker that supports feature level 3; answered with its wall clock, in epoch milliseconds.
+    /// For a broker that supports feature level 3; returns its wall clock, in epoch milliseconds.
     Clock,
-    /// For a broker that stays; answered with a `Forced`. Earlier releases refuse it.
+    /// For a surviving broker; returns a `Forced`. Earlier releases refuse it.
     Force {
         /// The brokers that stay.
         wanted: TopologyChange,
         /// Only report what may be lost.
         dry_run: bool,
     },
-    /// For any broker; answered with its `BrokerLogs`. Earlier releases refuse it.
+    /// For any broker; returns its `BrokerLogs`. Earlier releases refuse it.
     Logs,
-    /// For a survivor of a forced reconfiguration; answered with its `Progress`.
+    /// For a survivor of a forced reconfiguration; returns its `Progress`.
     Takeover,
-    /// For any broker: what its exporters tell.
+    /// For any broker; returns the status of its exporters.
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.
     DeadLetters(DeadLetterRequest),
-    /// For any broker; answered with its `Portrait`.
+    /// For any broker; returns its `BrokerReport`.
     Portrait,
-    /// For the leader of a partition; answered with a `GroupStatus`.
+    /// For the leader of a partition; returns a `GroupStatus`.
     Status {
         /// The partition.
         partition: PartitionId,
     },
-    /// For the leader of a partition: a question about its state, answered with the bytes of a finding.
+    /// For the leader of a partition; returns an encoded `StateResult`.
     Read {
         /// The partition.
         partition: PartitionId,
-        /// The bytes of the question.
+        /// The encoded `StateQuery`.
         question: Vec<u8>,
     },
-    /// For the leader of a partition: the last position that is committed, a number.
+    /// For the leader of a partition; returns the committed position.
     Committed {
         /// The partition.
         partition: PartitionId,
     },
-    /// For a replica of a partition: a question to its view, answered with the bytes of an answer.
+    /// For a replica of a partition; returns an encoded `ViewResponse`.
     Search {
         /// The partition.
         partition: PartitionId,
-        /// The bytes of the question.
+        /// The encoded `ViewRequest`.
         question: Vec<u8>,
     },
-    /// For a replica of a partition; answered with a `ReplicaDigest`. Earlier releases refuse it.
+    /// For a replica of a partition; returns a `ReplicaDigest`. Earlier releases refuse it.
     Digest {
         /// The partition.
         partition: PartitionId,
-        /// The committed entry as of which the state is meant.
+        /// The committed entry as of which the digest is computed.
         entry: EntryId,
         /// The requester's `DIGEST_VERSION`.
         version: u32,
     },
-    /// For a replica that gave a digest; answered with nothing.
+    /// For a replica that sent a digest; returns nothing.
     Compared {
         /// The partition.
         partition: PartitionId,
-        /// The digests of all.
+        /// The digests of all replicas.
         comparison: Comparison,
     },
-    /// For the leader of a partition; answered with a `BacklogReport`. Earlier releases refuse it.
+    /// For the leader of a partition; returns a `BacklogReport`. Earlier releases refuse it.
     Backlog {
         /// The partition.
         partition: PartitionId,
     },
-    /// For a replica; answered with what it has yet to copy, a text or null. Earlier releases refuse it.
+    /// For a replica; returns a description of the data that it has yet to copy, or null. Earlier releases refuse it.
     MissingData {
         /// The partition.
         partition: PartitionId,
     },
-    /// For the leader of a partition; answered with nothing.
+    /// For the leader of a partition; returns nothing.
     Reconfigure {
-        /// Version of the configuration that asks for it.
+        /// The version of the requesting configuration, as a fencing token.
         as_of: u64,
         /// The partition.
         partition: PartitionId,
-        /// What is to be done.
+        /// The change.
         change: Reconfiguration,
     },
 }

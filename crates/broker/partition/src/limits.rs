@@ -1,6 +1,6 @@
 //! Limits, each with its unit and its reason.
 
-/// Brokers of one cluster. Far above real clusters; bounds what a link may make a node remember.
+/// Brokers of one cluster. Far above real clusters; bounds the state that a peer can make a node hold.
 pub const BROKERS_MAX: usize = 256;
 
 /// Job types that one node can long-poll on another; beyond it, polls find jobs by polling again.
@@ -52,8 +52,8 @@ pub(crate) const CONTENTION_SAMPLE_US: u64 = 250_000;
 /// an older reading underestimates a heavy command by its age at most.
 pub(crate) const THREAD_TIME_AGE_US_MAX: u64 = 4_000;
 
-/// How long one poll's empty result spares the next polls of its worker from asking the partitions. Asking heals a lost
-/// announcement, and shows that the worker is there.
+/// How long an empty poll result is reused for the next polls of the same worker. Querying the partitions again
+/// recovers from a lost announcement, and shows that the worker is alive.
 pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::from_secs(1);
 
 /// Processing time after which a round ends, in microseconds. A full round of typical commands takes half of it;
@@ -69,7 +69,8 @@ pub(crate) const PACED_ROUND_US_MIN: u64 = ROUND_DUE_TIME_US / 4;
 /// Longest wait of due work for the commit of its previous round, so that a slow disk does not starve it.
 pub(crate) const PACING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(2);
 
-/// Its pause while the CPUs are saturated. A millisecond of it takes about ten in three replicas and their views.
+/// Pause of due work while the CPUs are saturated. A millisecond of it costs about ten in three replicas and their
+/// views.
 pub(crate) const THROTTLE_PAUSE: std::time::Duration = std::time::Duration::from_millis(30);
 
 /// Duration from which a burst no longer pauses, in microseconds: work may come due faster than pacing lets it run.
@@ -157,8 +158,8 @@ pub const DISTRIBUTION_LOOK_US: u64 = 500_000;
 /// partition.
 pub const RETRIES_PER_WARNING: u32 = 40;
 
-/// Commands of other partitions and of the node itself that wait in an inbox. Beyond it they are
-/// dropped; the engine of the sender repeats them.
+/// Internal commands, from other partitions or this node, that wait in an inbox. Further ones are dropped, and the
+/// sender's engine retries them.
 pub const INTERNAL_COMMANDS_MAX: usize = 65_536;
 
 /// Pending responses of a partition; those that await an instance's result stay for long.
@@ -183,20 +184,19 @@ pub const WORKERS_KNOWN_MAX: usize = 10_000;
 /// is noticed after this.
 pub const DUE_SLEEP_MAX_MS: u64 = 5_000;
 
-/// Space on the disk that new work leaves to checkpoints and to what frees some, in bytes. The ballast of the
-/// journal is part of it, so that nobody else takes it: enough for the checkpoint of what thousands of
-/// cancelled instances leave behind.
+/// Disk space that is reserved for checkpoints and for commands that free space, in bytes. It includes the journal's
+/// ballast file, so that no other process can take it. Enough for the checkpoint after thousands of cancellations.
 pub const SPACE_RESERVE_BYTES: u64 = skep_storage::limits::BALLAST_BYTES_DEFAULT;
 
-/// What is left free besides, in bytes: new work ends before the ballast has to be touched. The largest request
-/// that is under way when space gets low fits.
+/// Free space beyond the reserve, in bytes, so that new work is rejected before the ballast is needed. The largest
+/// request in flight fits into it.
 pub const SPACE_MARGIN_BYTES: u64 = 8 * 1024 * 1024;
 
-/// Newest entries that a replica keeps in memory for readers of its log, in bytes: a tenth of a second of work at
-/// full load. Who is further behind reads the journal.
+/// Newest entries that a replica caches for its log readers, in bytes: a tenth of a second of work at full load. A
+/// reader that lags further reads the journal.
 pub const FEED_BYTES: usize = 4 * 1024 * 1024;
 
-/// Interval at which a reader on the leader commits its position, in milliseconds: so much is read again after a
+/// Interval at which a leader-only reader commits its position, in milliseconds: so much is read again after a
 /// failover.
 pub const FEED_TELL_MS: u64 = 1_000;
 
@@ -222,11 +222,11 @@ pub const FEED_END_MS: u64 = 5_000;
 /// Poll interval of a reader that an injected fault has disconnected from the log, in milliseconds.
 pub const FEED_OUTAGE_LOOK_MS: u64 = 50;
 
-/// Parts that a partition has to capture at a time; one driver asks for one after another.
+/// Backup parts that wait for capture on a partition; the driver requests one at a time.
 pub const BACKUP_CAPTURES_MAX: usize = 4;
 
-/// Longest time that the log is kept from being purged for a part, in microseconds: copying 32 MB
-/// takes far less, and a store that hangs must not fill the disk.
+/// Longest time that a backup part blocks log compaction, in microseconds: copying 32 MB takes far less, and a backup
+/// store that hangs must not fill the disk.
 pub const BACKUP_HOLD_US_MAX: u64 = 30_000_000;
 
 /// Groups of equivalent long polls in which an announcement wakes only one; it wakes all polls of further groups.
@@ -235,11 +235,11 @@ pub(crate) const POLL_GROUPS_MAX: usize = 32;
 /// Long polls that a woken one wakes if jobs may be left. Two reach all polls in a logarithmic number of round trips.
 pub(crate) const POLL_RELAY_FAN_OUT: usize = 2;
 
-/// The part of a replica's memory for parsed models: one in so many.
+/// Divisor of a replica's memory budget that gives the size of its cache of parsed models.
 pub(crate) const MODEL_CACHE_SHARE: usize = 3;
 
-/// The part that its changes take before a checkpoint begins. While that is written, they are also there encoded, beside new
-/// ones; and each takes more than its estimate.
+/// Divisor of that budget that gives the size of dirty state at which a checkpoint begins. During the write the changes
+/// also exist encoded, beside new ones, and their size is underestimated.
 pub(crate) const CHANGES_SHARE: usize = 7;
 
 /// Delay of a comparison after an election or a restart, and its longest wait for a replica: time to catch up.

@@ -8,26 +8,25 @@ use std::collections::HashMap;
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use skep_protocol::{ElementType, ErrorType, PartitionId, Payload, ProcessInstanceIntent, Record};
 
-/// See the page.
+/// Commands processed, by value type and intent.
 pub(crate) const COMMANDS: &str = "skep_commands_total";
 
-/// See the page.
+/// Commands that the engine rejected.
 pub(crate) const REJECTIONS: &str = "skep_rejections_total";
 
-/// See the page.
+/// Requests refused before processing, by reason.
 pub const COMMANDS_REFUSED: &str = "skep_commands_refused_total";
 
-/// See the page.
+/// Internal commands dropped by a full inbox.
 pub(crate) const COMMANDS_DROPPED: &str = "skep_commands_dropped_total";
 
-/// See the page.
+/// Open job streams.
 pub(crate) const JOB_STREAMS: &str = "skep_job_streams";
 
-/// See the page.
+/// Activated jobs that were yielded because they were not delivered.
 pub(crate) const JOBS_YIELDED: &str = "skep_jobs_yielded_total";
 
-/// Handles of one partition; looking them up by name for each command would cost more than most
-/// commands do.
+/// The metric handles of one partition. A look-up by name would cost more than most commands do.
 pub(crate) struct PartitionMetrics {
     partition: String,
     commands: HashMap<(u8, u8), Counter>,
@@ -53,7 +52,7 @@ pub(crate) struct PartitionMetrics {
     instances_started: Counter,
     instances_completed: Counter,
     instances_terminated: Counter,
-    /// Of each error type that there ever was an incident of.
+    /// One gauge for each error type that has had an incident.
     incidents: HashMap<ErrorType, Gauge>,
 }
 
@@ -103,8 +102,8 @@ impl PartitionMetrics {
         counter.increment(1);
     }
 
-    /// Shows how many incidents there are; those of types that are not named have ended, or another node
-    /// counts them.
+    /// Sets the incident gauges. Types that are not listed become zero: they have no incidents, or another node counts
+    /// them.
     pub(crate) fn incidents(&mut self, by_type: &[(ErrorType, u64)]) {
         for (error_type, _) in by_type.iter().filter(|(_, count)| *count > 0) {
             let partition = &self.partition;
@@ -151,7 +150,7 @@ impl PartitionMetrics {
         }
     }
 
-    /// Counts the rejections among the records of a command. They are few, so nothing is kept for them.
+    /// Counts the rejections among the records of a command. They are rare, so their handles are not cached.
     pub(crate) fn rejections(&self, records: &[Record]) {
         for record in records.iter().filter(|record| record.rejection.is_some()) {
             let value_type = record.payload.value_type().name();
@@ -169,7 +168,7 @@ pub fn seconds(us: u64) -> f64 {
     us as f64 / 1e6
 }
 
-/// A number as metrics want it.
+/// Converts a count to a metric value.
 #[expect(clippy::cast_precision_loss, reason = "figures for people")]
 pub fn figure(number: u64) -> f64 {
     number as f64

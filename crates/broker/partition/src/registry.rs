@@ -27,9 +27,9 @@ pub struct ReplicaHandle {
     pub limiter: Arc<Limiter>,
     /// Its role, health and position.
     pub status: Arc<SharedStatus>,
-    /// Its replication and its store, while they are open.
+    /// Its Raft replication and its store, while they are open.
     parts: Mutex<Option<(Arc<RaftReplication>, Store)>>,
-    /// The entry of its last digest, until the comparison is judged.
+    /// The entry of its last digest, until the comparison has a verdict.
     pub digested: Mutex<Option<EntryId>>,
     /// Held during a summary of its state, which takes a thread and memory.
     pub summarizing: Arc<tokio::sync::Mutex<()>>,
@@ -63,20 +63,20 @@ pub struct ReplicaRegistry {
     accepting: AtomicBool,
     /// Processing is paused, also on replicas that are added. Changed under the lock of `map`.
     paused: AtomicBool,
-    /// Who asks the partitions that this node leads for jobs.
+    /// The workers that poll the partitions that this node leads.
     pub workers: Workers,
     /// The replica of the metadata group has reached its leader since the start.
     pub has_joined_metadata_group: AtomicBool,
     /// Workers that poll without the right to get any job.
     pub unauthorized_workers: Workers,
-    /// Told when a role or a health changes, and when a replica comes or goes.
+    /// Notified when a role or health changes, and when a replica is added or removed.
     changed: Arc<Notify>,
 }
 
 /// What a command costs in memory besides its value, in bytes.
 const COMMAND_OVERHEAD_BYTES: usize = 256;
 
-/// What callers hear while an operator has paused a node.
+/// The error message while an operator has paused a node.
 const PAUSED: &str = "processing is paused on this node by an operator (resume it with POST \
                       /actuator/partitions/resumeProcessing); try again later";
 
@@ -120,7 +120,7 @@ impl ReplicaRegistry {
         map.insert(id, member.clone());
         drop(map);
         if !self.is_accepting() {
-            // It missed the stop of the node, which waits for its end.
+            // The replica missed the node's stop signal, and the node waits for it to stop.
             member.inbox.control(Control::Stop);
         }
         self.changed.notify_one();
@@ -142,7 +142,7 @@ impl ReplicaRegistry {
         self.paused.load(Ordering::Acquire)
     }
 
-    /// Forgets a replica.
+    /// Removes a replica.
     pub fn remove(&self, id: PartitionId) -> Option<Arc<ReplicaHandle>> {
         let removed = self.map.write().remove(&id);
         self.changed.notify_one();
@@ -159,7 +159,7 @@ impl ReplicaRegistry {
         self.map.read().values().cloned().collect()
     }
 
-    /// Does something with each replica.
+    /// Calls `with` for each replica.
     pub fn each(&self, mut with: impl FnMut(&ReplicaHandle)) {
         for member in self.map.read().values() {
             with(member);
@@ -171,32 +171,31 @@ impl ReplicaRegistry {
         self.map.read().get(&id).is_some_and(|member| member.status.is_leader())
     }
 
-    /// Resolves when a role or a health has changed since the last time.
+    /// Resolves when a role or health has changed since the last call.
     pub async fn changed(&self) {
         self.changed.notified().await;
     }
 
-    /// Takes nothing any more and lets every partition end.
+    /// Rejects further requests, and stops every replica.
     pub fn stop(&self) {
         self.accepting.store(false, Ordering::Release);
         self.each(|member| member.inbox.control(Control::Stop));
     }
 
-    /// Something about the replicas has changed that others should hear of.
+    /// Wakes the caller of [`Self::changed`].
     pub fn notify_changed(&self) {
         self.changed.notify_one();
     }
 
-    /// Whether requests are taken.
+    /// Whether requests are accepted.
     pub fn is_accepting(&self) -> bool {
         self.accepting.load(Ordering::Acquire)
     }
 
-    /// Puts a command into the inbox of a partition that this node leads; on success `command` is
-    /// empty afterwards.
+    /// Moves a command out of `command` into the inbox of a partition that this node leads.
     ///
     /// # Errors
-    /// When it is certainly not taken; `command` still has it.
+    /// When the command was definitely not accepted. It then stays in `command`, and is safe to retry.
     pub fn accept(
         &self,
         partition: PartitionId,
@@ -253,7 +252,7 @@ fn refused(reason: &'static str, error: BrokerError) -> BrokerError {
     error
 }
 
-/// Whether a replica has reached its leader since its start.
+/// Whether a replica has caught up with its leader since its start.
 #[derive(Default)]
 pub struct CatchUp {
     is_done: bool,

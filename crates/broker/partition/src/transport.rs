@@ -2,9 +2,9 @@
 
 use skep_protocol::{Command, PartitionId};
 
-/// Brings commands to partitions, at most once each and in order per sender and receiver: the
-/// engine of the sender repeats what is not acknowledged.
+/// Delivers commands to partitions at most once, and in order for each sender and receiver. The sender's engine retries
+/// until it gets an acknowledgement.
 pub trait Transport: Send + Sync {
-    /// Hands a command to a partition. Backpressure never refuses it, but a full inbox drops it.
+    /// Sends a command to a partition. It bypasses backpressure, but a full inbox drops it.
     fn send(&self, partition: PartitionId, command: Command);
 }

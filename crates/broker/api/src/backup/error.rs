@@ -23,16 +23,16 @@ impl From<BackupError> for Refusal {
     }
 }
 
-/// Why something about backups was not done.
+/// Why a backup or restore operation failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum BackupError {
     /// No store is configured.
     #[error("this node has no backup store; start it with --backup-dir FOLDER or --backup-url URL")]
     NotConfigured,
-    /// The number cannot be used.
+    /// The id is taken or too low, or another operation is in progress.
     #[error("{reason}")]
     Conflict {
-        /// Why, for people.
+        /// Cause and remedy.
         reason: String,
     },
     /// There is no such backup.
@@ -41,18 +41,18 @@ pub enum BackupError {
         /// The backup.
         id: BackupId,
     },
-    /// It is there, but it cannot be restored.
+    /// The backup exists, but cannot be restored.
     #[error("backup {id} cannot be restored: {reason}")]
     Unusable {
         /// The backup.
         id: BackupId,
-        /// Why, for people.
+        /// The cause.
         reason: String,
     },
-    /// A partition or node does not answer.
+    /// A partition or node does not respond.
     #[error("{reason}")]
     Unavailable {
-        /// Why, for people.
+        /// Cause and remedy.
         reason: String,
     },
     /// The store cannot be used.
@@ -61,10 +61,10 @@ pub enum BackupError {
         /// Cause and remedy.
         reason: String,
     },
-    /// The data folder cannot be filled.
+    /// The data folder or the settings of a restore are unusable.
     #[error("{reason}")]
     Target {
-        /// Why, for people.
+        /// Cause and remedy.
         reason: String,
     },
 }

@@ -18,7 +18,7 @@ pub const DOCUMENTS: &str = "documents.archive";
 /// Name of the manifest in the folder of a backup.
 pub const MANIFEST: &str = "manifest.json";
 
-/// Number of a backup, unique in its store.
+/// The id of a backup, unique in its store.
 pub type BackupId = u64;
 
 /// Name of the file that records who coordinates a backup, and why it failed.

@@ -15,7 +15,7 @@ pub struct StoredFile {
     pub checksum: String,
 }
 
-/// What a backup has of one partition.
+/// One partition's part of a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Part {
@@ -23,7 +23,7 @@ pub struct Part {
     pub partition_id: PartitionId,
     /// The node that wrote it.
     pub node_id: u32,
-    /// The cut. Before format 4 it is the id of the backup.
+    /// The id of the backup checkpoint. Before format 4 it is the backup id.
     pub checkpoint_id: u64,
     /// Position of CHECKPOINT CREATED: the part holds everything up to it.
     pub checkpoint_position: u64,
@@ -35,7 +35,7 @@ pub struct Part {
     pub snapshot: Option<StoredFile>,
     /// The entries from there on.
     pub log: StoredFile,
-    /// What the view had at the cut; none without a view. Earlier releases also left it out after a failure.
+    /// The view's database at the cut; `None` without a view. Earlier releases also left it out after a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub history: Option<StoredFile>,
     /// When it was complete, epoch milliseconds.

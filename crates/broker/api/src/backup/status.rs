@@ -35,7 +35,7 @@ impl std::fmt::Display for RestoreRange {
     }
 }
 
-/// How far a backup, or a partition's part of it, is.
+/// The state of a backup, or of a partition's part of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum BackupState {
@@ -45,20 +45,20 @@ pub enum BackupState {
     Completed,
     /// It will not be completed; the reason is known.
     Failed,
-    /// Something is missing, and nobody works on it any more.
+    /// It has no manifest, and its coordinator is gone.
     Incomplete,
     /// There is no such backup.
     #[default]
     DoesNotExist,
 }
 
-/// A partition's part, as others see it.
+/// The status of a partition's part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PartStatus {
     /// The partition.
     pub partition_id: PartitionId,
-    /// How far it is.
+    /// Its state.
     pub state: BackupState,
     /// Why it failed.
     pub failure_reason: Option<String>,
@@ -66,17 +66,17 @@ pub struct PartStatus {
     pub part: Option<Part>,
 }
 
-/// A backup, as others see it.
+/// The status of a backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupStatus {
-    /// Its number.
+    /// Its id.
     pub backup_id: BackupId,
-    /// How far it is.
+    /// Its state.
     pub state: BackupState,
     /// Why it failed, or what is missing.
     pub failure_reason: Option<String>,
-    /// When it was asked for, epoch milliseconds.
+    /// When it was requested, in epoch milliseconds.
     pub created_at_ms: Option<i64>,
     /// The release that takes it.
     pub skep_version: Option<String>,

@@ -1,15 +1,15 @@
 //! The interface of a backup store: named files under a backup id.
 //!
-//! This crate implements a folder that all nodes share. `skep-object-storage` implements buckets.
+//! `skep-backup` implements it for a folder that all nodes share, and `skep-object-storage` for buckets.
 
 use std::io;
 use std::io::Read;
 
 use crate::backup::BackupId;
 
-/// A place for backups. Names have at most one `/`. Every call may block.
+/// A store of backups. File names have at most one `/`. Every call may block.
 pub trait BackupStore: Send + Sync + std::fmt::Debug {
-    /// The backups of which anything is there, ascending. Object storage may add ids that have no files.
+    /// The ids of all backups with at least one file, ascending. Object storage may add ids that have no files.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -21,22 +21,22 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
     /// When the store cannot be read.
     fn files(&self, id: BackupId, folder: &str) -> io::Result<Vec<String>>;
 
-    /// Begins a file, in place of an earlier one of this name.
+    /// Creates a file, which replaces any of the same name when it is finished.
     ///
     /// # Errors
     /// When the store cannot be written.
     fn create(&self, id: BackupId, name: &str) -> io::Result<Box<dyn NewFile>>;
 
-    /// A file from its beginning.
+    /// Opens a file for reading.
     ///
     /// # Errors
-    /// `NotFound` when it is not there; or the store cannot be read.
+    /// `NotFound` when it does not exist; or the store cannot be read.
     fn open(&self, id: BackupId, name: &str) -> io::Result<Box<dyn Read + Send>>;
 
-    /// Removes everything of a backup, and `first` before the rest.
+    /// Deletes all files of a backup, starting with `first`.
     ///
     /// # Errors
-    /// `NotFound` when there is nothing; or the store cannot be written.
+    /// `NotFound` when it has none; or the store cannot be written.
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()>;
 
     /// Its absolute path, when it is a folder.
@@ -85,10 +85,10 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// A small file, if it is there.
+    /// Reads a small file, if it exists.
     ///
     /// # Errors
-    /// When the store cannot be read, or the file is not small.
+    /// When the store cannot be read, or the file is too large.
     fn get(&self, id: BackupId, name: &str) -> io::Result<Option<Vec<u8>>> {
         let mut file = match self.open(id, name) {
             Ok(file) => file.take(SMALL_FILE_BYTES_MAX + 1),
@@ -112,10 +112,10 @@ pub const ARCHIVE: &str = "archive";
 /// The files below [`ARCHIVE`], by their relative paths. Every call may block, and fails when the store does.
 #[allow(clippy::missing_errors_doc, reason = "said once, above")]
 pub trait ArchiveStore {
-    /// Begins a file, in place of an earlier one of this name.
+    /// Creates a file, which replaces any of the same name when it is finished.
     fn create_file(&self, key: &str) -> io::Result<Box<dyn NewFile>>;
 
-    /// A file from its beginning; `NotFound` when it is not there.
+    /// Opens a file for reading; `NotFound` when it does not exist.
     fn open_file(&self, key: &str) -> io::Result<Box<dyn Read + Send>>;
 
     /// The complete files of a folder whose names sort after `after`, sorted.
@@ -178,7 +178,7 @@ impl RemoteError {
     }
 }
 
-/// A file that has its name when it is complete and durable, not before.
+/// A file that is being written. It becomes visible only when it is complete and durable.
 pub trait NewFile: Send {
     /// Adds bytes.
     ///
@@ -186,7 +186,7 @@ pub trait NewFile: Send {
     /// When the store cannot be written.
     fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Makes it durable and gives it its name.
+    /// Makes the file durable and visible.
     ///
     /// # Errors
     /// When the store cannot be written.
@@ -196,7 +196,7 @@ pub trait NewFile: Send {
 /// Largest small file, in bytes: a manifest takes some 500 bytes for each partition.
 const SMALL_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
-/// The id of the backup in a folder of this name. `007` is none.
+/// The backup id that a folder name stands for. Only the canonical form counts, so `007` is none.
 #[must_use]
 pub fn id_of(name: &str) -> Option<BackupId> {
     name.parse().ok().filter(|id: &BackupId| id.to_string() == name)

@@ -1,8 +1,7 @@
-//! The cluster configuration: one document that says which brokers there are, which partitions,
-//! where their replicas are, and what is being changed about it.
+//! The cluster configuration: one document with the brokers, the partitions, their replicas and the pending change.
 //!
-//! Every broker computes the same first version from its flags. Later versions are decided by the
-//! coordinator, replicated by the metadata group, and handed on to everybody else.
+//! Every broker computes the same first version from its flags. The coordinator proposes later versions, the metadata
+//! group replicates them, and they are broadcast to all other nodes.
 
 mod operation;
 
@@ -18,13 +17,13 @@ use crate::refusal::Refusal;
 
 pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Operation};
 
-/// The layout of the document that this release reads and writes.
+/// The format version of the configuration that this release reads and writes.
 pub(crate) const CONFIG_FORMAT: u32 = 1;
 
-/// The partition number under which the metadata group replicates.
+/// The partition id of the metadata group.
 pub const METADATA_PARTITION: PartitionId = 0;
 
-/// How far a replica is.
+/// The lifecycle state of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum MemberState {
@@ -34,7 +33,7 @@ pub enum MemberState {
     Joining,
     /// It votes.
     Active,
-    /// It is on its way out.
+    /// It is being removed.
     Leaving,
 }
 
@@ -44,9 +43,9 @@ pub enum MemberState {
 pub struct Member {
     /// The broker that holds it.
     pub node: u32,
-    /// The higher, the rather it leads.
+    /// The replica with the highest priority is the preferred leader.
     pub priority: u32,
-    /// How far it is.
+    /// Its lifecycle state.
     pub state: MemberState,
 }
 
@@ -58,42 +57,42 @@ pub struct BrokerEntry {
     pub address: String,
 }
 
-/// The document.
+/// The cluster configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterConfig {
-    /// The version of its layout.
+    /// The format version.
     pub format: u32,
     /// Name of the cluster; data folders and links of other clusters are refused.
     pub cluster_id: String,
-    /// Counts the decisions; the first version, from flags, is 1.
+    /// Increases with every change. The first version, from the flags, is 1.
     pub version: u64,
     /// The brokers.
     pub brokers: BTreeMap<u32, BrokerEntry>,
-    /// Partitions that requests go to. While the cluster grows there may be more in `partitions`.
+    /// The number of partitions that requests are routed to. During a scale-up `partitions` may have more.
     pub partition_count: u32,
-    /// Modulus of the hash of correlation keys; fixed with the first start, so that what was
-    /// opened under a key is found again.
+    /// The modulus of the hash of correlation keys. It is fixed at the first start, so that a key always maps to the
+    /// same partition.
     pub message_partitions: u32,
-    /// Replicas of each partition that changes keep.
+    /// The number of replicas of each partition that cluster changes maintain.
     pub replication_factor: u32,
     /// The replicas of each partition, highest priority first.
     pub partitions: BTreeMap<PartitionId, Vec<Member>>,
     /// The replicas of the metadata group.
     pub metadata: Vec<Member>,
-    /// What exporters do.
+    /// The cluster-wide exporting state.
     #[serde(default)]
     pub exporting: ExportingState,
-    /// What single exporters do, by name. Left out as long as nobody wants anything: released versions refuse what they
-    /// do not know.
+    /// The desired state of single exporters, by name. Omitted while empty, because released versions reject unknown
+    /// fields.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub exporters: BTreeMap<String, DesiredExporterState>,
     /// The replicas that were removed by force, until their broker gets that partition again. Needs feature level 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub given_up: Vec<AbandonedData>,
-    /// The change that is under way.
+    /// The pending change.
     pub pending: Option<Change>,
-    /// The change that ended last.
+    /// The last finished change.
     pub last: Option<FinishedChange>,
 }
 
@@ -105,10 +104,10 @@ pub fn active_members(nodes: &[u32]) -> Vec<Member> {
 }
 
 impl ClusterConfig {
-    /// The first version, as flags say it: the same on every broker.
+    /// The first version, which every broker computes alike from its flags.
     ///
     /// # Errors
-    /// When no such cluster can be.
+    /// When the counts or the cluster id are invalid.
     pub fn initial(
         cluster_id: &str,
         brokers: &BTreeMap<u32, String>,
@@ -141,17 +140,17 @@ impl ClusterConfig {
         Ok(config)
     }
 
-    /// The document as bytes.
+    /// Encodes it as JSON.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        // Writing to memory a document whose keys are numbers and names cannot fail.
+        // Serialising to memory cannot fail: all map keys are numbers or strings.
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// Reads a document, strictly: what this release does not know it does not guess.
+    /// Decodes a configuration, and rejects unknown fields.
     ///
     /// # Errors
-    /// When it is none, of another format, or contradicts itself.
+    /// When it is malformed, of another format, or inconsistent.
     pub fn decode(bytes: &[u8]) -> Result<Self, Refusal> {
         #[derive(Deserialize)]
         struct Head {
@@ -173,7 +172,7 @@ impl ClusterConfig {
         Ok(config)
     }
 
-    /// What exporters shall do.
+    /// The desired state of all exporters.
     #[must_use]
     pub fn exporting(&self) -> Exporting {
         Exporting { state: self.exporting, exporters: self.exporters.clone() }
@@ -209,14 +208,14 @@ impl ClusterConfig {
         })
     }
 
-    /// Where every partition is: its brokers, highest priority first.
+    /// The brokers of each partition, highest priority first.
     #[must_use]
     pub fn placement(&self) -> BTreeMap<PartitionId, Vec<u32>> {
         let nodes = |members: &Vec<Member>| members.iter().map(|member| member.node).collect();
         self.partitions.iter().map(|(id, members)| (*id, nodes(members))).collect()
     }
 
-    /// The number of the next change.
+    /// The id of the next change.
     #[must_use]
     pub fn next_change_id(&self) -> u64 {
         let pending = self.pending.as_ref().map_or(0, |change| change.id);
@@ -224,16 +223,16 @@ impl ClusterConfig {
         pending.max(last) + 1
     }
 
-    /// The same document as the next version.
+    /// A copy with the next version.
     #[must_use]
     pub fn next(&self) -> Self {
         Self { version: self.version + 1, ..self.clone() }
     }
 
-    /// Whether the document contradicts itself.
+    /// Checks that the configuration is consistent.
     ///
     /// # Errors
-    /// With what is wrong.
+    /// With the inconsistency.
     pub fn validate(&self) -> Result<(), Refusal> {
         let wrong = |what: String| {
             Err(Refusal::invalid(format!("the cluster configuration is inconsistent: {what}")))
@@ -265,7 +264,7 @@ impl ClusterConfig {
     }
 }
 
-/// Whether a cluster of these sizes can be.
+/// Checks the numbers of brokers and partitions, and the replication factor.
 pub fn check_counts(
     brokers: usize,
     partition_count: u32,
@@ -293,7 +292,7 @@ pub fn check_counts(
 /// The brokers of each partition, highest priority first.
 pub type Placement = BTreeMap<PartitionId, Vec<u32>>;
 
-/// Partition p is on the brokers that begin with number (p - 1) mod size.
+/// Places partition p on consecutive brokers, starting at index (p - 1) mod their number.
 #[must_use]
 pub fn round_robin(nodes: &[u32], partitions: u32, replication_factor: u32) -> Placement {
     let replicas = (replication_factor as usize).min(nodes.len());

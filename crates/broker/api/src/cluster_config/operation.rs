@@ -13,7 +13,7 @@ use skep_protocol::PartitionId;
     deny_unknown_fields
 )]
 pub enum Operation {
-    /// A broker that is there becomes part of the cluster.
+    /// Adds a connected broker to the cluster.
     BrokerAdd {
         /// The broker.
         broker_id: u32,
@@ -23,7 +23,7 @@ pub enum Operation {
         /// The broker.
         broker_id: u32,
     },
-    /// A broker gets a replica: it learns first, and votes when it has caught up.
+    /// Adds a replica as a learner, and promotes it to a voter when it has caught up.
     PartitionJoin {
         /// The broker.
         broker_id: u32,
@@ -32,7 +32,7 @@ pub enum Operation {
         /// Its priority.
         priority: u32,
     },
-    /// A broker gives up its replica, after its leadership.
+    /// Removes a replica, after a leadership transfer if it leads.
     PartitionLeave {
         /// The broker.
         broker_id: u32,
@@ -48,7 +48,7 @@ pub enum Operation {
         /// Its new priority.
         priority: u32,
     },
-    /// A new partition begins, with one replica.
+    /// Bootstraps a new partition with one replica.
     PartitionBootstrap {
         /// The broker.
         broker_id: u32,
@@ -57,34 +57,34 @@ pub enum Operation {
         /// Its priority.
         priority: u32,
     },
-    /// Partitions that were never used end: a cancelled change takes them back.
+    /// Removes a new partition that was never used, when its change is cancelled.
     PartitionDiscard {
         /// The partition.
         partition_id: PartitionId,
     },
-    /// Partition 1 is told that there are more partitions, which makes it distribute to them.
+    /// Announces the new partitions to partition 1, which then distributes to them.
     StartPartitionScaleUp {
-        /// How many there are then.
+        /// The new partition count.
         desired_partition_count: u32,
     },
     /// Waits until the new partitions have all deployments.
     AwaitRedistributionCompletion {
-        /// How many there are then.
+        /// The new partition count.
         desired_partition_count: u32,
     },
     /// New instances and polls go to the new partitions too.
     UpdateRoutingState {
-        /// How many there are then.
+        /// The new partition count.
         desired_partition_count: u32,
     },
-    /// The number of replicas that later changes keep.
+    /// Sets the replication factor that later changes maintain.
     UpdateReplicationFactor {
         /// Replicas of each partition.
         replication_factor: u32,
     },
     /// Every partition deletes all its data.
     Purge {
-        /// Number of the purge. Partitions keep the last one, also across a restore, so it is not the change's number.
+        /// The purge id. Partitions keep the last one, even across a restore, so it is not the change id.
         purge_id: u64,
     },
 }
@@ -105,43 +105,43 @@ impl Operation {
     }
 }
 
-/// How far a change is.
+/// The status of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum ChangeStatus {
-    /// Its operations are being done.
+    /// Its operations are being executed.
     InProgress,
-    /// What was begun is being brought to an end, the rest is dropped.
+    /// The begun operation is being finished or undone; the rest are dropped.
     Cancelling,
-    /// The cluster is as it was wanted.
+    /// All operations are complete.
     Completed,
     /// It was cancelled.
     Cancelled,
 }
 
-/// An operation that is done.
+/// A completed operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CompletedOperation {
-    /// What was done.
+    /// The operation.
     pub operation: Operation,
     /// When, epoch milliseconds.
     pub completed_ms: i64,
 }
 
-/// The change that is under way.
+/// The pending change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
-    /// Its number; each is higher than the one before.
+    /// Its id, which increases with each change.
     pub id: u64,
     /// In progress or cancelling.
     pub status: ChangeStatus,
     /// When it began, epoch milliseconds.
     pub started_ms: i64,
-    /// What is done.
+    /// The completed operations.
     pub completed: Vec<CompletedOperation>,
-    /// What is to be done, in this order.
+    /// The remaining operations, in order.
     pub pending: Vec<Operation>,
     /// The first pending operation may have had effects.
     pub begun: bool,
@@ -150,11 +150,11 @@ pub struct Change {
     pub force: bool,
 }
 
-/// The change that ended last.
+/// The last finished change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FinishedChange {
-    /// Its number.
+    /// Its id.
     pub id: u64,
     /// Completed or cancelled.
     pub status: ChangeStatus,

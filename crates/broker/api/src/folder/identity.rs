@@ -30,7 +30,7 @@ pub enum IdentityError {
     OtherCluster {
         /// The cluster in the folder.
         found: String,
-        /// The cluster that was asked for.
+        /// The configured cluster.
         asked: String,
     },
     /// It belongs to another node.
@@ -41,7 +41,7 @@ pub enum IdentityError {
     OtherNode {
         /// The node in the folder.
         found: u32,
-        /// The node that was asked for.
+        /// The configured node.
         asked: u32,
     },
     /// The disk failed, or the file is damaged.
@@ -50,7 +50,7 @@ pub enum IdentityError {
 }
 
 impl Identity {
-    /// Whose folder this is; nobody's when it is new.
+    /// The identity of a data folder; `None` if it is new.
     ///
     /// # Errors
     /// When the disk fails, or the file is damaged.
@@ -59,10 +59,10 @@ impl Identity {
         bytes.map(|bytes| serde_json::from_slice(&bytes).map_err(io::Error::other)).transpose()
     }
 
-    /// Checks that the data folder belongs to this node, or makes it so when it is new.
+    /// Checks that the data folder belongs to this node, or claims it if it is new.
     ///
     /// # Errors
-    /// When it belongs to another one, or the disk fails.
+    /// When it belongs to another node or cluster, or the disk fails.
     pub fn claim(&self, disk: &dyn Disk, folder: &Path) -> Result<(), IdentityError> {
         let Some(found) = Self::of(disk, folder)? else {
             let bytes = serde_json::to_vec(self).map_err(io::Error::other)?;

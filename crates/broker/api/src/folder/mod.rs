@@ -15,7 +15,7 @@ use crate::cluster_config::ClusterConfig;
 pub use identity::{Identity, IdentityError};
 pub use stored_node::StoredNodeIdentity;
 
-/// Name of the file with the newest document.
+/// The file with the newest known cluster configuration.
 pub const KNOWN_NAME: &str = "cluster.json";
 
 /// Decodes a stored cluster configuration.
@@ -26,26 +26,26 @@ pub fn decode_config(bytes: &[u8]) -> io::Result<ClusterConfig> {
     ClusterConfig::decode(bytes).map_err(|refusal| io::Error::other(refusal.reason))
 }
 
-/// The newest document that a node has learned, from the folder of its `MetadataStore`.
+/// The newest configuration that a node has stored, from the folder of its `MetadataStore`.
 ///
 /// # Errors
-/// When the disk fails, or the document is of another release.
+/// When the disk fails, or this release cannot read the configuration.
 pub fn stored_config(disk: &dyn Disk, folder: &Path) -> io::Result<Option<ClusterConfig>> {
     read_file(disk, &folder.join(KNOWN_NAME))?.map(|bytes| decode_config(&bytes)).transpose()
 }
 
-/// Name of the folder, inside the data folder, of what a node knows of its cluster.
+/// The folder of the `MetadataStore`, inside the data folder.
 pub const CLUSTER_FOLDER: &str = "cluster";
 
-/// Name of the file that says how many partitions a data folder has.
+/// The file with a data folder's partition count.
 pub const PARTITIONS_NAME: &str = "partitions";
 
-/// Writes how many partitions a data folder has.
+/// Writes a data folder's partition count.
 pub fn write_partitions(disk: &dyn Disk, folder: &Path, partitions: u32) -> io::Result<()> {
     replace_file(disk, folder, PARTITIONS_NAME, &partitions.to_le_bytes())
 }
 
-/// How many partitions a data folder has; none when nobody has said so yet.
+/// Reads a data folder's partition count; `None` if none is stored yet.
 pub fn read_partitions(disk: &dyn Disk, folder: &Path) -> io::Result<Option<u32>> {
     let mut bytes = [0; 4];
     match disk.open(&folder.join(PARTITIONS_NAME), OpenMode::Read) {

@@ -16,20 +16,20 @@ pub struct StoredNodeIdentity {
     pub cluster_id: String,
     /// The node.
     pub node_id: u32,
-    /// Partitions that requests go to.
+    /// The number of partitions that requests are routed to.
     pub partitions: u32,
-    /// Copies of each partition.
+    /// The replication factor.
     pub replication_factor: u32,
-    /// The brokers of the cluster and where they are dialled; none of a node that is alone.
+    /// The brokers of the cluster with their addresses; empty for a standalone broker.
     pub brokers: BTreeMap<u32, String>,
 }
 
 impl StoredNodeIdentity {
-    /// Reads it, also while another process uses the folder. None of a folder that is new, or whose node was
-    /// never part of a cluster that works.
+    /// Reads it without locking the folder. `None` if the folder is new, or its node has never stored a cluster
+    /// configuration or a partition count.
     ///
     /// # Errors
-    /// When the disk fails, or a file is damaged: a start on this folder says so too.
+    /// When the disk fails, or a file is damaged.
     pub fn read(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Self>> {
         let Some(Identity { cluster_id, node_id }) = Identity::of(disk, folder)? else {
             return Ok(None);

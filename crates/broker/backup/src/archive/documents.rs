@@ -68,7 +68,7 @@ impl DocumentChain {
         Ok(Self { archives, inventory, head: manifest.document_changes.clone() })
     }
 
-    /// Stores what has changed, under names that start with `stem`. After an error the chain must be loaded again.
+    /// Stores a change set, under names that start with `stem`. After an error the chain must be loaded again.
     pub(crate) fn extend(
         mut self,
         archive: &Archive<'_>,
@@ -113,7 +113,7 @@ fn damaged(archive: &Archive<'_>, name: &str) -> io::Error {
     broken(format!("the file archive/{} is damaged", archive.key(FOLDER, name)))
 }
 
-/// A file that is created with its first byte.
+/// A file that is only created on the first write.
 struct LazyFile<'a> {
     archive: &'a Archive<'a>,
     name: &'a str,

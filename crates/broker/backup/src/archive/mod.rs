@@ -79,7 +79,7 @@ impl<'a> Archive<'a> {
     }
 }
 
-/// The store works, but the archive lacks something or is damaged.
+/// The error for a missing or corrupt file in the archive, as opposed to a failure of the store.
 pub(crate) fn broken(reason: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason)
 }

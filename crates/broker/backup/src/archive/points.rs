@@ -55,12 +55,12 @@ impl Archive<'_> {
     }
 }
 
-/// A state that can be restored.
+/// A backup or restore point that a point-in-time restore can choose.
 #[derive(Clone, Debug)]
 struct Candidate {
-    /// It has what was acknowledged before this time.
+    /// It contains everything that was acknowledged before this time.
     from_ms: i64,
-    /// It has nothing after this time.
+    /// It contains nothing after this time.
     until_ms: i64,
     /// The start of its incarnation.
     started_ms: i64,
@@ -81,8 +81,8 @@ impl Candidate {
     }
 }
 
-/// Splits the candidates of a lineage into histories, each sorted by `until_ms`. An incarnation continues the history of
-/// the previous one, unless that has gone on after its start.
+/// Splits the candidates of a lineage into branches, each sorted by `until_ms`. An incarnation continues the branch of
+/// its predecessor, unless the predecessor has candidates from after its start.
 fn branches(mut all: Vec<Candidate>) -> Vec<Vec<Candidate>> {
     all.sort_by_key(|it| (it.started_ms, it.until_ms));
     let continues = |last: &Candidate, next: &Candidate| {
@@ -164,7 +164,7 @@ fn candidates(
     Ok(found)
 }
 
-/// The ranges of the lineages that have a completed backup among these.
+/// The restorable time ranges of the lineages that have a completed backup among these.
 pub(crate) fn ranges(
     store: &dyn BackupStore,
     statuses: &[BackupStatus],
@@ -196,7 +196,7 @@ pub fn find_restore_point(
     query: &PointQuery,
 ) -> Result<Manifest, BackupError> {
     let statuses = crate::status::list(store, &Requester::offline(0))?;
-    // A point whose log is missing fails its restore, rather than giving way to an earlier one.
+    // If a point's log is missing, its restore fails rather than silently falling back to an earlier point.
     let all = candidates(store, &statuses, Points::Recorded);
     let all = all.map_err(|error| BackupError::store(&error))?;
     let start_of = |range: &RestoreRange| range.lineage.started_ms.cast_unsigned();

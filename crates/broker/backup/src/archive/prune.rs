@@ -1,4 +1,4 @@
-//! Removes from an archive what no remaining base can reach.
+//! Garbage collection of the log archive: removes the files that no remaining base needs.
 
 use std::io;
 
@@ -36,10 +36,10 @@ pub(crate) fn prune(
     let points = points.iter().filter(|it| PointName::parse(it).is_some_and(|it| is_gone(it.base)));
     let base_of = |name: &str| name.split('-').next()?.parse().ok();
     let changes = changes.iter().filter(|it| base_of(it).is_some_and(is_gone));
-    // Restore points go first, so that none is listed without its log.
+    // Delete restore points first, so that none is listed without its log.
     archive.files.remove_files(points.map(|it| archive.key(points::FOLDER, it)).collect())?;
     archive.files.remove_files(changes.map(|it| archive.key(documents::FOLDER, it)).collect())?;
-    // The cut of such a base is not known: it is unfinished, or its manifest may be a newer release's.
+    // Keep the whole log if the cut of a base is unknown: it is unfinished, or has the manifest of a newer release.
     let is_unknown =
         |it: &BackupStatus| it.state == BackupState::InProgress || it.created_at_ms.is_none();
     if backups.iter().any(is_unknown) {

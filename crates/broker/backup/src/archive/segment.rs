@@ -1,8 +1,8 @@
 //! Log segments, and the chain that they form.
 //!
-//! A segment is a log file of a backup. Its name describes it, so a listing is enough to follow the chain. Each checksum
-//! continues that of the predecessor: segments that overlap after a leader change, or that come from a log which a forced
-//! reconfiguration has discarded, cannot be mixed up.
+//! A segment has the format of a backup's log file. Its name holds its metadata, so a listing is enough to follow the
+//! chain. The checksums are chained: segments that overlap after a leader change, or that come from a log which a
+//! forced reconfiguration has discarded, cannot be mixed up.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
@@ -14,7 +14,7 @@ use skep_protocol::{EntryId, PartitionId};
 use crate::archive::{Archive, broken};
 use crate::format::{LogReader, Manifest, measure, part_folder};
 
-/// The name of a segment.
+/// The metadata of a segment, which its file name encodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Segment {
     /// The position before its first record.
@@ -27,7 +27,7 @@ pub(crate) struct Segment {
     pub(crate) bytes: u64,
     /// The checksum of its predecessor.
     pub(super) previous: u32,
-    /// CRC-32C of the log up to its end.
+    /// The CRC-32C of its bytes, continued from `previous`.
     pub(super) checksum: u32,
     /// The start of the incarnation that shipped it. After a forced reconfiguration, positions and checkpoints repeat.
     pub(super) started_ms: u64,
@@ -128,7 +128,7 @@ impl Archive<'_> {
         )
     }
 
-    /// Reads the segments of a part, and compares them with their names.
+    /// Reads the segments of a part, and checks them against the sizes and checksums in their names.
     pub(crate) fn verify_segments(&self, part: &Part) -> io::Result<()> {
         let folder = part_folder(part.partition_id);
         for segment in self.segments_of(part)? {

@@ -1,7 +1,7 @@
 //! Ships the committed log of each partition to the archive.
 //!
-//! It is a log reader on leaders, like an exporter: its position is replicated, the log is retained until it is shipped,
-//! and a new leader resumes at the end of a stored segment.
+//! The shipper is a leader-only log reader, like an exporter: its position is replicated, the log is retained until it
+//! is shipped, and a new leader resumes at the end of a stored segment.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::format::part_folder;
 use crate::limits;
 use crate::owner::ClusterSource;
 
-/// The log reader of a node that archives.
+/// The log reader that uploads the log to the archive.
 #[derive(Clone)]
 pub struct Shipper {
     /// The backup store.
@@ -108,7 +108,7 @@ fn checkpoint_in(batch: &Bytes) -> Option<(u64, u64)> {
     found
 }
 
-/// One leadership. Its methods return `None` when that has ended.
+/// The shipper's state during one term as leader. Its methods return `None` when it has to stop.
 struct Shipping {
     shipper: Shipper,
     feed: Box<dyn Feed>,
@@ -127,7 +127,7 @@ impl Shipping {
             match news {
                 None => self.ship((0, 0)).await?,
                 Some(News::Entries(entries)) => self.take(&entries).await?,
-                // Only entries without records are gone.
+                // Only entries without records were compacted, so the chain is intact.
                 Some(News::Gap(place)) if place.position == self.open.end.position => {
                     self.open.end = place;
                 }
@@ -205,12 +205,12 @@ impl Shipping {
         let note = Bytes::copy_from_slice(&segment.checksum.to_le_bytes());
         self.feed.acknowledge_noting(self.open.end, note);
         self.open = OpenSegment::at(self.open.end, segment.checksum);
-        // The position is replicated by a task on this thread.
+        // Yield to the task on this thread that replicates the position.
         tokio::task::yield_now().await;
         Some(())
     }
 
-    /// `None` until the cluster has formed.
+    /// Uploads the open segment; `None` until the cluster has formed.
     fn upload(&self, segment: &Segment) -> Option<io::Result<()>> {
         let owner = self.shipper.cluster.facts()?.owner;
         let segment = Segment { started_ms: owner.lineage.started_ms.cast_unsigned(), ..*segment };

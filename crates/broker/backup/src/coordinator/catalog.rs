@@ -17,9 +17,9 @@ pub struct Summary {
     pub(crate) state: BackupState,
     pub(crate) created_at_ms: Option<i64>,
     pub(crate) checkpoint: u64,
-    /// The full backup that it builds on.
+    /// The full backup that it is based on, if it is incremental.
     pub(crate) base: Option<BackupId>,
-    /// Others may build on it.
+    /// Whether incremental backups may be based on it.
     pub(crate) is_base: bool,
 }
 
@@ -35,7 +35,8 @@ impl Summary {
         }
     }
 
-    /// Orders the backups of one cluster by age. Neither ids nor dates do, because a clock may have been wrong.
+    /// A key that orders the backups of one cluster by age. Ids and dates are unreliable, because a clock may have been
+    /// wrong.
     pub(crate) fn sequence(&self) -> impl Ord + use<> {
         // An attempt that fails before its checkpoint has that of its predecessor.
         (rank(self.checkpoint), !self.is_completed(), self.created_at_ms, self.id)
@@ -58,7 +59,7 @@ pub(crate) fn own_of(statuses: &[BackupStatus]) -> Vec<Summary> {
 #[derive(Default)]
 pub(crate) struct Catalog {
     owner: Option<Owner>,
-    /// Each with whether it is the owner's.
+    /// Each summary, and whether the backup belongs to `owner`.
     known: BTreeMap<BackupId, (Summary, bool)>,
     /// Outlives the deletion of the failed backup.
     last_failure: Option<Summary>,
@@ -88,7 +89,7 @@ impl Catalog {
         if !self.owner.as_ref().zip(asker.owner.as_ref()).is_some_and(is_same) {
             *self = Self { owner: asker.owner.clone(), ..Self::default() };
         }
-        // If the store fails now, the scheduler must not wait for these forever.
+        // Evict running backups first: if the store fails now, the scheduler must not wait for them forever.
         self.known.retain(|_, it| it.0.state != BackupState::InProgress);
         let mut ids = store.list().map_err(|error| BackupError::store(&error))?;
         self.known.retain(|id, _| ids.binary_search(id).is_ok());
@@ -98,7 +99,7 @@ impl Catalog {
             Some((it, _)) if matches!(it.state, BackupState::Completed | BackupState::Failed) => {
                 false
             }
-            // Its coordinator may only have been slow.
+            // An incomplete backup may still complete, if its coordinator was only slow.
             Some((it, is_own)) => {
                 (*is_own || it.created_at_ms.is_none())
                     && newest
@@ -128,7 +129,7 @@ impl Catalog {
         if is_own && matches!(summary.state, BackupState::Failed | BackupState::Incomplete) {
             self.note_failure(summary);
         } else if summary.is_completed() {
-            // It only seemed to be abandoned.
+            // A backup that seemed abandoned has completed after all.
             self.last_failure.take_if(|it| it.id == summary.id && it.state != BackupState::Failed);
         }
         self.known.insert(summary.id, (summary, is_own));
@@ -143,7 +144,7 @@ impl Catalog {
         self.known.remove(&id);
     }
 
-    /// Both gauges are start times; zero means none.
+    /// Publishes the start times of the last successful and the last failed backup; zero means none.
     pub(crate) fn publish(&self, now_ms: i64) {
         let (success_ms, failure_ms) = outcomes(&self.own(), self.last_failure, now_ms);
         let seconds = |ms: i64| ms as f64 / 1_000.0;

@@ -16,19 +16,19 @@ use crate::ids::next_checkpoint;
 use crate::limits;
 use crate::owner::ClusterFacts;
 
-/// A marker that every partition has committed.
+/// A consistent cut: a marker checkpoint that every partition has committed.
 #[derive(Clone, Debug)]
 pub(crate) struct Cut {
     pub(crate) checkpoint: u64,
     /// Its position in each partition, from partition 1.
     pub(crate) positions: Vec<u64>,
-    /// When the last partition confirmed it, in epoch milliseconds: it holds nothing later.
+    /// When the last partition confirmed it, in epoch milliseconds. The cut contains nothing later.
     pub(crate) at_ms: i64,
     pub(crate) lineage: Lineage,
     pub(crate) protection: Protection,
 }
 
-/// CHECKPOINT CREATE.
+/// The CHECKPOINT CREATE command.
 pub(crate) fn create_command(checkpoint_id: u64) -> Command {
     let value = CheckpointRecord { checkpoint_id, ..CheckpointRecord::default() };
     Command::new(NO_KEY, Payload::Checkpoint(CheckpointIntent::Create, value))
@@ -66,17 +66,18 @@ impl DriverSettings {
         Ok(self.create_checkpoint(1, 0).await?.1.checkpoint_id)
     }
 
-    /// Sets the marker that follows checkpoint `last`. It is a conflict if another checkpoint interferes.
+    /// Creates the marker that follows checkpoint `last` on all partitions. Fails with a conflict if another checkpoint
+    /// interferes.
     pub(crate) async fn cut(&self, cluster: &ClusterFacts, last: u64) -> Result<Cut, BackupError> {
         let checkpoint = next_checkpoint(last, true);
         let position = async |partition: PartitionId| {
             let (is_new, found) = self.create_checkpoint(partition, checkpoint).await?;
-            // Other partitions may have received it with a command.
+            // Another partition may have it already, from a command that carried it.
             if found.checkpoint_id == checkpoint && (is_new || partition != 1) {
                 return Ok(found.checkpoint_position);
             }
             if partition != 1 && is_after(found.checkpoint_id, self.last_checkpoint().await?) {
-                // Partition 1 has lost it in a forced reconfiguration.
+                // Partition 1 lost that checkpoint in a forced reconfiguration, so move it past the other partition.
                 self.create_checkpoint(1, next_checkpoint(found.checkpoint_id, true)).await?;
             }
             let reason = format!("checkpoint {} has superseded the cut", found.checkpoint_id);
@@ -86,12 +87,12 @@ impl DriverSettings {
         positions.extend(try_join_all((2..=cluster.partition_count).map(&position)).await?);
         let at_ms = self.clock.now_ms();
         self.check_partitions(cluster).await?;
-        // It may have risen since the facts were read.
+        // The protection may have risen since `cluster` was read.
         let protection = self.cluster.facts().map_or(cluster.protection, |it| it.protection);
         Ok(Cut { checkpoint, positions, at_ms, lineage: cluster.owner.lineage, protection })
     }
 
-    /// Repeats [`Self::cut`] through leader changes.
+    /// Retries [`Self::cut`] until a timeout, to outlast leader changes.
     pub(crate) async fn cut_with_retries(
         &self,
         cluster: &ClusterFacts,
@@ -107,9 +108,9 @@ impl DriverSettings {
         }
     }
 
-    /// Whether the partitions that this node knows of are all. Partition 1 is the first that knows of
-    /// more, and distributes to them before they are in use: a cut then would have its side of that,
-    /// and nothing of theirs.
+    /// Fails while partitions are being added. Partition 1 learns of new partitions first, and distributes to them
+    /// before they are in use. A cut at that time would contain the sending side of those commands, but not the
+    /// receivers.
     pub(crate) async fn check_partitions(&self, cluster: &ClusterFacts) -> Result<(), BackupError> {
         let status = Payload::Scale(ScaleIntent::Status, ScaleRecord::default());
         let payload = match (self.submit)(1, Command::new(NO_KEY, status)).await {

@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 use crate::coordinator::driver::DriverSettings;
 use crate::format::{Archived, write_documents};
 
-/// Writes the archive on a thread of its own. Dropping the future stops that.
+/// Writes the archive on a thread of its own. Dropping the future cancels it.
 pub(super) fn archive(
     settings: &DriverSettings,
     documents: Documents,

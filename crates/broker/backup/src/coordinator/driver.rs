@@ -28,12 +28,12 @@ use crate::owner::{ClusterFacts, ClusterSource};
 use crate::status;
 use crate::status::{Requester, located, unfinished};
 
-/// Hands a command to the leader of a partition.
+/// Sends a command to the leader of a partition.
 pub type Submit = Box<
     dyn Fn(PartitionId, Command) -> BoxFuture<'static, Result<Response, BrokerError>> + Send + Sync,
 >;
 
-/// What a driver is made of.
+/// The settings and dependencies of a [`Driver`].
 pub struct DriverSettings {
     /// The backup store.
     pub store: Arc<dyn BackupStore>,
@@ -41,7 +41,7 @@ pub struct DriverSettings {
     pub clock: Arc<dyn Clock>,
     /// This broker's id.
     pub node_id: u32,
-    /// This life of the node.
+    /// The random id of this process.
     pub incarnation: u64,
     /// Sends a command to a partition's leader.
     pub submit: Submit,
@@ -51,7 +51,7 @@ pub struct DriverSettings {
     pub documents: Option<skep_documents::Documents>,
     /// The cluster's identity and size, once it has formed.
     pub cluster: ClusterSource,
-    /// The node archives its log.
+    /// Whether the node archives its log.
     pub is_archiving: bool,
     /// Reads the state of this node's replicas.
     pub local: ReadLocal,
@@ -60,7 +60,7 @@ pub struct DriverSettings {
 }
 
 impl DriverSettings {
-    /// The pause between two looks into the store, in milliseconds.
+    /// The interval at which the store is polled, in milliseconds.
     pub(crate) fn poll_ms(&self) -> u64 {
         match self.store.url() {
             Some(_) => limits::BACKUP_REMOTE_POLL_MS,
@@ -98,7 +98,7 @@ impl Driver {
         }
     }
 
-    /// Works until the node stops: until the other end of `alive` is dropped.
+    /// Runs until the sender of `alive` is dropped, when the node stops.
     pub async fn run(mut self, mut alive: oneshot::Receiver<()>) {
         let poll_ms = self.settings.poll_ms();
         let mut looks = tokio::time::interval(Duration::from_millis(poll_ms));
@@ -122,7 +122,7 @@ impl Driver {
                 Some(running) => tokio::select! {
                     biased;
                     _ = &mut alive => return,
-                    // Before questions: however many there are, they do not hold the backup up.
+                    // Polling has priority, so that requests cannot starve the backup.
                     _ = looks.tick() => {
                         self.advance().await;
                         // Otherwise a slow store would leave no time for requests.
@@ -152,7 +152,7 @@ impl Driver {
             Progress::Failed(reason) => self.fail_started(running.failed(reason)),
             Progress::NeedsFull(reason) => {
                 tracing::info!(backup = running.id(), %reason, "taking a full backup instead of an incremental one");
-                // The failure is recorded.
+                // It records its own failure.
                 drop(self.restart_as_full(running).await);
             }
         }
@@ -212,7 +212,7 @@ impl Driver {
     }
 
     async fn answer(&mut self, ask: DriverRequest) {
-        // Whoever does not wait for the answer any more does not need it.
+        // A failed send only means that the caller is gone.
         match ask {
             DriverRequest::Take(order, reply) => drop(reply.send(self.take(order).await)),
             DriverRequest::List(reply) => drop(reply.send(self.list())),
@@ -236,7 +236,7 @@ impl Driver {
             cluster.ok_or_else(|| BackupError::Unavailable { reason: unknown.to_owned() })?;
         let refreshed = self.refresh();
         if !order.is_automatic {
-            // Before a partition is asked, which may take long.
+            // Reject a bad id early, before the slow requests to the partitions.
             self.rules(&cluster, 0).check(order.id)?;
         }
         self.settings.check_partitions(&cluster).await?;
@@ -279,7 +279,8 @@ impl Driver {
         }
     }
 
-    /// The rules with a last checkpoint that no request in the store names.
+    /// The rules with the last checkpoint raised to the highest that a stored request names, so that none is used
+    /// twice.
     fn after_claims(&self, rules: &IdRules) -> IdRules {
         let claimed = self.catalog.own().into_iter().filter(|it| it.created_at_ms.is_some());
         let last = claimed
@@ -367,7 +368,7 @@ impl Driver {
         cluster: ClusterFacts,
     ) -> Result<(), BackupError> {
         let created = async {
-            // The first partition decides between nodes that are asked at the same time.
+            // Partition 1 arbitrates between nodes that start a backup concurrently.
             let checkpoint = request.checkpoint_id.unwrap_or(id);
             let (is_new, last) = self.settings.create_checkpoint(1, checkpoint).await?;
             if !is_new {
@@ -376,7 +377,7 @@ impl Driver {
                     format!("checkpoint {last} was created at the same time; take another backup");
                 return Err(BackupError::Conflict { reason });
             }
-            // Again, behind the cut: what was true before it may not have been true at it.
+            // Check again after the cut, because scaling may have started in between.
             self.settings.check_partitions(&cluster).await
         };
         if let Err(error) = created.await {
@@ -432,7 +433,7 @@ impl Driver {
 
     fn summaries(&mut self) -> Vec<Summary> {
         if self.running.is_none() {
-            // It is logged, and the last known state is the answer.
+            // A failure is logged, and the cached state is returned.
             drop(self.refresh());
         }
         let running =
@@ -486,7 +487,7 @@ fn taken(id: BackupId) -> BackupError {
     BackupError::Conflict { reason }
 }
 
-/// A backup that has failed before any partition wrote for it.
+/// The failure of a backup for which no partition has written a part.
 fn failure(
     id: BackupId,
     request: BackupRequest,

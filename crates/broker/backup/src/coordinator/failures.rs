@@ -41,7 +41,7 @@ impl Failures {
         self.0.values().map(|failure| &failure.status)
     }
 
-    /// Corrects a list from the store, in which these are missing or incomplete.
+    /// Merges the failures into a listing of the store, which lacks them or shows them as incomplete.
     pub(crate) fn merge_into(&self, statuses: &mut Vec<BackupStatus>) {
         for failed in self.statuses() {
             match statuses.binary_search_by_key(&failed.backup_id, |it| it.backup_id) {
@@ -52,7 +52,7 @@ impl Failures {
         }
     }
 
-    /// Writes them to the store, up to the first error.
+    /// Writes the failures to the store, and stops at the first error.
     pub(crate) fn flush(&mut self, store: &dyn BackupStore) {
         while let Some(entry) = self.0.first_entry() {
             if write(store, *entry.key(), entry.get()).is_err() {
@@ -63,7 +63,7 @@ impl Failures {
     }
 }
 
-/// Whether the store's status counts, and not a failure with the same id.
+/// Whether a stored status takes precedence over a failure with the same id: it is complete, or of another cluster.
 pub(crate) fn supersedes(stored: &BackupStatus) -> bool {
     stored.state == BackupState::Completed
         || (stored.cluster_id.is_some() && stored.is_own == Some(false))

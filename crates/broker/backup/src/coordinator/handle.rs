@@ -12,12 +12,12 @@ type Reply<T> = oneshot::Sender<Result<T, BackupError>>;
 #[derive(Clone, Copy, Debug)]
 pub struct TakeRequest {
     pub(crate) id: BackupId,
-    /// The id is only the lowest that it may have.
+    /// Whether `id` is only a lower bound.
     pub(crate) is_automatic: bool,
     pub(crate) is_full: bool,
 }
 
-/// What the driver is asked.
+/// A request to the driver.
 pub enum DriverRequest {
     /// Start a backup.
     Take(TakeRequest, Reply<BackupId>),
@@ -33,14 +33,14 @@ pub enum DriverRequest {
     Delete(BackupId, Reply<()>),
 }
 
-/// The backups in the store of a node.
+/// The handle to a node's backup driver.
 #[derive(Clone, Debug)]
 pub struct Backups {
     asks: mpsc::Sender<DriverRequest>,
 }
 
 impl Backups {
-    /// The handle, and what comes through it.
+    /// The handle, and the receiver to pass to the driver.
     pub fn new() -> (Self, mpsc::Receiver<DriverRequest>) {
         let (asks, receiver) = mpsc::channel(limits::BACKUP_ASKS_MAX);
         (Self { asks }, receiver)
@@ -53,19 +53,20 @@ impl Backups {
         answer.await.map_err(|_| stopping())?
     }
 
-    /// Begins a backup. Returns when it has started;
-    /// [`Backups::get`] tells when it is complete. What was acknowledged before this call is in it.
+    /// Starts a backup, and returns once it has started; poll [`Backups::get`] for its completion. It contains every
+    /// command that was acknowledged before this call.
     ///
     /// # Errors
-    /// Conflict when the number is not higher than every earlier one, or another backup is being
-    /// taken; unavailable when partition 1 does not answer. If object storage cannot be used, the
-    /// request is accepted and the backup is FAILED.
+    /// Conflict if the id is not higher than all earlier ones, or another backup is in progress; unavailable if
+    /// partition 1 does not respond. If object storage cannot be used, the request is accepted and the backup is
+    /// FAILED.
     pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
         let order = TakeRequest { id, is_automatic: false, is_full: false };
         self.ask(|reply| DriverRequest::Take(order, reply)).await.map(drop)
     }
 
-    /// The same with the first usable id from `lowest` on, or from the current time in epoch milliseconds if that is 0.
+    /// Like [`Backups::take`], with the first usable id from `lowest` on, or from the current epoch millisecond if that
+    /// is 0.
     ///
     /// # Errors
     /// As [`Backups::take`], but never because of the id.
@@ -74,7 +75,7 @@ impl Backups {
         self.ask(|reply| DriverRequest::Take(order, reply)).await
     }
 
-    /// The same, but never incremental.
+    /// Like [`Backups::take_next`], but never incremental.
     pub(crate) async fn take_full(&self) -> Result<BackupId, BackupError> {
         let order = TakeRequest { id: 0, is_automatic: true, is_full: true };
         self.ask(|reply| DriverRequest::Take(order, reply)).await
@@ -101,7 +102,7 @@ impl Backups {
         self.ask(DriverRequest::Summaries).await
     }
 
-    /// How a backup is.
+    /// The status of a backup.
     ///
     /// # Errors
     /// Not found; or the store cannot be read.
@@ -109,10 +110,10 @@ impl Backups {
         self.ask(|reply| DriverRequest::Get(id, reply)).await
     }
 
-    /// Removes a backup, whatever its state, unless it is being taken.
+    /// Deletes a backup.
     ///
     /// # Errors
-    /// Not found; conflict while it is being taken; or the store cannot be written.
+    /// Not found; conflict while it is in progress or another backup is based on it; or the store cannot be written.
     pub async fn delete(&self, id: BackupId) -> Result<(), BackupError> {
         self.ask(|reply| DriverRequest::Delete(id, reply)).await
     }

@@ -25,7 +25,7 @@ impl Archive<'_> {
         Ok(true)
     }
 
-    /// The base, continued to the cut, with the documents of the base. It has the base's id.
+    /// The base's manifest, extended with the archived log up to the cut. It keeps the base's id and documents.
     pub(super) fn extend(&self, base: &Manifest, cut: &Cut) -> io::Result<Manifest> {
         if base.partitions.len() != cut.positions.len() {
             return Err(broken("partitions were added".to_owned()));
@@ -85,7 +85,8 @@ pub(super) fn has_long_chain(manifest: &Manifest) -> bool {
 /// The manifest of an incremental backup, or why a full one is needed.
 pub(crate) type Incremented = Result<Manifest, String>;
 
-/// Builds an incremental backup on a thread of its own. `previous` is the base, or the newest backup that builds on it.
+/// Builds an incremental backup on a thread of its own. `previous` is the base, or the newest backup that is based on
+/// it.
 pub(crate) fn start_increment(
     settings: &Arc<DriverSettings>,
     cluster: ClusterFacts,

@@ -6,10 +6,10 @@ use skep_broker_api::{BackupCall, ManageResult, Refusal};
 use crate::coordinator::handle::Backups;
 
 impl Backups {
-    /// Answers a request.
+    /// Handles a management request.
     ///
     /// # Errors
-    /// Why it is not done.
+    /// When the backup operation fails.
     pub async fn manage(&self, call: BackupCall) -> ManageResult {
         let json = match call {
             BackupCall::Take { id } => self.take(id).await.map(|()| Ok(Value::Null))?,

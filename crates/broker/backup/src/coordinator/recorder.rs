@@ -30,7 +30,7 @@ pub struct Recorder {
     pub interval: Duration,
 }
 
-/// The state of one leadership. Times are monotonic microseconds.
+/// The recorder's state during one term as leader. Times are monotonic microseconds.
 #[derive(Default)]
 struct Progress {
     next_cut_us: u64,
@@ -40,7 +40,7 @@ struct Progress {
     full: (u64, u64),
     /// The documents of the last restore point, and its base.
     documents: Option<(BackupId, DocumentChain)>,
-    /// The lag at a time, in microseconds.
+    /// A time, and the restore point lag at that time.
     lag: (u64, u64),
     has_read_lag: bool,
     next_base_us: u64,
@@ -72,7 +72,7 @@ impl Recorder {
             let now_us = self.now_us();
             let progress = leading.get_or_insert_with(|| Progress {
                 lag: (now_us, 0),
-                // The scheduler takes the first backup.
+                // Give the scheduler time to take the first backup.
                 next_base_us: now_us + micros(limits::ARCHIVE_FIRST_BASE_WAIT),
                 ..Progress::default()
             });
@@ -132,7 +132,8 @@ impl Recorder {
             if progress.full.0 != last {
                 progress.full = (last, now_us);
             }
-            // After a marker, a new leader can no longer take over its partition's part of that backup.
+            // Delay the marker while a full backup runs: after a marker, a new leader could no longer take over its
+            // partition's part.
             if now_us - progress.full.1 < limits::ARCHIVE_TAKEOVER_US {
                 let has_ended =
                     |it: &Summary| it.checkpoint == last && it.state != BackupState::InProgress;
@@ -149,7 +150,7 @@ impl Recorder {
         let cut = self.settings.cut(cluster, last).await?;
         progress.next_cut_us = now_us.saturating_add(micros(self.interval));
         if progress.pending.len() >= limits::ARCHIVE_PENDING_POINTS_MAX {
-            // A long outage is covered with fewer points.
+            // Drop every second cut, so that a long outage is still covered, with fewer points.
             let mut is_kept = false;
             progress.pending.retain(|_| {
                 is_kept = !is_kept;
@@ -160,7 +161,8 @@ impl Recorder {
         Ok(())
     }
 
-    /// Returns false if the cut has to wait.
+    /// Writes the restore point of a cut, and requests a full backup if one is needed. Returns false if the cut has to
+    /// wait for its log or its base.
     async fn record(
         &self,
         archive: &Archive<'_>,

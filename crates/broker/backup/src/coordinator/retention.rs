@@ -7,11 +7,11 @@ use skep_broker_api::{BackupId, BackupState, Retention};
 use crate::coordinator::catalog::Summary;
 use crate::limits;
 
-/// What a cleanup knows about time, in milliseconds.
+/// The time inputs of a retention check, in milliseconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timeline {
     pub(crate) now_ms: i64,
-    /// Time that has certainly passed before now, by the monotonic clock.
+    /// The scheduler's uptime by the monotonic clock: time that has certainly passed.
     pub(crate) uptime_ms: i64,
     /// The longest gap between backups that the schedule explains.
     pub(crate) gap_ms_max: Option<i64>,
@@ -20,8 +20,8 @@ pub(crate) struct Timeline {
 }
 
 impl Timeline {
-    /// The age of each backup, newest first. It is the sum of the gaps between backups. An unusually long gap may be a jump
-    /// of the clock, so only the part that this process has witnessed counts.
+    /// The age of each backup, newest first, as the sum of the gaps between backups. An unusually long gap may be a
+    /// clock jump, so only the part within this process's uptime counts.
     fn ages(&self, newest_first: impl Iterator<Item = i64>, retention_ms: i64) -> Vec<i64> {
         let gap_ms_max = self.gap_ms_max.map_or(retention_ms, |it| it.min(retention_ms));
         let started_ms = self.now_ms.saturating_sub(self.uptime_ms);
@@ -33,7 +33,8 @@ impl Timeline {
                 (gap_ms, jumps) = (witnessed_ms, jumps + 1);
             }
             (cursor_ms, age_ms) = (cursor_ms.min(at_ms), age_ms.saturating_add(gap_ms));
-            // A successor that is dated in the past must not age it. One from the future is as old as its successor.
+            // Cap the age by the backup's own date, so that a misdated successor does not age it. A backup dated in the
+            // future gets the age of its successor.
             if at_ms > self.now_ms { age_ms } else { age_ms.min(self.now_ms.saturating_sub(at_ms)) }
         };
         newest_first.map(age).collect()
@@ -42,12 +43,12 @@ impl Timeline {
     /// The expired backups, in the order of deletion. `backups` are the cluster's own, oldest first.
     pub(crate) fn expired(&self, retention: &Retention, backups: &[Summary]) -> Vec<BackupId> {
         let limit_ms = retention.age.map(|age| i64::try_from(age.as_millis()).unwrap_or(i64::MAX));
-        // Without a readable request or manifest it may be a newer release's, or no backup at all.
+        // Skip backups without a readable request or manifest: they may be a newer release's, or no backups at all.
         let dated = || backups.iter().rev().filter(|it| it.created_at_ms.is_some());
         let ages = self.ages(dated().filter_map(|it| it.created_at_ms), limit_ms.unwrap_or(0));
         let (mut completed, mut failed) = (0, 0);
         let (mut expired, mut bases) = (Vec::new(), BTreeSet::new());
-        // The oldest restore points of the window build on a backup from before it.
+        // The oldest restore points of the window need a base from before the window.
         let mut needs_anchor = self.has_restore_points && limit_ms.is_some();
         for (backup, age_ms) in dated().zip(ages) {
             let is_young = limit_ms.is_some_and(|limit_ms| age_ms < limit_ms);

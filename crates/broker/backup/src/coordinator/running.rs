@@ -25,7 +25,7 @@ use crate::limits;
 use crate::owner::ClusterFacts;
 use crate::status::{part_of, unfinished};
 
-/// What became of a backup.
+/// The result of one step of a backup.
 pub(crate) enum Progress {
     Going,
     Completed(Box<Manifest>),
@@ -34,13 +34,13 @@ pub(crate) enum Progress {
     Failed(String),
 }
 
-/// What is known of a partition.
+/// The progress of one partition.
 struct PartProgress {
     part: Option<Part>,
-    /// When it was asked last, monotonic microseconds.
+    /// When its checkpoint was last requested, in monotonic microseconds.
     asked_us: Option<u64>,
     waiting: bool,
-    /// When its leader answered last, monotonic microseconds.
+    /// When its leader last responded, in monotonic microseconds.
     answered_us: u64,
     problem: String,
 }
@@ -55,7 +55,7 @@ enum CheckpointResponse {
     Incremented(Box<Incremented>),
 }
 
-/// The progress of the documents.
+/// The progress of the document archive.
 enum Archive {
     Due(skep_documents::Documents),
     Writing,
@@ -68,7 +68,7 @@ fn last_checkpoint(response: &Response) -> Option<u64> {
     Some(record.checkpoint_id)
 }
 
-/// A backup under way.
+/// A backup in progress.
 pub(crate) struct RunningBackup {
     id: BackupId,
     request: BackupRequest,
@@ -80,11 +80,11 @@ pub(crate) struct RunningBackup {
     /// The outcome of an incremental backup's thread.
     increment: Option<Box<Incremented>>,
     reported: PartFailures,
-    /// When the brokers last reported their failures, monotonic microseconds; none while a request is open.
+    /// When the brokers last reported their failures, in monotonic microseconds; `None` while a request is pending.
     reported_us: Option<u64>,
     started_us: u64,
     lease_us: u64,
-    /// The store has failed since then, monotonic microseconds.
+    /// Since when the store has been failing, in monotonic microseconds.
     store_failing_us: Option<u64>,
 }
 
@@ -165,7 +165,7 @@ impl RunningBackup {
         self.id
     }
 
-    /// What is to be written down of it when it failed.
+    /// The failure to record for this backup.
     pub(crate) fn failed(mut self, reason: String) -> Failure {
         self.request.failure_reason = Some(reason);
         Failure {
@@ -181,7 +181,7 @@ impl RunningBackup {
         BackupStatus { is_own: Some(true), ..unfinished(self.id, &self.request, state, parts) }
     }
 
-    /// Waits for an answer of a partition; [`RunningBackup::advance`] looks at it.
+    /// Waits for the next response, and buffers it for [`RunningBackup::advance`].
     pub(crate) async fn heard(&mut self) {
         match self.answers.next().await {
             Some(answer) => self.heard.push(answer),
@@ -189,7 +189,7 @@ impl RunningBackup {
         }
     }
 
-    /// One step; called often.
+    /// Runs one step. It is called at the poll interval.
     pub(crate) fn advance(&mut self, settings: &DriverSettings) -> Progress {
         let now_us = settings.clock.monotonic_us();
         let progress = self.try_advance(settings, now_us);
@@ -231,7 +231,7 @@ impl RunningBackup {
         Some(format!("partition {partition}: {reason}"))
     }
 
-    /// Fails when the store cannot be used, which may pass.
+    /// Fails when the store cannot be used, which may be transient.
     fn try_advance(&mut self, settings: &DriverSettings, now_us: u64) -> io::Result<Progress> {
         let store = &*settings.store;
         let overtaken = self.take_answers(settings, now_us);
@@ -290,7 +290,7 @@ impl RunningBackup {
             completed_at_ms: settings.clock.now_ms(),
             ..built.clone()
         };
-        // A deletion that has not seen the request yet removes this file first.
+        // Check the base again: a concurrent deletion may have missed this request, and removes the manifest first.
         if store.get(manifest.full_backup_id(), MANIFEST)?.is_none() {
             return Ok(Progress::NeedsFull("its base was deleted".to_owned()));
         }
@@ -298,7 +298,7 @@ impl RunningBackup {
         Ok(Progress::Completed(Box::new(manifest)))
     }
 
-    /// Follows the parts with the documents and the manifest; `None` while the documents are written.
+    /// Writes the documents and then the manifest, once all parts exist. `None` while the documents are being written.
     fn complete(&mut self, settings: &DriverSettings) -> io::Result<Option<Progress>> {
         let documents = match &self.archive {
             Archive::Due(documents) => {
@@ -320,7 +320,7 @@ impl RunningBackup {
         Ok(Some(Progress::Completed(Box::new(self.write_manifest(settings, documents)?))))
     }
 
-    /// Why the backup's id in the store is no longer this coordinator's.
+    /// Why this coordinator no longer owns the backup id in the store, if it does not.
     fn lost_claim(
         &self,
         store: &dyn BackupStore,
@@ -332,8 +332,8 @@ impl RunningBackup {
         let is_foreign = serde_json::from_slice::<BackupRequest>(&stored)
             .is_ok_and(|it| it.incarnation != self.request.incarnation);
         if is_foreign && listing.get(self.id, MANIFEST)?.is_none() {
-            // An earlier release, or a store without conditional writes. The other coordinator has to fail too, because
-            // our partitions may have overwritten its files.
+            // This happens with an earlier release, or a store without conditional writes. Overwrite the request so
+            // that the other coordinator fails too, because our partitions may have overwritten its files.
             self.request.write(store, self.id)?;
         }
         Ok(is_foreign.then_some(
@@ -341,7 +341,7 @@ impl RunningBackup {
         ))
     }
 
-    /// A file of a finished part that is gone. A backup whose lease has lapsed can be deleted while it runs.
+    /// A missing file of a finished part, if any. A backup whose lease has expired can be deleted while it runs.
     fn missing_file(&self, store: &dyn BackupStore) -> io::Result<Option<&str>> {
         let listing = store.listing(Some(self.id))?;
         for part in self.partitions.values().filter_map(|it| it.part.as_ref()) {
@@ -356,8 +356,8 @@ impl RunningBackup {
         Ok(None)
     }
 
-    /// Whether a partition that has no part is at the checkpoint of a later backup. After a marker, its leader reports
-    /// whether it still writes.
+    /// Handles the buffered responses. Returns whether a partition without a part is already at the checkpoint of a
+    /// later backup. A later marker does not count: the leader then reports whether it is still writing.
     fn take_answers(&mut self, settings: &DriverSettings, now_us: u64) -> bool {
         let (checkpoint, has_markers) = (self.checkpoint(), settings.has_markers(&self.cluster));
         let is_later = |last: u64| is_after(last, checkpoint) && !(has_markers && is_marker(last));
@@ -415,7 +415,8 @@ impl RunningBackup {
         ))
     }
 
-    /// Asks again and again: a new leader does not know that its part is wanted.
+    /// Requests the checkpoint again from each partition without a part, because a new leader does not know of the
+    /// backup.
     fn ask(&mut self, settings: &DriverSettings, now_us: u64) {
         let checkpoint = self.checkpoint();
         for (partition, asked) in &mut self.partitions {
@@ -435,7 +436,7 @@ impl RunningBackup {
         }
     }
 
-    /// Tells other nodes that this one is still at it.
+    /// Renews the coordinator's lease in the store.
     fn renew(&mut self, store: &dyn BackupStore, now_ms: i64, now_us: u64) -> io::Result<()> {
         if now_us.saturating_sub(self.lease_us) < limits::BACKUP_LEASE_RENEWAL_US {
             return Ok(());

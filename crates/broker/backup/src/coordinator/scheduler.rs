@@ -15,7 +15,7 @@ use crate::coordinator::retention::Timeline;
 use crate::ids::is_future;
 use crate::limits;
 
-/// What the replicas on this node know.
+/// The state of this node's replicas.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LocalState {
     /// This node leads partition 1, and so runs the schedule.
@@ -43,7 +43,7 @@ pub struct Scheduler {
     pub retention: Option<Retention>,
 }
 
-/// The scheduler's progress during one leadership. Times are epoch milliseconds.
+/// The scheduler's state during one term as leader. Times are epoch milliseconds.
 #[derive(Default)]
 struct Progress {
     period: Period,
@@ -55,7 +55,7 @@ struct Progress {
     refusal: Option<BackupError>,
 }
 
-/// What a period needs.
+/// What the scheduler has to do in the current period.
 #[derive(Debug, PartialEq, Eq)]
 enum PeriodAction {
     Nothing,
@@ -63,9 +63,10 @@ enum PeriodAction {
     Backup,
 }
 
-/// `backups` are the cluster's own, oldest first.
+/// Decides whether a period still needs a backup. `backups` are the cluster's own, oldest first.
 fn need(period: &Period, backups: &[Summary], now_ms: i64) -> PeriodAction {
-    // A backup that was dated in the future precedes one from before the period, or is still in the future.
+    // Ignore backups that a wrong clock has dated ahead: they precede one from before the period, or are still in the
+    // future.
     let is_earlier = |it: &Summary| it.created_at_ms.is_some_and(|at| at < period.start);
     let is_current = |at: i64| period.contains(&at) && !is_future(at, now_ms);
     let attempts = || {
@@ -114,7 +115,7 @@ impl Scheduler {
                 progress = Progress::default();
                 continue;
             }
-            // Deadlines from before the clock was set back would be too late.
+            // If the clock was set back, reset the deadlines, which would be too late.
             let now_ms = self.clock.now_ms();
             if std::mem::replace(&mut progress.now_ms, now_ms) > now_ms {
                 progress = Progress { now_ms, ..Progress::default() };
@@ -179,7 +180,7 @@ impl Scheduler {
         if timeline.expired(retention, &self.backups.summaries().await?).is_empty() {
             return Ok(limits::BACKUP_CLEANUP_MS);
         }
-        // Summaries are cached. A backup is deleted only if its successors are complete now.
+        // The summaries are cached, so list the store: a backup is deleted only if its successors are still complete.
         let expired = timeline.expired(retention, &own_of(&self.backups.list().await?));
         for id in expired.iter().take(limits::BACKUP_CLEANUP_BATCH) {
             match self.backups.delete(*id).await {

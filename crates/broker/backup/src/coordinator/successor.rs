@@ -6,7 +6,8 @@ use crate::coordinator::driver::DriverSettings;
 use crate::format::record_start;
 use crate::limits;
 
-/// On the leader of partition 1, records the start of each incarnation that follows a loss. Runs until it is dropped.
+/// On the leader of partition 1, records the start of each incarnation that follows a restore or a forced
+/// reconfiguration. Runs until it is dropped.
 pub async fn record_starts(settings: Arc<DriverSettings>) {
     let mut recorded_ms = None;
     loop {

@@ -26,7 +26,7 @@ pub(crate) fn write_documents(
     Archive { store, id, file: None, is_cancelled }.fill(documents)
 }
 
-/// A file that is created with its first byte.
+/// A file that is only created on the first write.
 struct Archive<'a> {
     store: &'a dyn BackupStore,
     id: BackupId,

@@ -42,7 +42,7 @@ pub(crate) fn entry(id: EntryId, batch: &[u8]) -> Vec<u8> {
     out
 }
 
-/// The bytes behind the last entry.
+/// The bytes after the last entry.
 pub(crate) fn footer(count: u64) -> Vec<u8> {
     let mut out = vec![FOOTER];
     out.extend_from_slice(&count.to_le_bytes());
@@ -79,7 +79,7 @@ impl LogReader {
         Ok(Self { reader, count: 0, ended: false })
     }
 
-    /// The next entry; None behind the last one.
+    /// The next entry; `None` after the last one.
     pub(crate) fn next(&mut self) -> io::Result<Option<(EntryId, Bytes)>> {
         if self.ended {
             return Ok(None);

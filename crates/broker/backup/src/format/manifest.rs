@@ -38,23 +38,23 @@ pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Manifest {
-    /// Layout of the backup.
+    /// The version of the backup format.
     pub format_version: u32,
-    /// Number of the backup; for a restore point, that of its base.
+    /// The backup id; for a restore point, that of its base.
     pub backup_id: BackupId,
-    /// The cluster that it was taken of.
+    /// The id of the cluster.
     pub cluster_id: String,
     /// The release that took it.
     pub skep_version: String,
-    /// When it was asked for, epoch milliseconds.
+    /// When it was requested, in epoch milliseconds.
     pub created_at_ms: i64,
-    /// When it was complete, epoch milliseconds.
+    /// When it was completed, in epoch milliseconds.
     pub completed_at_ms: i64,
-    /// How many partitions there are.
+    /// The number of partitions.
     pub partition_count: u32,
-    /// Over how many of them messages are spread.
+    /// The number of partitions over which correlation keys are hashed.
     pub message_partitions: u32,
-    /// Copies of each partition at that time; a restore may choose another number.
+    /// The replication factor at that time; a restore may choose another.
     pub replication_factor: u32,
     /// A part for each partition, in order.
     pub partitions: Vec<Part>,
@@ -64,54 +64,55 @@ pub struct Manifest {
     /// The lineage of the cluster. Before format 4 it is stored in the request, where [`read_manifest`] finds it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lineage: Option<Lineage>,
-    /// The full backup that this builds on.
+    /// The full backup that it is based on, if it is incremental.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub base_backup_id: Option<BackupId>,
     /// The last change set of the documents since that base, in the log archive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub document_changes: Option<String>,
-    /// It is a full backup that others may build on.
+    /// Whether it is a full backup that others may be based on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_base: bool,
-    /// It was taken of stopped data folders. The log brings each history to the cut.
+    /// Whether it was taken of stopped data folders. Its histories may then lag the cut, and a restore replays the log
+    /// onto them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_offline: bool,
     /// The access control that the cluster had run with. Before format 4 it is stored in the request, like the lineage.
     #[serde(default, skip_serializing_if = "Protection::is_open")]
     pub protection: Protection,
-    /// crc32c of all the rest, in hexadecimal.
+    /// The CRC-32C of all other fields, in hexadecimal.
     pub checksum: String,
 }
 
-/// A manifest is not one that can be restored.
+/// Why a manifest cannot be restored.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ManifestError {
-    /// Another release can restore it.
+    /// It has a format that this release does not read.
     #[error(
         "it has format {format}, this release reads format {FORMAT_VERSION}; use Skep {release}, which wrote it, or \
          a newer one"
     )]
     Format {
-        /// Its layout.
+        /// Its format version.
         format: u32,
         /// The release that wrote it.
         release: String,
     },
-    /// It is not what was written: only another backup helps.
+    /// It is corrupt.
     #[error("its manifest is damaged: {0}")]
     Damaged(String),
-    /// It lies in the folder of another backup.
+    /// It is in the folder of another backup.
     #[error("its manifest belongs to backup {0}")]
     Misplaced(BackupId),
     /// Parts are missing.
     #[error("its manifest lists only the partitions {0:?}")]
     Partitions(Vec<PartitionId>),
-    /// A part does not belong to it.
+    /// A part belongs to another cut.
     #[error("partition {partition} belongs to checkpoint {checkpoint}")]
     OtherCut {
-        /// Whose part it is.
+        /// The part's partition.
         partition: PartitionId,
-        /// The backup that it belongs to.
+        /// The part's checkpoint.
         checkpoint: u64,
     },
 }
@@ -123,7 +124,7 @@ impl Manifest {
         self.base_backup_id.unwrap_or(self.backup_id)
     }
 
-    /// Whether a restore has documents to put somewhere.
+    /// Whether the backup contains documents.
     #[must_use]
     pub fn has_documents(&self) -> bool {
         self.documents.is_some() || self.document_changes.is_some()
@@ -138,9 +139,9 @@ impl Manifest {
         checksum_text(crc32c::crc32c(&serde_json::to_vec(&bare).unwrap_or_default()))
     }
 
-    /// Its bytes, with the checksum.
+    /// Encodes it, with its checksum.
     pub(crate) fn encode(mut self) -> io::Result<Vec<u8>> {
-        // Earlier releases would compute the checksum without them.
+        // Omit the fields that earlier releases do not know: they would compute the checksum without them.
         if self.format_version < FORMAT_OF_LEVEL_3 {
             (self.lineage, self.protection) = (None, Protection::Open);
         }
@@ -148,12 +149,12 @@ impl Manifest {
         Ok(serde_json::to_vec_pretty(&self)?)
     }
 
-    /// The manifest in these bytes.
+    /// Decodes and checks the manifest of backup `id`.
     ///
     /// # Errors
     /// When it cannot be restored.
     pub(crate) fn decode(id: BackupId, bytes: &[u8]) -> Result<Self, ManifestError> {
-        /// Read first: the rest of another version may look different.
+        /// Decoded first, because the other fields may differ between versions.
         #[derive(Deserialize)]
         #[serde(rename_all = "camelCase")]
         struct Version {
@@ -197,15 +198,15 @@ impl Manifest {
     }
 }
 
-/// A checksum as it is written.
+/// A checksum in the manifest's notation.
 pub(crate) fn checksum_text(crc: u32) -> String {
     format!("{crc:08x}")
 }
 
-/// The manifest of a backup that is complete, without a look at its files.
+/// Reads the manifest of a completed backup, without verifying its files.
 ///
 /// # Errors
-/// Not found, incomplete or damaged, each with what it means.
+/// When the backup is missing, incomplete or damaged, or the store fails.
 pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, BackupError> {
     let bytes = store.get(id, MANIFEST).map_err(|error| BackupError::store(&error))?;
     let Some(bytes) = bytes else {
@@ -231,10 +232,10 @@ pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, 
     Ok(manifest)
 }
 
-/// Reads a file of a backup and compares it with what the manifest says.
+/// Checks a file of a backup against its size and checksum in the manifest.
 ///
 /// # Errors
-/// When it is missing or not what was written.
+/// When it is missing or corrupt, or the store fails.
 pub(crate) fn verify_file(
     store: &dyn BackupStore,
     id: BackupId,
@@ -259,7 +260,7 @@ pub(crate) fn verify_file(
     Ok(())
 }
 
-/// Length and checksum of what is left to read; the checksum continues `crc`.
+/// The length and checksum of the remaining bytes. The checksum continues `crc`.
 pub(crate) fn measure(reader: &mut dyn Read, mut crc: u32) -> io::Result<(u64, u32)> {
     let mut piece = vec![0; SNAPSHOT_PIECE_BYTES];
     let mut bytes = 0;

@@ -11,7 +11,7 @@ fn store_failed(name: &str, error: &io::Error) -> PartFailure {
     PartFailure::new(format!("the backup store cannot be used: {name}: {error}"))
 }
 
-/// A file that is measured while it is written.
+/// A file whose size and checksum are computed while it is written.
 pub(crate) struct MeasuredFile {
     file: Box<dyn NewFile>,
     stored: StoredFile,

@@ -22,11 +22,11 @@ pub(crate) fn part_folder(partition: PartitionId) -> String {
     format!("partition-{partition}")
 }
 
-/// Ends the names of databases of the view.
+/// The file suffix of a view's database.
 pub(crate) const HISTORY_SUFFIX: &str = ".sqlite";
 
-/// Ends the names of what a node says about its part.
+/// The file suffix of a part's metadata.
 pub(crate) const PART_SUFFIX: &str = ".part.json";
 
-/// The same, when it cannot write one.
+/// The file suffix of the reason why a part failed.
 pub(crate) const FAILED_SUFFIX: &str = ".failed.json";

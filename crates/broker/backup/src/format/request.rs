@@ -10,21 +10,21 @@ use skep_protocol::FeatureLevel;
 
 use crate::owner::ClusterFacts;
 
-/// A backup that was asked for. Earlier releases ignore the fields that they do not know.
+/// The content of `request.json`. Earlier releases ignore the fields that they do not know.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct BackupRequest {
-    /// The node that takes it.
+    /// The coordinating node.
     pub(crate) node_id: u32,
-    /// The life of that node: a later one knows nothing of it.
+    /// The random id of its process. After a restart the node does not resume the backup.
     pub(crate) incarnation: u64,
     /// The release that takes it.
     pub(crate) skep_version: String,
-    /// When it was asked for, epoch milliseconds.
+    /// When it was requested, in epoch milliseconds.
     pub(crate) created_at_ms: i64,
-    /// Unless this is written anew by then, that node is gone, epoch milliseconds.
+    /// The end of the coordinator's lease, in epoch milliseconds.
     pub(crate) alive_until_ms: i64,
-    /// How many partitions it is of.
+    /// The number of partitions.
     pub(crate) partition_count: u32,
     /// Why it failed.
     pub(crate) failure_reason: Option<String>,
@@ -32,16 +32,16 @@ pub(crate) struct BackupRequest {
     pub(crate) cluster_id: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) lineage: Option<Lineage>,
-    /// Its checkpoint; in earlier releases that has the backup's id.
+    /// Its checkpoint id. Earlier releases omit it, and use the backup id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) checkpoint_id: Option<u64>,
-    /// The full backup that it builds on.
+    /// The full backup that it is based on, if it is incremental.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) base_backup_id: Option<BackupId>,
-    /// It is a full backup that others may build on.
+    /// Whether it is a full backup that others may be based on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_base: bool,
-    /// For a manifest before format 4.
+    /// Stored here because a manifest before format 4 cannot hold it.
     #[serde(default, skip_serializing_if = "Protection::is_open")]
     pub(crate) protection: Protection,
 }
@@ -52,7 +52,7 @@ impl BackupRequest {
         bytes.map(|bytes| serde_json::from_slice(&bytes).map_err(io::Error::other)).transpose()
     }
 
-    /// The same, but a damaged one counts as missing.
+    /// Like [`Self::read`], but a corrupt request counts as missing.
     pub(crate) fn read_intact(store: &dyn BackupStore, id: BackupId) -> io::Result<Option<Self>> {
         Ok(store.get(id, REQUEST)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
     }

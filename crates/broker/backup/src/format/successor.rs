@@ -1,8 +1,8 @@
 //! The latest incarnation that a backup store has seen (ADR 39).
 //!
-//! Keys and export positions continue from an incarnation's start. A restore has to begin above every earlier restore, also
-//! if that one's clock was ahead. Backups name the start of their incarnation; until it has one, an incarnation notes its
-//! start in the newest backup of the store.
+//! Keys and export positions are derived from an incarnation's start time. A restore has to start after every earlier
+//! restore, even one whose clock was ahead. Each backup records the start of its incarnation. Until it has a backup, an
+//! incarnation writes its start into the newest backup of the store.
 
 use std::io;
 

@@ -17,7 +17,7 @@ pub enum DocumentTarget {
     DataFolder,
     /// A store, which keeps the documents that it has.
     Store(Documents),
-    /// Nowhere.
+    /// They are not restored.
     Skip,
 }
 

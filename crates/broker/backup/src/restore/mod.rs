@@ -1,10 +1,9 @@
 //! Restores a data folder from a backup, before the node's first start.
 //!
-//! Everything is checked before anything is written, and the folder is a data folder only when it
-//! is complete: whatever interrupts a restore, nothing can be started that is half restored. The
-//! log is replayed onto the snapshot, up to CHECKPOINT CREATED exactly, and the outcome is stored as
-//! one checkpoint, so the node starts as a normal member; replication begins a new life behind it.
-//! Every replica of a partition is restored from the same part, so all of them are equal.
+//! All checksums are verified before anything is written. The folder is marked as a data folder only at the end, so an
+//! interrupted restore cannot be started. The log is replayed onto the snapshot exactly up to CHECKPOINT CREATED, and
+//! the result is stored as one checkpoint, from which a new Raft group starts. Every replica of a partition is restored
+//! from the same part, so all of them are equal.
 
 mod documents;
 mod retained_log;
@@ -32,25 +31,25 @@ pub use documents::DocumentTarget;
 pub(crate) use documents::in_data_folder;
 pub use verify::verify;
 
-/// What is restored, and where to.
+/// The source and the target of a restore.
 #[derive(Clone, Debug)]
 pub struct RestoreSettings {
     /// The backup.
     pub backup_id: BackupId,
     /// The data folder: missing or empty.
     pub data_dir: PathBuf,
-    /// The node that it will be the data folder of.
+    /// The id of the broker that will use the folder.
     pub node_id: u32,
-    /// All brokers of the new cluster, and where they are dialled (`host:port`), as its first start
-    /// will say it; none for a node without others.
+    /// All brokers of the new cluster with their addresses (`host:port`), as in its `--peers`; empty for a standalone
+    /// broker.
     pub brokers: BTreeMap<u32, String>,
-    /// Copies of each partition in the new cluster; that of the backup unless it says otherwise.
+    /// The replication factor of the new cluster; by default that of the backup.
     pub replication_factor: Option<u32>,
-    /// Refuses a backup with another number of partitions.
+    /// If set, a backup with another partition count is refused.
     pub partitions: Option<u32>,
-    /// Name of the new cluster; that of the backup unless it says otherwise.
+    /// The id of the new cluster; by default that of the backup.
     pub cluster_id: Option<String>,
-    /// The new cluster may have another name: without it the backup of another cluster is refused.
+    /// Allows a cluster id that differs from the backup's.
     pub rename_cluster: bool,
     /// Size of a segment of the journal, in bytes.
     pub journal_segment_bytes: u64,
@@ -62,12 +61,12 @@ pub struct RestoreSettings {
     pub documents: DocumentTarget,
 }
 
-/// A data folder that is complete.
+/// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
     /// The backup.
     pub manifest: Manifest,
-    /// Copies of each partition in the new cluster.
+    /// The replication factor of the new cluster.
     pub replication_factor: u32,
     /// The partitions that the node has, and the position of each.
     pub partitions: BTreeMap<PartitionId, u64>,
@@ -77,11 +76,11 @@ pub struct Restored {
     pub documents: u64,
 }
 
-/// Makes a data folder from a backup.
+/// Creates a data folder from a backup.
 ///
 /// # Errors
-/// When the backup is missing, incomplete, damaged or of another shape, or the folder is not empty
-/// or cannot be written: then the folder is as it was before.
+/// When the backup is missing, incomplete, damaged or incompatible with the requested cluster, or the folder is not
+/// empty or cannot be written. The folder is then left as it was.
 pub async fn restore(
     store: &dyn BackupStore,
     settings: &RestoreSettings,
@@ -90,7 +89,7 @@ pub async fn restore(
     restore_manifest(store, read_manifest(store, settings.backup_id)?, settings, env).await
 }
 
-/// The same for a manifest that was read before, such as a restore point's; `settings.backup_id` is not used.
+/// Like [`restore`], for a manifest that was read before, such as a restore point's. `settings.backup_id` is not used.
 ///
 /// # Errors
 /// Those of [`restore`].
@@ -167,7 +166,7 @@ pub(crate) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupErr
     }
 }
 
-/// What all brokers of a restored cluster must have in common.
+/// The reference to the backup, which must be equal on all brokers of the restored cluster.
 fn backup_ref(manifest: &Manifest, latest_start_ms: i64) -> BackupRef {
     let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
     let fingerprint = cuts

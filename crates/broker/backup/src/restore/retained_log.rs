@@ -33,7 +33,8 @@ pub(super) async fn retain(
         }
         let Some((id, batch)) = next else { break };
         let entry = restored_entry(id.index, up_to(batch, part.checkpoint_position)?)?;
-        // A journal has no holes. Exporters report what they miss before its beginning.
+        // The journal cannot have holes, so the log before an oversized entry is dropped too. Exporters report that
+        // loss.
         if id.index == 0 || entry.len() > journal.entry_bytes_max() {
             continue;
         }

@@ -1,4 +1,4 @@
-//! The cluster that a backup is restored to, and whether it can take that backup.
+//! The topology of the restored cluster, and its compatibility with the backup.
 
 use std::collections::BTreeSet;
 
@@ -8,9 +8,9 @@ use skep_protocol::PartitionId;
 use crate::format::Manifest;
 use crate::restore::RestoreSettings;
 
-/// The shape of the cluster that is restored.
+/// The topology of the restored cluster.
 pub(super) enum Shape {
-    /// A node without others.
+    /// A standalone broker.
     Alone,
     /// A cluster, with the first version of its configuration.
     Cluster(Box<ClusterConfig>),
@@ -35,7 +35,7 @@ impl Shape {
     }
 }
 
-/// The cluster that is asked for, if it can take the backup.
+/// The requested topology, if the backup is compatible with it.
 pub(super) fn shape_of(
     manifest: &Manifest,
     settings: &RestoreSettings,

@@ -36,7 +36,7 @@ use crate::restore::RestoreSettings;
 use crate::restore::retained_log::retain;
 use crate::restore::shape::Shape;
 
-/// One restore.
+/// The inputs of one restore.
 pub(super) struct Target<'a> {
     pub(super) store: &'a dyn BackupStore,
     pub(super) settings: &'a RestoreSettings,
@@ -86,7 +86,7 @@ impl Target<'_> {
         Ok(restored)
     }
 
-    /// Whose folder it will be.
+    /// The cluster id and node id of the restored folder.
     fn identity(&self) -> Identity {
         let cluster_id = match &self.shape {
             Shape::Alone => CLUSTER_ID_DEFAULT.to_owned(),
@@ -95,7 +95,7 @@ impl Target<'_> {
         Identity { cluster_id, node_id: self.settings.node_id }
     }
 
-    /// Whose folder it is, and of which cluster.
+    /// Writes the identity, the initial cluster configuration and the restore mark.
     fn write_identity(&self, folder: &Path) -> io::Result<()> {
         let disk = &self.env.disk;
         self.identity().claim(&**disk, folder).map_err(io::Error::other)?;
@@ -158,7 +158,7 @@ impl Target<'_> {
         }
         replay.store_state()?;
         replay.mark_restored()?;
-        // The manifests of earlier releases do not say it.
+        // The manifests of earlier releases do not record the protection, so derive it from the state.
         if self.manifest.protection.is_open() && replay.engine.has_run_protected() {
             let marked = Protection::Authentication.write(&*self.env.disk, folder.path());
             marked.map_err(BackupError::target)?;
@@ -172,7 +172,7 @@ impl Target<'_> {
             .map_err(|error| self.unreadable(part, &error))
     }
 
-    /// The copied database, if it is older than the cut.
+    /// Opens the copied database for replay, if it is older than the cut.
     fn history_replay(
         &self,
         folder: &Path,
@@ -199,7 +199,7 @@ impl Target<'_> {
         }
     }
 
-    /// Verifies the databases that were copied, and points each to the entry behind the cut.
+    /// Verifies the copied databases, and sets the position of each to the entry after the cut.
     pub(super) fn adopt_views(
         &self,
         folder: &Path,
@@ -253,7 +253,7 @@ impl Target<'_> {
         copied.map_err(not_copied)
     }
 
-    /// What was stored is what was replayed, row by row.
+    /// Checks that an engine built from the store is at the position of the cut.
     fn check_stored(&self, replay: &Replay<'_>, part: &Part) -> Result<(), BackupError> {
         let stored = self.engine(replay.store, part.partition_id)?;
         if stored.last_position() == part.checkpoint_position {
@@ -331,7 +331,7 @@ impl Replay<'_> {
         self.store.tables.commit(WriteBatch::new(), &meta).map_err(BackupError::target)
     }
 
-    /// Moves what is in memory to the store.
+    /// Writes the engine's dirty state to the store.
     fn store_state(&mut self) -> Result<(), BackupError> {
         let Some(changes) = self.engine.begin_checkpoint() else { return Ok(()) };
         let meta = StoredMeta {

@@ -123,7 +123,7 @@ impl Folders {
         }
     }
 
-    /// How many replicas of a partition intersect each of its quorums.
+    /// The number of replicas of a partition that is sure to intersect every quorum.
     pub(super) fn replicas_needed(&self, partition: PartitionId) -> usize {
         let members = self.members(partition).len();
         // During a change, one of them may not vote.
@@ -144,7 +144,7 @@ fn lock(disk: &dyn Disk, path: &Path) -> Result<DataDir, BackupError> {
     })
 }
 
-/// Copies a data folder, without its documents. The copy of a fenced one can be opened.
+/// Copies a data folder without its documents, and without its fence marker so that the copy can be opened.
 fn copy_tree(disk: &dyn Disk, from: &Path, to: &Path) -> io::Result<()> {
     let names = disk.list(from)?;
     disk.create_dir(to)?;

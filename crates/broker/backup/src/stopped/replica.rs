@@ -32,11 +32,11 @@ pub(super) struct Replica {
     start: Place,
     last_entry: EntryId,
     position: u64,
-    /// With whether it has no gap.
+    /// The view's database, and whether it has no gaps.
     history: Option<(Snapshot, bool)>,
 }
 
-/// Calls `visit` for the entries after a place, as the state machine would accept them.
+/// Calls `visit` for the entries after a position, as the state machine would accept them.
 fn walk(
     log: &StoppedLog,
     mut place: Place,
@@ -50,7 +50,8 @@ fn walk(
     }
 }
 
-/// The beginning of the log if it leads to the stored state, which exporters and the history may need; else that state.
+/// Where the backup's log starts. That is the start of the replica's log if it leads to the stored state, because
+/// exporters and the history may need it; otherwise the stored state.
 fn start_of(log: &StoppedLog, stored: Place) -> io::Result<Place> {
     let (next, mut first, mut from) = (log.first_index(), None, log.first_index());
     while first.is_none() && from < stored.next {
@@ -160,7 +161,8 @@ impl Replica {
         self.history.as_ref().is_some_and(|(_, is_complete)| *is_complete)
     }
 
-    /// Writes its files. The log gets a checkpoint at its end, like that of any other backup.
+    /// Writes the part's files. A checkpoint record is appended to the log, so that it ends like that of any other
+    /// backup.
     pub(super) fn write(
         &self,
         store: &dyn BackupStore,
@@ -216,7 +218,7 @@ impl Replica {
     }
 }
 
-/// CHECKPOINT CREATED.
+/// A batch with one CHECKPOINT CREATED record.
 fn checkpoint_batch(checkpoint_id: u64, position: u64, now_ms: i64) -> Bytes {
     let value = CheckpointRecord { checkpoint_id, checkpoint_position: position };
     let record = Record {

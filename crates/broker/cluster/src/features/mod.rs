@@ -1,7 +1,7 @@
 //! The cluster's feature level, as this node knows it (`docs/adr/0032-feature-levels.md`).
 //!
-//! The level only rises. The coordinator decides, and every broker stores the highest level that it has heard from another
-//! broker. A node with a new data folder has no level yet, and acts as one of a new cluster until it hears one.
+//! The level only rises. The coordinator raises it, and every broker stores the highest level that it has received from
+//! another broker. A node with a new data folder has no level yet, and assumes the latest until it receives one.
 
 mod status;
 
@@ -17,7 +17,7 @@ use skep_storage::{DataDir, FolderLevel};
 
 pub use status::{ConnectedNode, upgrade_status};
 
-/// What a node says about feature levels in its handshake.
+/// The feature levels that a node announces in its handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Levels {
     /// The highest level that its release supports.
@@ -29,7 +29,7 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// Of a release without feature levels.
+    /// The levels of a release that predates feature levels.
     pub(crate) const LEGACY: Self = Self {
         supported: FeatureLevel::V1,
         allowed: FeatureLevel::V1,
@@ -48,7 +48,7 @@ pub struct Features {
 }
 
 impl Features {
-    /// Of a standalone gateway, which learns the level at every start.
+    /// The level of a standalone gateway, which learns it at every start.
     pub fn of_gateway() -> Arc<Self> {
         let (current, changing) = Default::default();
         Arc::new(Self { current, allowed: FeatureLevel::LATEST, folder: None, changing })
@@ -118,8 +118,8 @@ impl Features {
         Ok(())
     }
 
-    /// Takes over the level of another broker; returns whether it is new. It takes effect even if the disk is full,
-    /// because the others use it already; [`Features::store`] tries again.
+    /// Adopts the level of another broker, and returns whether it is new. It takes effect even if the disk is full,
+    /// because the others use it already; [`Features::store`] retries the write.
     pub(crate) fn learn(&self, level: FeatureLevel) -> bool {
         let is_new = || self.current() < Some(level) && level <= FeatureLevel::LATEST;
         if !is_new() {
@@ -136,12 +136,12 @@ impl Features {
         true
     }
 
-    /// On a gateway that follows another incarnation, whose level may be lower.
+    /// Resets the level on a gateway that moves to another incarnation, whose level may be lower.
     pub(crate) fn forget(&self) {
         self.current.store(0, Ordering::Release);
     }
 
-    /// Makes the known level durable, unless it is.
+    /// Makes the known level durable, if it is not yet.
     pub fn store(&self) -> io::Result<()> {
         let _changing = self.changing.lock();
         self.current().map_or(Ok(()), |level| self.write(level))

@@ -14,7 +14,7 @@ pub struct ConnectedNode {
     pub version: String,
     /// The feature levels that it supports and uses.
     pub levels: Levels,
-    /// All replicas that are assigned to it run and are healthy.
+    /// Whether all its assigned replicas run and are healthy.
     pub is_healthy: bool,
 }
 

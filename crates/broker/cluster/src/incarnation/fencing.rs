@@ -2,16 +2,16 @@
 
 use crate::incarnation::{Claim, ClaimStatus, Incarnation};
 
-/// How a broker of a superseded incarnation gets back.
+/// The remedy for a broker of a superseded incarnation.
 const REJOIN: &str = "It may have commands that the cluster lacks, so keep that folder. To use this broker again, move \
                       the folder away and start it empty; if it is no longer a member, start it with --join and add it";
 
-/// The outcome for the broker that judges.
+/// What this broker does about a peer's claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FencingDecision {
     /// Both have the same incarnation.
     Link,
-    /// It takes over the peer's.
+    /// This broker adopts the peer's incarnation.
     Adopt(Incarnation),
     /// One of the two has no incarnation yet, or is about to adopt the other's.
     Wait,
@@ -19,13 +19,13 @@ pub(crate) enum FencingDecision {
     Refuse(String),
     /// Neither supersedes the other, so each may have data that the other lacks.
     Conflict(String),
-    /// A restore has superseded its incarnation.
+    /// A restore has superseded this broker's incarnation.
     Superseded(String),
-    /// A forced reconfiguration has removed it.
+    /// A forced reconfiguration has removed this broker.
     Fenced(String),
 }
 
-/// Judges the claim of the broker `peer`.
+/// Compares this broker's claim with that of the broker `peer`.
 pub(crate) fn judge((node, mine): (u32, &Claim), (peer, theirs): (u32, &Claim)) -> FencingDecision {
     let Some(other) = theirs.incarnation() else { return FencingDecision::Wait };
     #[cfg(feature = "mutation")]

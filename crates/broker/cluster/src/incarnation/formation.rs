@@ -1,4 +1,4 @@
-//! When brokers without an incarnation begin one. Pure.
+//! Cluster formation: when brokers without an incarnation found one. Pure.
 //!
 //! Empty brokers cannot tell a first start from the loss of their disks, so they need every broker: one that is absent
 //! may have the data. A restore is an operator's decision, so a majority of restored brokers is enough.
@@ -12,11 +12,11 @@ use crate::incarnation::{BackupRef, Claim, ClaimStatus, FolderId, Incarnation};
 /// The next step of a broker without an incarnation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Formation {
-    /// It founds one with these folders.
+    /// Found an incarnation with these data folders.
     Found(BTreeMap<u32, FolderId>),
-    /// It was restored late, and a majority has admitted it to this one.
+    /// Join this incarnation. The broker was restored late, and a majority has admitted it.
     Adopt(Incarnation),
-    /// It waits, for this reason.
+    /// Wait, for this reason.
     Wait(String),
 }
 
@@ -71,8 +71,8 @@ pub(crate) fn formation(
     }
 }
 
-/// The peer's incarnation, if it has noted this folder as the first of this broker. A folder that is restored a second time
-/// is not: it would roll the broker's replicas back.
+/// The peer's incarnation, if it has recorded this folder as the broker's first. A folder from a second restore is not
+/// admitted, because it would roll the broker's replicas back.
 fn admission<'a>(
     node: u32,
     mine: &Claim,

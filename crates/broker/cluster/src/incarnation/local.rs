@@ -15,7 +15,7 @@ use crate::incarnation::{BackupRef, Claim, ClaimStatus, Incarnation, LEGACY_FOLD
 
 const FILE_NAME: &str = "incarnation.json";
 
-/// Exists once a forced reconfiguration has removed the broker, and says so.
+/// The marker file of a broker that a forced reconfiguration has removed. It holds the reason.
 pub const FENCE_NAME: &str = "fenced.txt";
 
 /// How one partition continues after a forced reconfiguration.
@@ -24,11 +24,11 @@ pub const FENCE_NAME: &str = "fenced.txt";
 pub struct Takeover {
     /// The broker whose log is kept.
     pub source: u32,
-    /// Above the terms of all survivors.
+    /// The new term, above those of all survivors.
     pub term: u64,
     /// The voters from then on.
     pub voters: BTreeSet<u32>,
-    /// The entry of that log after which the rest is dropped, because it was never acknowledged.
+    /// The last entry of that log to keep. Later ones were never acknowledged, and are truncated.
     pub keep: Option<EntryId>,
     /// Position of the last record that is kept.
     pub position: u64,
@@ -37,7 +37,7 @@ pub struct Takeover {
     pub may_be_superseded: bool,
 }
 
-/// The same for all partitions.
+/// The takeover of each partition.
 pub type TakeoverPlan = BTreeMap<PartitionId, Takeover>;
 
 /// The content of the file.
@@ -46,10 +46,11 @@ pub type TakeoverPlan = BTreeMap<PartitionId, Takeover>;
 pub struct StoredIncarnation {
     /// What this node announces in its handshake.
     pub claim: Claim,
-    /// On the broker that has begun a forced reconfiguration: its configuration, stored atomically with the incarnation.
+    /// Only on the broker that began a forced reconfiguration: the new configuration, stored atomically with the
+    /// incarnation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub config: Option<ClusterConfig>,
-    /// On the survivors of a forced reconfiguration, once they have compared their logs.
+    /// Set on the survivors of a forced reconfiguration, once they have compared their logs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<TakeoverPlan>,
     /// The slots of the replicas that the plan applies to; a later replica of the same partition has another.
@@ -106,7 +107,7 @@ impl LocalIncarnation {
         Arc::new(Self { folder, stored, changing: Mutex::default() })
     }
 
-    /// That of a gateway, which keeps it in memory.
+    /// An incarnation that is kept only in memory, for a gateway.
     pub fn of_gateway() -> Arc<Self> {
         Self::new(
             None,
@@ -178,7 +179,7 @@ impl LocalIncarnation {
         self.stored.subscribe()
     }
 
-    /// Replaces `before` durably. Returns false, and does nothing, if it was replaced meanwhile.
+    /// Durably replaces the state if it is still `before` (compare-and-swap). Returns whether it was.
     ///
     /// # Errors
     /// When the disk fails.
@@ -198,7 +199,7 @@ impl LocalIncarnation {
         Ok(true)
     }
 
-    /// [`LocalIncarnation::replace`] with membership of another incarnation.
+    /// Joins another incarnation, through [`LocalIncarnation::replace`].
     pub fn enter(
         &self,
         before: &Arc<StoredIncarnation>,

@@ -44,7 +44,7 @@ const LEGACY_FOLDER: FolderId = 0;
 pub struct BackupRef {
     /// Its id.
     pub id: u64,
-    /// Tells apart the backups of one id in different stores, and the restore points of one backup.
+    /// Distinguishes backups with the same id in different stores, and the restore points of one backup.
     pub fingerprint: u64,
     /// The time of its state, epoch milliseconds.
     #[serde(default)]
@@ -59,7 +59,7 @@ impl fmt::Display for BackupRef {
     }
 }
 
-/// Brokers that are restored at different times may find different incarnations in the store.
+/// Ignores `started_ms`: brokers that are restored at different times may find different incarnations in the store.
 impl PartialEq for BackupRef {
     fn eq(&self, other: &Self) -> bool {
         (self.id, self.fingerprint) == (other.id, other.fingerprint)
@@ -78,11 +78,12 @@ pub struct Incarnation {
     pub generation: u32,
     /// What the lineage was restored from; none if it began empty.
     pub backup: Option<BackupRef>,
-    /// The folders that it began with.
+    /// The data folder of each founding broker.
     pub founders: BTreeMap<u32, FolderId>,
     /// After a restore: the first folder with which each other broker has appeared.
     pub latecomers: BTreeMap<u32, FolderId>,
-    /// As in the configuration, which after a restore may differ from what flags imply; 0 if it is unknown.
+    /// The number of partitions over which correlation keys are hashed. After a restore it may differ from what the
+    /// flags imply; 0 if it is unknown.
     pub message_partitions: u32,
     /// The configuration version that a forced reconfiguration began with.
     pub config_version: u64,
@@ -105,8 +106,9 @@ pub(crate) fn new_id(random: &dyn Random) -> u64 {
     (random.next_u64() >> 11).max(1)
 }
 
-/// The start of an incarnation that follows one of `previous_ms`. A clock that is behind says nothing about how long that
-/// one ran, so the start jumps, by a random amount that two restores of one backup do not share.
+/// The start time of an incarnation whose predecessor started at `previous_ms`. An implausible clock does not tell how
+/// long the predecessor ran, so the start then jumps ahead. The jump is random, so that two restores of one backup
+/// differ.
 fn start_after(previous_ms: i64, now_ms: i64, random: &dyn Random) -> i64 {
     if (previous_ms.max(KEY_EPOCH_MS) + 1..CLOCK_MS_MAX).contains(&now_ms) {
         return now_ms;
@@ -116,7 +118,7 @@ fn start_after(previous_ms: i64, now_ms: i64, random: &dyn Random) -> i64 {
 }
 
 impl Incarnation {
-    /// The first of a new lineage, which the broker with this claim founds.
+    /// Founds the first incarnation of a new lineage, on the broker with this claim.
     pub fn found(
         claim: &Claim,
         founders: BTreeMap<u32, FolderId>,
@@ -128,7 +130,7 @@ impl Incarnation {
             ClaimStatus::Restored(it) => {
                 (Some(it.clone()), start_after(it.started_ms, now_ms, random))
             }
-            // Earlier releases may join such a cluster, and they know no other.
+            // Earlier releases may join such a cluster, and they only know the default incarnation.
             _ if level < FeatureLevel::V3 => return Self { founders, ..Self::default() },
             _ => (None, if now_ms < CLOCK_MS_MAX { now_ms } else { KEY_EPOCH_MS }),
         };
@@ -136,7 +138,7 @@ impl Incarnation {
         Self { id, lineage: Lineage { id, started_ms }, backup, founders, ..Self::default() }
     }
 
-    /// The one that follows when these survivors are reconfigured by force.
+    /// The successor of this incarnation after a forced reconfiguration to these survivors.
     pub fn forced(
         &self,
         survivors: BTreeMap<u32, FolderId>,
@@ -188,7 +190,8 @@ impl Incarnation {
         self.generation == 0 && self.backup.as_ref() == Some(backup)
     }
 
-    /// The same with a broker's first folder, if it is a restored incarnation that does not know the broker yet.
+    /// This incarnation with the first folders of the brokers that a claim reveals. `None` if it was not restored, or
+    /// knows them all.
     pub(crate) fn with_latecomer(&self, node: u32, claim: &Claim) -> Option<Self> {
         let backup = self.backup.as_ref().filter(|it| self.admits(it))?;
         let mut next = self.clone();
@@ -242,7 +245,7 @@ impl fmt::Display for Incarnation {
     }
 }
 
-/// Where a node belongs.
+/// A node's membership of an incarnation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum ClaimStatus {
@@ -254,7 +257,7 @@ pub enum ClaimStatus {
     Member(Incarnation),
 }
 
-/// What a node says about its incarnation in the handshake.
+/// The data folder and the incarnation that a node announces in its handshake.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     /// The id of its data folder.
@@ -264,7 +267,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Of a node or a folder of an earlier release.
+    /// The implied claim of a node or a folder of an earlier release.
     pub(crate) fn legacy() -> Self {
         Self { folder: LEGACY_FOLDER, status: ClaimStatus::Member(Incarnation::default()) }
     }

@@ -1,5 +1,5 @@
-//! The coordinator: on the leader of the metadata group it carries out the change that is under
-//! way, step by step; on every other node it waits.
+//! The coordinator executes the pending cluster change step by step. It is active only on the leader of the metadata
+//! group.
 
 #[cfg(test)]
 mod tests;
@@ -15,13 +15,13 @@ use crate::metadata::group::MetadataGroup;
 use crate::metadata::host::ReplicaHost;
 use crate::metadata::step::{Step, step};
 
-/// Carries out changes. Clones are the same.
+/// Executes cluster changes. Clones share their state.
 #[derive(Clone)]
 pub struct Coordinator {
     pub(super) group: MetadataGroup,
     pub(super) host: Arc<dyn ReplicaHost>,
     pub(super) clock: Arc<dyn Clock>,
-    /// What the next operation waits for, for people.
+    /// What the next operation waits for, as a message for operators.
     waiting: Arc<Mutex<Option<String>>>,
 }
 
@@ -32,13 +32,13 @@ impl Coordinator {
         Self { group, host, clock, waiting: Arc::default() }
     }
 
-    /// What the next operation of the change under way waits for.
+    /// What the next operation of the pending change waits for.
     #[must_use]
     pub fn waiting_for(&self) -> Option<String> {
         self.waiting.lock().clone()
     }
 
-    /// Works until the metadata group ends.
+    /// Runs until the metadata group stops.
     pub async fn run(self) {
         let mut leading = self.group.leading();
         let mut known = self.group.known().subscribe();

@@ -1,8 +1,8 @@
 //! The metadata group: the Raft group that commits each version of the cluster configuration.
 //!
-//! A proposal is a whole document. It is decided when its entry commits: taken when its version
-//! follows the version before it in the log, refused otherwise. So of two that were derived from
-//! the same version one loses, and says so to its proposer.
+//! A proposal is a whole configuration, and works as a compare-and-swap on the version. When its entry commits, it is
+//! applied if its version is above the last applied one, and rejected otherwise. So of two proposals that were derived
+//! from the same version, the later one fails with [`ProposeError::Outdated`].
 
 #[cfg(test)]
 mod tests;
@@ -25,7 +25,7 @@ use crate::metadata::known::KnownConfig;
 use crate::metadata::store::{Checkpoint, MetadataStore};
 use crate::timeouts::raft_timeouts;
 
-/// This node's replica of the group has ended, and begins anew when the node is started again; the others go on.
+/// Why this node's replica of the group has stopped. It restarts with the node; the other replicas continue.
 #[derive(Debug, thiserror::Error)]
 enum ReplicaEnded {
     /// Its state cannot be read.
@@ -34,21 +34,21 @@ enum ReplicaEnded {
     /// Its log cannot be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The replication has stopped for this reason.
+    /// Raft has stopped for this reason.
     #[error("{0}")]
     Stopped(String),
 }
 
-/// What became of a proposal that was not taken.
+/// Why a proposal failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Another node leads the metadata group, or none.
     #[error("this node is not the leader of the metadata group")]
     NotLeading,
-    /// Another document was decided meanwhile.
+    /// Another configuration was committed first.
     #[error("the cluster configuration was changed concurrently")]
     Outdated,
-    /// Nobody knows whether it was decided.
+    /// The outcome is unknown, after a leader change or a timeout.
     #[error("the metadata group lost its leader; the change may still take effect")]
     Lost,
 }
@@ -69,7 +69,7 @@ pub struct MetadataGroup {
 }
 
 impl MetadataGroup {
-    /// The replica, when it is open: requests of other nodes and news of connections go to it.
+    /// Watches the Raft replica, which exists once it is open. The network passes messages and connection events to it.
     #[must_use]
     pub fn replica(&self) -> watch::Receiver<Option<Arc<RaftReplication>>> {
         self.replica.clone()
@@ -93,7 +93,7 @@ impl MetadataGroup {
         self.leading.borrow().is_some()
     }
 
-    /// Asks for a decision on a document that was derived from the known one.
+    /// Proposes a configuration that was derived from the known one, and waits for its commit.
     ///
     /// # Errors
     /// See `ProposeError`.
@@ -108,7 +108,7 @@ impl MetadataGroup {
         tokio::time::timeout(timeout, decided).await.unwrap_or(Err(ProposeError::Lost))
     }
 
-    /// Ends the replica.
+    /// Stops the replica.
     pub fn shutdown(&self) {
         self.stop.notify_one();
     }
@@ -120,7 +120,7 @@ impl std::fmt::Debug for MetadataGroup {
     }
 }
 
-/// The replica behind a handle: a body to be run where its replication lives.
+/// The event loop behind a [`MetadataGroup`]. It runs on the same thread as its Raft replica.
 struct MetadataReplica<R> {
     replication: Arc<R>,
     wake: Arc<Notify>,
@@ -129,15 +129,15 @@ struct MetadataReplica<R> {
     store: MetadataStore,
     known: KnownConfig,
     leading: watch::Sender<Option<u64>>,
-    /// Leadership is on its way to another node.
+    /// A leadership transfer is in progress.
     handing_over: bool,
-    /// The version that the log has come to.
+    /// The version of the last applied configuration.
     applied_version: u64,
-    /// Proposals of this term that are not decided yet, in their order.
+    /// The reply channels of this term's uncommitted proposals, in log order.
     undecided: VecDeque<oneshot::Sender<Result<(), ProposeError>>>,
 }
 
-/// What a replica holds of the handle.
+/// The replica's ends of the channels of a [`MetadataGroup`].
 struct ReplicaChannels {
     proposals: mpsc::Receiver<Proposal>,
     stop: Arc<Notify>,
@@ -160,7 +160,7 @@ fn handle(known: KnownConfig) -> (MetadataGroup, ReplicaChannels) {
     (group, ReplicaChannels { proposals, stop, leading, replica })
 }
 
-/// What a node's replica of the metadata group is made of.
+/// The settings and dependencies of a node's replica of the metadata group.
 pub struct MetadataSettings {
     /// This node.
     pub node_id: u32,
@@ -168,28 +168,28 @@ pub struct MetadataSettings {
     pub stream: StreamHandle,
     /// Where the state is kept.
     pub store: MetadataStore,
-    /// What decisions are told to.
+    /// Receives each committed configuration.
     pub known: KnownConfig,
     /// The brokers that the group begins with, each with its priority; see
     /// [`RaftSettings::members`].
     pub members: BTreeMap<u64, u32>,
-    /// The group certainly exists.
+    /// The group is known to exist, so this replica must not bootstrap it.
     pub joins: bool,
-    /// The way to the other members.
+    /// The transport to the other members.
     pub peers: Arc<dyn Peers>,
-    /// When other members are given up.
+    /// Heartbeat, election and flush timeouts.
     pub timeouts: skep_broker_api::Timeouts,
-    /// Where work runs.
+    /// Starts tasks and threads.
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers.
     pub random: Arc<dyn Random>,
 }
 
 impl MetadataGroup {
-    /// Starts this node's replica, and says how to wait for its end.
+    /// Starts this node's replica, and returns its handle and its thread.
     ///
     /// # Errors
-    /// When the system has no room for another thread.
+    /// When the thread cannot be spawned.
     pub fn start(settings: MetadataSettings) -> std::io::Result<(Self, Dedicated)> {
         let tasks = settings.tasks.clone();
         let (group, ends) = handle(settings.known.clone());
@@ -266,7 +266,7 @@ impl<R: Replication> MetadataReplica<R> {
         })
     }
 
-    /// Runs until the handle says that it is enough, or the replica fails; returns why it failed.
+    /// Runs until a shutdown or a failure.
     async fn run(mut self) -> Result<(), ReplicaEnded> {
         let result = loop {
             while let Some(event) = self.replication.events().pop() {
@@ -340,7 +340,7 @@ impl<R: Replication> MetadataReplica<R> {
         Ok(())
     }
 
-    /// A document has its place in the log: it is taken, or it was derived from an older one.
+    /// Applies a committed proposal, unless it was derived from an outdated version.
     async fn decide(&mut self, entry: EntryId, batch: &[u8]) -> Result<(), ProposeError> {
         let config = match ClusterConfig::decode(batch) {
             Ok(config) => config,
@@ -350,8 +350,8 @@ impl<R: Replication> MetadataReplica<R> {
                 return Err(ProposeError::Outdated);
             }
         };
-        // A member of the first hour that has applied nothing stands at 1, a later one at 0: the
-        // first document in the log follows both.
+        // The initial configuration has version 1 and is not in the log. A replica that joined later starts at 0, and
+        // must decide as the founders do.
         if config.version <= self.applied_version.max(1) {
             return Err(ProposeError::Outdated);
         }
@@ -361,8 +361,7 @@ impl<R: Replication> MetadataReplica<R> {
         Ok(())
     }
 
-    /// Makes the state durable, so that the log before it may go. Without it (a full disk) the log
-    /// stays, and is read again.
+    /// Writes a checkpoint and compacts the log. If the write fails, as on a full disk, the log is kept for replay.
     async fn keep(&self, entry: EntryId, config: &ClusterConfig) {
         let replication = self.replication.checkpoint_meta(entry);
         let checkpoint = Checkpoint { entry, replication, config: Some(config.clone()) };

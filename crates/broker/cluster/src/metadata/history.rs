@@ -10,7 +10,7 @@ use crate::metadata::removal::Obstacle;
 pub enum ReplicaHistory {
     /// It has read the log far enough.
     Current(Inventory),
-    /// The same on a release that does not record gaps.
+    /// Like `Current`, on a release that does not record gaps.
     Legacy,
     /// It has yet to read the log that far.
     Behind(Inventory),
@@ -22,7 +22,8 @@ pub enum ReplicaHistory {
     Unreachable,
 }
 
-/// Why a replica cannot leave yet. One that `is_lost` is unreachable for its leader, too: nothing can be fetched from it.
+/// Why a replica cannot leave yet. `is_lost` says that its leader cannot reach it either, so that nothing can be
+/// fetched from it.
 pub(super) fn obstacle(
     partition: PartitionId,
     (node, leaving): (u32, &ReplicaHistory),
@@ -39,7 +40,7 @@ pub(super) fn obstacle(
         Off => return None,
         Unreachable if is_lost => return lost_obstacle(partition, node, staying),
         Current(inventory) => inventory.coverage.clone(),
-        // It may have everything.
+        // Its coverage is unknown, so assume that it is complete.
         Behind(_) | Legacy | NotReady(_) | Unreachable => Coverage::default(),
     };
     // Each broker evicts by its own disk, so one replica with the evicted instances is enough.
@@ -51,7 +52,7 @@ pub(super) fn obstacle(
             "it is fetching the database; see /actuator/view on that broker",
         )),
     };
-    // Every staying replica has to be rid of the first kind of obstacle, and one of the second kind.
+    // Every staying replica must be free of the `incomplete` obstacles, and at least one of the `unfit` ones.
     let (mut is_kept, mut incomplete, mut unfit) = (false, Vec::new(), Vec::new());
     for (other, history) in staying {
         let stuck = |reason| Obstacle::Stuck(until(*other, reason));
@@ -84,7 +85,7 @@ pub(super) fn obstacle(
     incomplete.into_iter().chain(unfit).min_by_key(|it| !matches!(it, Obstacle::Copying(_)))
 }
 
-/// The same for a replica that is down, and may have everything.
+/// Like [`obstacle`], for a replica that is down and may have the complete history.
 fn lost_obstacle(
     partition: PartitionId,
     node: u32,

@@ -11,38 +11,37 @@ use crate::metadata::history::ReplicaHistory;
 use crate::metadata::removal::BacklogReport;
 use crate::metadata::zones::Zones;
 
-/// A partition as its leader sees it.
+/// A partition's Raft membership, as its leader reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct GroupStatus {
     /// The broker that leads.
     pub leader: u32,
-    /// Those that vote; while they are being changed, those of before and after.
+    /// The voters; during joint consensus, both the old and the new ones.
     pub voters: BTreeSet<u32>,
-    /// A change of the voters has begun and not ended. When its leader was lost meanwhile it goes on
-    /// only when somebody asks for it again.
+    /// The group is in joint consensus. After a leader change it stays there until the change is requested again.
     pub is_changing: bool,
-    /// Those that only learn.
+    /// The learners.
     pub learners: BTreeSet<u32>,
-    /// Entries that the others lack; without those that have not been heard of lately.
+    /// The number of entries that each other replica lacks. Replicas that have not responded recently are absent.
     pub lag: BTreeMap<u32, u64>,
 }
 
-/// A change of the group of one partition. Doing it twice is doing it once.
+/// An idempotent change of a partition's Raft membership or leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum Reconfiguration {
-    /// Send the log to one more broker.
+    /// Add a learner.
     AddLearner(u32),
-    /// Forget a broker that does not vote.
+    /// Remove a learner.
     RemoveLearner(u32),
-    /// These vote, and no others.
+    /// Make exactly these brokers the voters.
     ChangeVoters(BTreeSet<u32>),
-    /// Hand over the leadership to this voter.
+    /// Transfer leadership to this voter.
     TransferLeader(u32),
 }
 
-/// Something could not be asked, or was not done; it may have been done all the same.
+/// A request to a node has failed. It may still have taken effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct HostError(pub String);
@@ -53,8 +52,8 @@ impl From<RpcError> for HostError {
     }
 }
 
-/// The nodes of the cluster as the coordinator needs them. Everything may be asked again: a
-/// coordinator that takes over does not know what the one before it has done.
+/// The coordinator's interface to the nodes. All calls are idempotent, because a new coordinator does not know what its
+/// predecessor has done.
 #[async_trait]
 pub trait ReplicaHost: Send + Sync {
     /// The address of a broker that is connected, member of the cluster or not.
@@ -66,9 +65,8 @@ pub trait ReplicaHost: Send + Sync {
     /// Asks the leader of a partition for its state.
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError>;
 
-    /// Lets the leader of a partition change its group. `as_of` is the version of the
-    /// configuration that asks for it: a leader that has seen a newer one refuses, so that what a
-    /// coordinator of the past still has under way does nothing.
+    /// Asks a partition's leader to change its Raft group. `as_of`, the version of the requesting configuration, is a
+    /// fencing token: a leader that has seen a newer one rejects the delayed requests of an earlier coordinator.
     async fn reconfigure(
         &self,
         as_of: u64,
@@ -95,51 +93,52 @@ pub trait ReplicaHost: Send + Sync {
         FeatureLevel::LATEST
     }
 
-    /// Tells partition 1 that there are so many partitions.
+    /// Asks partition 1 to scale up to this partition count.
     async fn scale_up(&self, partition_count: u32) -> Result<(), HostError>;
 
     /// Whether all partitions of that count have all deployments.
     async fn is_redistributed(&self, partition_count: u32) -> Result<bool, HostError>;
 
-    /// The number for a new purge. Only with `is_binding` is it confirmed by a majority of partition 1, through its log.
+    /// The id for a new purge. Only with `is_binding` is it read through the log of partition 1, so that a quorum
+    /// confirms it.
     async fn next_purge_id(&self, is_binding: bool) -> Result<u64, HostError>;
 
     /// Starts this purge unless it has started, and returns the partitions that have not confirmed it.
     async fn purge(&self, purge_id: u64) -> Result<Vec<PartitionId>, HostError>;
 }
 
-/// How a replica without data begins.
+/// How a replica without data starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaStart {
-    /// With all other members, when none of them has data; otherwise like [`ReplicaStart::Join`].
+    /// It bootstraps the group with all other members if none of them has data; otherwise like [`ReplicaStart::Join`].
     Found,
     /// As the first and only member of its partition.
     Bootstrap,
-    /// Empty, until the leader sends it what there is.
+    /// Empty, until the leader sends it the log or a snapshot.
     Join,
 }
 
 /// The replicas that run on a node.
 #[async_trait]
 pub trait LocalReplicas: Send + Sync {
-    /// Which they are; not the metadata group.
+    /// The partitions with a running replica, without the metadata group.
     fn running(&self) -> BTreeSet<PartitionId>;
 
-    /// Starts one.
+    /// Starts a replica.
     async fn start(&self, partition: PartitionId, start: ReplicaStart) -> Result<(), HostError>;
 
-    /// Ends one and removes its data.
+    /// Stops a replica and deletes its data.
     async fn remove(&self, partition: PartitionId) -> Result<(), HostError>;
 }
 
-/// How a node's replica of a partition, or of the metadata group, begins when it has no data.
+/// How a node's replica of a partition, or of the metadata group, starts when it has no data.
 #[must_use]
 pub fn start_of(config: &ClusterConfig, partition: PartitionId, member: &Member) -> ReplicaStart {
     match member.state {
         MemberState::Bootstrapping => ReplicaStart::Bootstrap,
         MemberState::Joining => ReplicaStart::Join,
-        // Partitions of the first start may never have begun; later ones have, before their
-        // replicas became active.
+        // An initial partition may never have been bootstrapped. One that was added later was, before its replicas
+        // became active.
         MemberState::Active | MemberState::Leaving if partition <= config.message_partitions => {
             ReplicaStart::Found
         }
@@ -147,18 +146,18 @@ pub fn start_of(config: &ClusterConfig, partition: PartitionId, member: &Member)
     }
 }
 
-/// The replicas that a configuration gives to a node, and how each begins.
+/// The replicas that a configuration assigns to a node, and how each starts.
 #[must_use]
 pub fn replicas_of(config: &ClusterConfig, node: u32) -> BTreeMap<PartitionId, ReplicaStart> {
     let replicas = config.partitions_of(node);
     replicas.map(|(id, member)| (id, start_of(config, id, member))).collect()
 }
 
-/// Makes the replicas of a node those that the configuration gives it. To be called with every
-/// newer configuration, and again after a failure.
+/// Starts and removes local replicas until they match the configuration. Call it with every newer configuration, and
+/// again after a failure.
 ///
 /// # Errors
-/// The first thing that could not be done; the rest is done.
+/// The first failure. The remaining replicas are still handled.
 pub async fn follow(
     config: &ClusterConfig,
     node: u32,

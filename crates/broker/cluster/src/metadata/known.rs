@@ -8,24 +8,23 @@ use skep_env::watch;
 
 use crate::metadata::store::MetadataStore;
 
-/// Holds the newest document and tells who waits for newer ones. Clones are the same.
+/// Holds the newest configuration, and notifies subscribers of newer ones. Clones share their state.
 #[derive(Clone)]
 pub struct KnownConfig {
     sender: watch::Sender<Option<Arc<ClusterConfig>>>,
-    /// One writer at a time: links and the metadata group learn the same document at once, and a
-    /// file is replaced by way of another one.
+    /// The lock serialises writers: links and the metadata group may learn the same version at once, and would share
+    /// one temporary file.
     store: Arc<Mutex<Option<MetadataStore>>>,
 }
 
 impl KnownConfig {
-    /// Nothing is known yet. Without a store (gateways) what is learned ends with the process.
+    /// Starts without a configuration. A gateway passes no store, and keeps it only in memory.
     #[must_use]
     pub fn new(store: Option<MetadataStore>) -> Self {
         Self { sender: watch::Sender::new(None), store: Arc::new(Mutex::new(store)) }
     }
 
-    /// Takes a document that was decided, when it is newer than the one that is known; says whether
-    /// it was.
+    /// Adopts a committed configuration if it is newer than the known one, and returns whether it was.
     pub fn learn(&self, config: Arc<ClusterConfig>) -> bool {
         let version = config.version;
         let is_newer = |known: &Option<Arc<ClusterConfig>>| {
@@ -38,7 +37,7 @@ impl KnownConfig {
         if let Some(store) = &*store
             && let Err(error) = store.remember(&config)
         {
-            // Others know it: after a restart it is learned again.
+            // Not fatal: after a restart, this node learns it from the others again.
             tracing::warn!(%error, version, "the cluster configuration could not be stored");
         }
         self.sender.send_if_modified(|known| {
@@ -50,7 +49,7 @@ impl KnownConfig {
         })
     }
 
-    /// Replaces the document, whatever its version: the node has entered another incarnation.
+    /// Replaces the configuration regardless of its version, when the node enters another incarnation.
     pub(crate) fn replace(&self, config: Option<ClusterConfig>) -> std::io::Result<()> {
         let store = self.store.lock();
         if let (Some(store), Some(config)) = (&*store, &config) {
@@ -60,13 +59,13 @@ impl KnownConfig {
         Ok(())
     }
 
-    /// The newest document.
+    /// The newest configuration.
     #[must_use]
     pub fn current(&self) -> Option<Arc<ClusterConfig>> {
         self.sender.borrow().clone()
     }
 
-    /// The newest document and those to come.
+    /// Watches the newest configuration.
     #[must_use]
     pub fn subscribe(&self) -> watch::Receiver<Option<Arc<ClusterConfig>>> {
         self.sender.subscribe()

@@ -17,17 +17,17 @@ use crate::metadata::removal::repeats_pending;
 use crate::metadata::step::first_choice;
 use crate::metadata::{transition, view};
 
-/// Attempts to decide on a change when others decide at the same time.
+/// Attempts to commit a change that conflicts with concurrent ones.
 const ATTEMPTS_MAX: usize = 5;
 
 const FORCE_NEEDS_LEVEL: &str = "force=true gives up no data below feature level 3; finish the upgrade first \
                                  (see /actuator/upgrade), or start the broker that has the data";
 
 impl Coordinator {
-    /// Answers a request, when this node coordinates.
+    /// Handles a management request.
     ///
     /// # Errors
-    /// Why it is not done.
+    /// When this node is not the coordinator, or the request is refused.
     pub async fn manage(&self, request: ManageRequest) -> ManageResult {
         if !self.group.is_leading() {
             return Err(Refusal::unavailable(
@@ -108,7 +108,7 @@ impl Coordinator {
     }
 
     async fn purge(&self, dry_run: bool) -> ManageResult {
-        // The number is read after the configuration, so a purge that ends in between makes the proposal outdated.
+        // The purge id is read after the configuration, so a purge that ends in between makes the proposal outdated.
         let config = self.config()?;
         check_idle(&config)?;
         let purge_id = self.host.next_purge_id(!dry_run).await.map_err(|error| {
@@ -129,7 +129,7 @@ impl Coordinator {
         }
     }
 
-    /// Decides on what `next` makes of the configuration; makes it again when that has changed.
+    /// Commits `next` of the current configuration, and retries if that changes concurrently.
     async fn decide(
         &self,
         mut next: impl FnMut(&ClusterConfig) -> Result<ClusterConfig, Refusal> + Send,

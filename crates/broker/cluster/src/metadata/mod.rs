@@ -1,10 +1,10 @@
 //! Replicates and changes the cluster configuration.
 //!
-//! [`ClusterConfig`] is the document; [`plan`] makes operations of a wish; the metadata group
-//! ([`MetadataGroup`]) replicates the document as partition 0; the [`Coordinator`] on its leader
-//! carries the operations out; every node makes its replicas what the document says ([`follow`]).
+//! [`plan`] turns a requested change of the `ClusterConfig` into operations. The [`MetadataGroup`] replicates the
+//! configuration as partition 0, and the [`Coordinator`] on its leader executes the operations. Every node then starts
+//! and removes replicas to match the configuration ([`reconcile_replicas`]).
 //!
-//! Why it is so: `docs/adr/0009-metadata-group.md`.
+//! See `docs/adr/0009-metadata-group.md` for the reasons.
 
 mod coordinator;
 #[cfg(test)]

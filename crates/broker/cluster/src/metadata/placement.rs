@@ -1,8 +1,8 @@
 //! Replica placement.
 //!
-//! A new cluster is filled round robin. Later the placement follows the brokers with as few moves
-//! as the balance allows: each partition on distinct brokers, the numbers of replicas and of first
-//! choices as leader ("primaries") of any two brokers at most one apart. With zones, see `spread`.
+//! A new cluster is filled round-robin. Later changes move as few replicas as the balance allows. Each partition is on
+//! distinct brokers, and any two brokers differ by at most one in their numbers of replicas and of preferred leaders.
+//! With zones, see `spread`.
 
 mod spread;
 #[cfg(test)]
@@ -39,7 +39,7 @@ struct Draft {
 }
 
 impl Draft {
-    /// What of the current placement is on brokers that stay.
+    /// Starts from the current placement, without the brokers that leave.
     fn new(current: &Placement, nodes: &[u32], partitions: u32) -> Self {
         let mut loads: BTreeMap<u32, usize> = nodes.iter().map(|node| (*node, 0)).collect();
         let mut placement = Placement::new();
@@ -58,7 +58,7 @@ impl Draft {
         self.loads.get(&node).copied().unwrap_or(0)
     }
 
-    /// Takes replicas that are too many from the brokers that have most.
+    /// Removes surplus replicas from the most loaded brokers.
     fn trim(&mut self, replicas: usize) {
         let partitions: Vec<PartitionId> = self.placement.keys().copied().collect();
         for partition in partitions {
@@ -73,12 +73,11 @@ impl Draft {
         if members.len() <= replicas {
             return None;
         }
-        // Of brokers with as many the one with the lowest priority goes.
+        // On a tie, the replica with the lowest priority is removed.
         members.iter().copied().max_by_key(|node| self.load(*node))
     }
 
-    /// Gives each partition the replicas that it lacks, on the brokers that have least. The
-    /// partition that goes first has the next broker after its primary's, as round robin has.
+    /// Adds the missing replicas of each partition on the least loaded brokers. Ties go to the lowest broker id.
     fn fill(&mut self, replicas: usize) {
         let partitions: Vec<PartitionId> = self.placement.keys().copied().collect();
         for partition in partitions {
@@ -129,8 +128,8 @@ impl Draft {
         }
     }
 
-    /// Levels how often each broker stands at this place of the priorities, by exchanges between
-    /// this place and the lower ones. With replicas level, firsts can always be level.
+    /// Balances how often each broker has this rank in the priority order, by swaps with lower ranks. If the replica
+    /// counts are balanced, the first rank can always be balanced too.
     fn rank(&mut self, place: usize) {
         loop {
             let mut counts: BTreeMap<u32, usize> =
@@ -145,8 +144,8 @@ impl Draft {
         }
     }
 
-    /// The shortest chain of promotions that takes one from a broker that has it at least two times
-    /// more often than the one where the chain ends.
+    /// The shortest chain of promotions that moves this rank from one broker to another that has it at least two times
+    /// fewer.
     fn exchange_path(
         &self,
         place: usize,
@@ -156,7 +155,7 @@ impl Draft {
         sources.sort_by_key(|node| std::cmp::Reverse(counts.get(node).copied()));
         for source in sources {
             let most = counts.get(&source).copied().unwrap_or(0);
-            // Who was reached, through which partition and from whom.
+            // Breadth-first search: each broker that was reached, with the partition and the broker that led to it.
             let mut reached: BTreeMap<u32, (PartitionId, u32)> = BTreeMap::new();
             let mut open = VecDeque::from([source]);
             while let Some(node) = open.pop_front() {
@@ -179,7 +178,7 @@ impl Draft {
         None
     }
 
-    /// Puts a broker at this place; those between move down.
+    /// Moves a broker up to this rank; those in between move down.
     fn promote(&mut self, partition: PartitionId, place: usize, node: u32) {
         let Some(members) = self.placement.get_mut(&partition) else { return };
         members.retain(|member| *member != node);

@@ -1,8 +1,7 @@
 //! The planner: turns a requested topology change into an ordered list of operations.
 //!
-//! Pure: the current configuration and the wish in, the operations and the configuration that they
-//! lead to out, or a refusal. Replicas join before others leave, so that no partition ever has
-//! fewer than it had or shall have; brokers come first and go last.
+//! Pure: it returns the operations and the resulting configuration, or a refusal. Replicas join before others leave, so
+//! a partition never has fewer than both its old and its new number. Brokers are added first and removed last.
 
 #[cfg(test)]
 mod tests;
@@ -19,20 +18,20 @@ use crate::metadata::placement::Spread;
 use crate::metadata::transition;
 use crate::metadata::zones::Zones;
 
-/// The way to what is wanted.
+/// A planned cluster change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// What is to be done, in this order.
+    /// The operations, in order.
     pub operations: Vec<Operation>,
-    /// The configuration when it is done.
+    /// The configuration after the last operation.
     pub expected: ClusterConfig,
 }
 
 /// Plans a change.
 ///
 /// # Errors
-/// Conflict while another change is under way; invalid when no such cluster can be; unavailable while
-/// the zone of a broker is unknown.
+/// Conflict while another change is pending; invalid if the requested topology is impossible; unavailable while the
+/// zone of a broker is unknown.
 pub fn plan(
     config: &ClusterConfig,
     wanted: &TopologyChange,
@@ -62,7 +61,7 @@ pub fn plan_purge(config: &ClusterConfig, purge_id: u64) -> Plan {
     Plan { operations: vec![Operation::Purge { purge_id }], expected: config.clone() }
 }
 
-/// Refuses while a change is under way.
+/// Fails while a change is pending.
 pub(super) fn check_idle(config: &ClusterConfig) -> Result<(), Refusal> {
     let Some(change) = &config.pending else { return Ok(()) };
     Err(Refusal::conflict(format!(
@@ -71,7 +70,7 @@ pub(super) fn check_idle(config: &ClusterConfig) -> Result<(), Refusal> {
     )))
 }
 
-/// The sizes that are wanted.
+/// The requested brokers, partition count and replication factor.
 struct Shape {
     brokers: BTreeSet<u32>,
     partition_count: u32,
@@ -126,7 +125,7 @@ impl Shape {
         Ok(operations)
     }
 
-    /// New partitions: they begin, get their replicas, learn the deployments, then requests.
+    /// Plans the new partitions: bootstrap, add replicas, distribute the deployments, then route requests to them.
     fn grow(&self, config: &ClusterConfig, target: &Placement, operations: &mut Vec<Operation>) {
         for (&partition_id, members) in target.range(config.partition_count + 1..) {
             for (&broker_id, priority) in members.iter().zip(priorities(members.len())) {
@@ -144,12 +143,12 @@ impl Shape {
     }
 }
 
-/// Priorities of so many members, the first has the highest.
+/// Descending priorities for this many members.
 fn priorities(members: usize) -> impl Iterator<Item = u32> {
     (1..=u32::try_from(members).unwrap_or(u32::MAX)).rev()
 }
 
-/// Brings one partition onto these brokers, highest priority first.
+/// Plans the operations that move one partition to these brokers, which are in descending priority.
 fn follow(
     config: &ClusterConfig,
     partition_id: PartitionId,
@@ -177,7 +176,7 @@ fn follow(
     }
 }
 
-/// The metadata group stays where it is as far as that is possible, and is as large as it may be.
+/// Plans the metadata group's membership: it keeps its current members where possible, and grows to its full size.
 fn follow_metadata(
     config: &ClusterConfig,
     nodes: &[u32],

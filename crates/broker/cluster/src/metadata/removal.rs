@@ -1,7 +1,7 @@
 //! The rule that a replica does not leave with the only copy of history or of unexported records (ADR 42).
 //!
-//! A forced change still waits for a copy that is under way. It gives up only what cannot be copied, and records that
-//! in the configuration before the replica leaves.
+//! A forced change still waits for a copy that is in progress. It abandons only data that cannot be copied, and records
+//! that in the configuration before the replica leaves.
 
 use std::collections::BTreeSet;
 
@@ -35,11 +35,11 @@ pub struct BacklogReport {
     pub position: u64,
 }
 
-/// What the guard decides.
+/// Whether a replica may leave.
 pub(super) enum Verdict {
     Leave,
     Wait(String),
-    /// The replica may leave once this configuration is decided.
+    /// The replica may leave once this configuration, which records the abandoned data, is committed.
     GiveUp(Box<ClusterConfig>),
 }
 
@@ -128,7 +128,7 @@ async fn history_obstacle(
     history::obstacle(partition, (node, &leaving), is_lost, &staying)
 }
 
-/// Whether a request asks for the outcome of the change that is under way. With force, it then forces that change.
+/// Whether a request has the same outcome as the pending change. With `force`, it then forces that change.
 pub(super) fn repeats_pending(config: &ClusterConfig, wanted: &TopologyChange) -> bool {
     let Some(change) = &config.pending else { return false };
     if !change.pending.iter().any(|it| matches!(it, Operation::PartitionLeave { .. })) {

@@ -1,9 +1,8 @@
 //! Executes one step of the pending cluster change.
 //!
-//! A step looks at the configuration and at the cluster and does the next thing, which may have
-//! been done before: every operation is a state to be reached, not an action. First the document
-//! says that an operation has begun, then it has effects, then the document says that it is done;
-//! so whoever takes over in between, or does everything twice, ends in the same place.
+//! A step compares the configuration with the cluster and takes the next action. Steps are idempotent, because each
+//! operation describes a target state. The configuration records that an operation has begun before it has any effect,
+//! and that it is complete afterwards. So a new coordinator can resume at any point, and a repeated step does no harm.
 
 use std::collections::BTreeSet;
 
@@ -16,16 +15,16 @@ use crate::metadata::removal::Verdict;
 use crate::metadata::transition::OperationOutcome;
 use crate::metadata::{removal, transition};
 
-/// What a step came to.
+/// The result of a step.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// This configuration is to be decided next.
+    /// Commit this configuration next.
     Propose(Box<ClusterConfig>),
-    /// Not yet; look again.
+    /// Retry later, for this reason.
     Wait(String),
 }
 
-/// Does the next thing; nothing is to be done without a change under way.
+/// Executes the next step; `None` without a pending change.
 pub(crate) async fn step(
     config: &ClusterConfig,
     host: &dyn ReplicaHost,
@@ -47,7 +46,7 @@ pub(crate) async fn step(
     })
 }
 
-/// The document has to tell of it before it has effects.
+/// Whether the configuration must record the start of this operation before it has effects.
 fn has_beginning(operation: &Operation) -> bool {
     matches!(
         operation,
@@ -60,12 +59,12 @@ fn has_beginning(operation: &Operation) -> bool {
 
 enum Reached {
     Done(OperationOutcome),
-    /// It continues when this configuration is decided.
+    /// The operation continues once this configuration is committed.
     Next(Box<ClusterConfig>),
     NotYet(String),
 }
 
-/// A removal that has begun cannot be cancelled, so one that would lose data waits before that.
+/// Marks an operation as begun. A begun removal cannot be cancelled, so one that would lose data waits before that.
 async fn begin(
     config: &ClusterConfig,
     operation: &Operation,
@@ -80,7 +79,7 @@ async fn begin(
     Ok(Reached::Next(Box::new(transition::begin(config))))
 }
 
-/// What has to happen before a replica may leave with its data.
+/// Checks that a replica may leave without losing data. Returns what has to happen first, if anything.
 async fn guard(
     config: &ClusterConfig,
     partition: PartitionId,
@@ -159,8 +158,8 @@ async fn reconfigure(
     host.reconfigure(config.version, partition, &change).await
 }
 
-/// Ends a change of the voters that stopped half-way. All that may vote at that time shall vote:
-/// whoever shall not leaves by an operation of its own.
+/// Completes a membership change that was interrupted in joint consensus. Both the old and the new voters remain; a
+/// separate operation removes any that should leave.
 async fn go_on(
     config: &ClusterConfig,
     partition: PartitionId,
@@ -257,13 +256,13 @@ async fn leave(
     not_yet(format!("removing broker {node} from the voters of partition {partition}"))
 }
 
-/// Has all that matters.
+/// Whether a replica is the leader, or lags it by at most `LEARNER_LAG_MAX` entries.
 pub(crate) fn is_current(status: &GroupStatus, node: u32) -> bool {
     node == status.leader
         || status.lag.get(&node).is_some_and(|lag| *lag <= skep_env::knob!(LEARNER_LAG_MAX))
 }
 
-/// The voter that should lead: of those that are up to date the one with the highest priority.
+/// The preferred leader: the caught-up voter with the highest priority, other than `except`.
 pub(crate) fn first_choice(
     config: &ClusterConfig,
     partition: PartitionId,

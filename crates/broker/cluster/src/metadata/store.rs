@@ -18,11 +18,11 @@ use crate::limits::CLUSTER_CONFIG_BYTES_MAX;
 /// The state of a replica of the metadata group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checkpoint {
-    /// As of this entry.
+    /// The last entry that it reflects.
     pub(crate) entry: EntryId,
-    /// What the replication wants to keep.
+    /// Raft's metadata.
     pub(crate) replication: Vec<u8>,
-    /// The document, when any was decided.
+    /// The configuration, once one has been committed.
     pub(crate) config: Option<ClusterConfig>,
 }
 
@@ -39,7 +39,7 @@ struct StoredCheckpoint {
 impl Checkpoint {
     fn encode(&self) -> io::Result<Vec<u8>> {
         let config = self.config.as_ref().map(serde_json::to_value).transpose()?;
-        // The replication's part is JSON text; anything else would be refused by its reader.
+        // Raft's metadata is JSON, so it is valid UTF-8.
         let replication = String::from_utf8(self.replication.clone()).map_err(io::Error::other)?;
         let EntryId { term, index } = self.entry;
         Ok(serde_json::to_vec(&StoredCheckpoint { term, index, replication, config })?)
@@ -56,20 +56,20 @@ impl Checkpoint {
     }
 }
 
-/// The folder with both files.
+/// The folder with the newest known configuration and the checkpoint.
 #[derive(Clone)]
 pub struct MetadataStore {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
-    /// Name of the file with the state of the replica.
+    /// The file name of the checkpoint.
     checkpoint: String,
-    /// What another replica has sent and is not installed.
+    /// A snapshot that was received and is not installed yet.
     received: Arc<Mutex<Option<Checkpoint>>>,
 }
 
 impl MetadataStore {
-    /// The store in this folder, which is made if needed. `slot` tells the lives of the replica apart:
-    /// one that begins anew does not find the state of the one before.
+    /// Opens the store, and creates the folder if needed. `slot` names the checkpoint, so that a replica that is added
+    /// again does not find the state of its predecessor.
     ///
     /// # Errors
     /// When the disk fails.
@@ -79,17 +79,17 @@ impl MetadataStore {
         Ok(Self { disk, folder, checkpoint, received: Arc::default() })
     }
 
-    /// The newest document that was stored, if any.
+    /// The newest stored configuration, if any.
     ///
     /// # Errors
-    /// When the disk fails, or the document is of another release.
+    /// When the disk fails, or this release cannot read the configuration.
     pub fn known(&self) -> io::Result<Option<ClusterConfig>> {
         let known = stored_config(&*self.disk, &self.folder)?;
         let applied = self.checkpoint()?.and_then(|checkpoint| checkpoint.config);
         Ok([known, applied].into_iter().flatten().max_by_key(|config| config.version))
     }
 
-    /// Remembers a document.
+    /// Stores the newest known configuration.
     ///
     /// # Errors
     /// When the disk fails.
@@ -128,7 +128,7 @@ impl SnapshotStore for MetadataStore {
     }
 }
 
-/// A state that another replica sends.
+/// A snapshot that is being received.
 struct Receiving {
     bytes: Vec<u8>,
     received: Arc<Mutex<Option<Checkpoint>>>,

@@ -1,7 +1,7 @@
 //! State transitions of a cluster change.
 //!
-//! How operations change the configuration: what is written before an operation has effects, what
-//! when it is done, and what remains to be done when a change is cancelled. Pure.
+//! Pure functions that give the configuration before an operation has effects, after it is complete, and after a change
+//! is cancelled.
 
 use skep_broker_api::{
     BrokerEntry, Change, ChangeStatus, ClusterConfig, CompletedOperation, FinishedChange, Member,
@@ -9,14 +9,14 @@ use skep_broker_api::{
 };
 use skep_protocol::PartitionId;
 
-/// What an operation found out that the configuration has to remember.
+/// The result of an operation, which the configuration records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OperationOutcome {
     /// The address of the broker that was added.
     pub(super) address: Option<String>,
 }
 
-/// Takes up a change. One without operations ends at once.
+/// Starts a change. One without operations completes at once.
 #[must_use]
 pub(super) fn start(
     config: &ClusterConfig,
@@ -37,7 +37,7 @@ pub(super) fn start(
     next
 }
 
-/// The next operation is about to have effects: the configuration that says so.
+/// Marks the next operation as begun.
 #[must_use]
 pub(super) fn begin(config: &ClusterConfig) -> ClusterConfig {
     let mut next = config.next();
@@ -65,7 +65,7 @@ pub(super) fn begin(config: &ClusterConfig) -> ClusterConfig {
     next
 }
 
-/// The next operation is done: the configuration after it.
+/// Marks the next operation as complete, and applies it.
 #[must_use]
 pub(super) fn complete(
     config: &ClusterConfig,
@@ -101,11 +101,11 @@ fn finish_if_done(config: &mut ClusterConfig, now_ms: i64) {
     });
 }
 
-/// Cancels the change that is under way. What was begun is undone or finished, whichever is sure;
-/// what is complete stays, and is a whole configuration.
+/// Cancels the pending change. A begun join is undone, a begun removal is finished, and unused new partitions are
+/// discarded. Completed operations stay, and leave a valid configuration.
 ///
 /// # Errors
-/// Not found when no such change is under way; conflict when it cannot be taken back any more.
+/// Not found if this change is not pending; conflict if it can no longer be cancelled.
 pub(super) fn cancel(
     config: &ClusterConfig,
     id: u64,
@@ -145,7 +145,7 @@ pub(super) fn cancel(
         Some(leave @ Operation::PartitionLeave { .. }) => undo.push(leave.clone()),
         _ => {}
     }
-    // Highest first, so that the numbers stay without gaps.
+    // Highest first, so that the partition ids stay contiguous.
     let unused = config.partitions.keys().rev().filter(|id| **id > config.partition_count);
     undo.extend(unused.map(|&partition_id| Operation::PartitionDiscard { partition_id }));
     let mut next = config.next();
@@ -158,7 +158,7 @@ pub(super) fn cancel(
     Ok(next)
 }
 
-/// The configuration when all these operations are done.
+/// The configuration after all these operations.
 pub(super) fn expected(config: &ClusterConfig, operations: &[Operation]) -> ClusterConfig {
     let mut expected = config.clone();
     for operation in operations {
@@ -201,7 +201,7 @@ fn apply(config: &mut ClusterConfig, operation: &Operation, finding: &OperationO
     }
 }
 
-/// Sets a replica's state, and its priority when one is given; the order is that of priorities.
+/// Adds or updates a member, and keeps the members sorted by descending priority.
 fn place(
     config: &mut ClusterConfig,
     partition: PartitionId,

@@ -6,7 +6,7 @@ use skep_env::rfc3339;
 
 use crate::metadata::planner::Plan;
 
-/// The whole cluster.
+/// The configuration and the progress of its change.
 pub fn cluster_view(config: &ClusterConfig, waiting_for: Option<&str>) -> Value {
     let mut view = json!({
         "version": config.version,
@@ -38,7 +38,7 @@ pub fn cluster_view(config: &ClusterConfig, waiting_for: Option<&str>) -> Value 
     view
 }
 
-/// The brokers and what each of them holds.
+/// The brokers and their replicas.
 fn brokers(config: &ClusterConfig) -> Value {
     let of = |(&node, entry): (&u32, &skep_broker_api::BrokerEntry)| {
         let partitions: Vec<Value> = config
@@ -96,7 +96,7 @@ fn operations(operations: &[Operation]) -> Value {
     json!(operations)
 }
 
-/// What a change will do.
+/// The response to a change request: the planned operations, and the topology before and after.
 pub fn planned_view(config: &ClusterConfig, plan: &Plan, change_id: u64) -> Value {
     json!({
         "changeId": change_id,
@@ -106,7 +106,7 @@ pub fn planned_view(config: &ClusterConfig, plan: &Plan, change_id: u64) -> Valu
     })
 }
 
-/// How far a change is; none when there never was such a change.
+/// The progress of a change; `None` if it never existed.
 pub fn change_view(config: &ClusterConfig, id: u64, waiting_for: Option<&str>) -> Option<Value> {
     let mut view = progress(config, id, waiting_for)?;
     let given_up: Vec<_> = config.given_up.iter().filter(|it| it.change_id == id).collect();

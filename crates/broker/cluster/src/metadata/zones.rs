@@ -16,7 +16,8 @@ use skep_protocol::PartitionId;
 
 use crate::metadata::placement::Spread;
 
-/// What each broker named in its last handshake. A broker without an entry has never connected to this node.
+/// The zone that each broker announced in its last handshake. A broker without an entry has never connected to this
+/// node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Zones(pub BTreeMap<u32, Option<Zone>>);
 
@@ -31,7 +32,7 @@ impl Zones {
         self.0.values().any(Option::is_some)
     }
 
-    /// Refuses to place replicas on a broker that may be in any zone.
+    /// Refuses to place replicas on a broker whose zone is unknown.
     pub(super) fn check_known(&self, nodes: &[u32]) -> Result<(), Refusal> {
         let unknown: Vec<_> = nodes.iter().filter(|node| !self.0.contains_key(node)).collect();
         if unknown.is_empty() || !self.are_used() {
@@ -58,7 +59,7 @@ impl Zones {
         zones.into_iter().map(partitions_of).collect()
     }
 
-    /// What an operator should know about the placement, each with its remedy.
+    /// Warnings about the placement, each with its remedy.
     pub fn warnings(&self, config: &ClusterConfig) -> Vec<String> {
         let critical = self.critical(config);
         if critical.is_empty() {

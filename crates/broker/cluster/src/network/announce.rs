@@ -14,8 +14,8 @@ use crate::network::link::Link;
 use crate::network::node::Cluster;
 use crate::network::view::Leaders;
 
-/// Tells the roles of this node whenever they change, and now and then. A broker also repeats the configuration to those
-/// that have not shown that they have it: who has lost it would not know the cluster as long as the link lives.
+/// Broadcasts this node's status on every change, and periodically. A broker also resends the configuration to peers
+/// that have not acknowledged it: otherwise a lost frame would leave them without it for the life of the link.
 pub(super) async fn tell_status(cluster: Arc<Cluster>) {
     let mut config_due = Instant::now();
     loop {
@@ -45,7 +45,7 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
     }
 }
 
-/// Hands on every newer configuration to all nodes. To those that have it already, this acknowledges it.
+/// Broadcasts every newer configuration. For peers that have it already, this is the acknowledgement.
 pub(super) async fn tell_config(cluster: Arc<Cluster>) {
     let mut configs = cluster.parts.known.subscribe();
     while configs.changed().await.is_ok() {
@@ -56,7 +56,7 @@ pub(super) async fn tell_config(cluster: Arc<Cluster>) {
     }
 }
 
-/// Repeats what brokers need to know of clients here, as long as this node runs.
+/// Periodically resends this node's job streams and long polls to the brokers.
 pub(super) async fn repeat(cluster: Arc<Cluster>) {
     loop {
         tokio::time::sleep(REPEAT_INTERVAL).await;
@@ -67,13 +67,11 @@ pub(super) async fn repeat(cluster: Arc<Cluster>) {
     }
 }
 
-/// The configuration on its way to another node.
 pub(super) fn config_frame(config: &ClusterConfig) -> Frame {
     Frame::Config { version: config.version, document: config.encode().into() }
 }
 
-/// Lets the partitions of this node know which others can be reached now: what those have not answered
-/// is sent again at once.
+/// Notifies the local partitions of changed leaders, so that they resend unacknowledged commands at once.
 fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
     let partitions: BTreeSet<_> = before.keys().chain(now.keys()).copied().collect();
     for partition in partitions {
@@ -94,8 +92,8 @@ fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
     }
 }
 
-/// Lets waiting polls ask again when a partition has a new leader: what became available before it
-/// led was announced to nobody.
+/// Wakes the long polls when a partition's leader changes, because jobs that became available before its term were not
+/// announced. Also notifies the local partitions.
 pub(super) async fn watch_leaders(cluster: Arc<Cluster>) {
     let mut leaders = cluster.view.leaders();
     let mut known = leaders.borrow().clone();
@@ -107,7 +105,7 @@ pub(super) async fn watch_leaders(cluster: Arc<Cluster>) {
     }
 }
 
-/// Tells all brokers of the streams that clients open here.
+/// Registers this node's job streams on all brokers.
 pub(super) struct StreamAnnouncer(pub(super) Weak<Cluster>);
 
 impl StreamListener for StreamAnnouncer {
@@ -125,7 +123,8 @@ impl StreamListener for StreamAnnouncer {
     }
 }
 
-/// Whether a broker knows all that a stream wants. One that does not pushes nothing to it: polls find its jobs.
+/// Whether a broker's protocol version supports a stream's parameters. If not, it pushes nothing to the stream, and
+/// polls find its jobs.
 pub(super) fn can_serve(link: &Link, spec: &JobStreamSpec) -> bool {
     (!spec.with_lease || link.peer.protocol >= PROTOCOL_VERSION_OF_LEASES)
         && (!spec.is_restricted() || link.peer.protocol >= PROTOCOL_VERSION_OF_RIGHTS)
@@ -140,8 +139,8 @@ impl Cluster {
         }
     }
 
-    /// Somebody on this node waits for jobs of a type: the others tell when there are some. Called after
-    /// the wait is registered here, and before partitions are asked, so that nothing falls between.
+    /// Subscribes to a job type on all brokers. Call it after subscribing locally and before querying the partitions,
+    /// so that no job is missed.
     pub fn ask_for_jobs(&self, job_type: &str) {
         for link in self.links() {
             link.ask_for(job_type);

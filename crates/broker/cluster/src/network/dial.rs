@@ -1,9 +1,8 @@
 //! Outbound connections.
 //!
-//! Nodes that this one dials: brokers dial those with higher numbers and introduce themselves to the
-//! others; gateways dial all, and so does a broker that was removed, whom the others do not dial any
-//! more and whose clients may still be there. A broker that missed its removal finds out by dialling one whose
-//! configuration is newer and who does not dial back.
+//! A broker dials the brokers with higher ids, and only introduces itself to the others, which then dial it. A gateway
+//! dials all brokers. So does a removed broker: the others no longer dial it, but it may still have clients. A broker
+//! that missed its removal detects it when a peer with a newer configuration does not dial back.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +18,7 @@ use crate::network::handshake::{HandshakeError, confirm, introduce};
 use crate::network::metrics::REFUSED;
 use crate::network::node::Cluster;
 
-/// Keeps a dialler for every broker of the configuration, and for every address that was told.
+/// Runs a dialler for every broker of the configuration, and for every contact address.
 pub(super) async fn dial_all(cluster: Arc<Cluster>, contacts: Vec<String>) {
     for contact in contacts {
         let dialling = cluster.clone();
@@ -53,7 +52,7 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
     // Failed attempts select the next address.
     let mut turn = 0_usize;
     let is_known = |config: &Option<Arc<skep_broker_api::ClusterConfig>>| {
-        // A gateway has none while it changes its incarnation.
+        // A gateway has no configuration while it changes its incarnation.
         config.as_ref().is_none_or(|config| config.brokers.contains_key(&id))
     };
     while is_known(&cluster.config()) {
@@ -66,7 +65,7 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
             let purpose = purpose(cluster.parts.name, is_dialled, id);
             let result = attempt(&cluster, address, Some(id), purpose).await;
             let result = result.map_err(|error| match error {
-                // One of two addresses is outdated, and anybody may be there by now.
+                // One of the two addresses is outdated, and any node may have it by now, so a rejection is not fatal.
                 HandshakeError::Refused(refusal) if addresses.len() > 1 => {
                     HandshakeError::Refused(HandshakeRejection { fatal: false, ..refusal })
                 }
@@ -90,7 +89,7 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
     }
 }
 
-/// Keeps a link to whoever is at an address.
+/// Keeps a link to whichever node is at an address.
 async fn keep_contact(cluster: Arc<Cluster>, address: String) {
     let mut attempts = Backoff::default();
     let mut known = None;
@@ -109,7 +108,7 @@ async fn keep_contact(cluster: Arc<Cluster>, address: String) {
     }
 }
 
-/// One attempt. When it succeeds the link, if it is this side that dials, has lived and broken.
+/// One connection attempt. If it establishes a link, it returns only after that link has closed.
 async fn attempt(
     cluster: &Arc<Cluster>,
     address: &str,
@@ -129,7 +128,7 @@ async fn attempt(
         return Err(cut());
     }
     cluster.meet(&mine, &theirs, expected.is_some()).map_err(HandshakeError::Apart)?;
-    // It is the other node that has to stop.
+    // Not fatal for this node: it is the peer that has to stop.
     let refused = |refusal| HandshakeError::Refused(HandshakeRejection { fatal: false, ..refusal });
     cluster.admit_level(&theirs).map_err(refused)?;
     if purpose == Purpose::Introduction || cluster.link(name).is_some() {
@@ -154,13 +153,13 @@ fn cut() -> HandshakeError {
     HandshakeError::Away("blocked by an injected fault".to_owned())
 }
 
-/// Whether this is a node that others dial: a broker of the configuration, as far as it is known.
+/// Whether other brokers dial this node: it is a broker, and not known to be removed.
 fn is_dialled(cluster: &Cluster) -> bool {
     let Some(mine) = cluster.parts.name.broker() else { return false };
     cluster.config().is_none_or(|config| config.brokers.contains_key(&mine))
 }
 
-/// Of two brokers that are dialled the one with the lower number dials; all others dial whom they want.
+/// Between two members, the one with the lower id opens the link. Any other node always opens it.
 fn purpose(name: NodeName, is_dialled: bool, theirs: u32) -> Purpose {
     match name {
         NodeName::Broker(mine) if is_dialled && theirs < mine => Purpose::Introduction,
@@ -188,7 +187,7 @@ fn check_expected(
     }
 }
 
-/// Pauses that grow, and words that do not repeat themselves.
+/// Exponential backoff, and the last logged error, so that it is not logged again.
 #[derive(Default)]
 struct Backoff {
     failures: u32,
@@ -229,14 +228,14 @@ impl Backoff {
     }
 }
 
-/// Asks every broker that is there whether it lets this node in, before anything starts.
+/// Introduces this node to every reachable broker before anything starts, to detect a misconfiguration early.
 ///
 /// # Errors
-/// The refusal that an operator has to act on.
+/// A fatal rejection, which an operator has to resolve.
 pub(super) async fn introduce_to_all(cluster: &Arc<Cluster>) -> Result<(), HandshakeRejection> {
     let Some(config) = cluster.config() else { return Ok(()) };
     let others = config.brokers.keys().filter(|id| cluster.parts.name != NodeName::Broker(**id));
-    // Who does not answer in time is away, and is dialled later.
+    // A broker that times out counts as down, and is dialled later.
     let introductions = others.map(|&id| timeout(INTRODUCTION_WAIT, introduce_to(cluster, id)));
     let results = futures::future::join_all(introductions).await;
     results.into_iter().flatten().flatten().map(Err).next().unwrap_or(Ok(()))

@@ -1,4 +1,4 @@
-//! The feature level and the protection on links: nodes learn them, and keep out nodes that do not support the level.
+//! Propagates the feature level and the protection over links, and rejects nodes that do not support the level.
 
 use skep_broker_api::Protection;
 use skep_engine::Response;
@@ -40,7 +40,7 @@ impl Cluster {
         }
     }
 
-    /// Drops the nodes that cannot follow, and notifies the others.
+    /// Closes the links to nodes that do not support the new level, and notifies the others.
     pub fn level_changed(&self) {
         self.links().iter().for_each(|link| self.drop_if_unsupported(link));
         self.parts.members.notify_changed();
@@ -63,7 +63,7 @@ impl Cluster {
         })
     }
 
-    /// The rejection of a request that the cluster's level does not have, or that this leader would misread.
+    /// Rejects a request that needs a higher feature level than the cluster has, or that this leader would misread.
     pub(super) fn reject_unsupported(
         &self,
         leader: &Link,
@@ -86,7 +86,7 @@ impl Cluster {
     }
 }
 
-/// A status as this node can read it: earlier releases reject trailing bytes.
+/// The status frame for this peer, without the fields that its release would reject as trailing bytes.
 pub(super) fn status_frame(link: &Link, status: &NodeStatus) -> Frame {
     let level = status.level.filter(|_| link.peer.levels.supported > FeatureLevel::V1);
     let has_protection = link.peer.levels.supported >= FeatureLevel::V3;

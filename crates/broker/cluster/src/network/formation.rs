@@ -26,7 +26,7 @@ use crate::network::node::Cluster;
 pub(super) struct Unlinked {
     /// The last claim of each broker that is reachable, while this one has no incarnation.
     claims: Mutex<BTreeMap<u32, Claim>>,
-    /// This process has met a broker while it had no data.
+    /// This process has had a handshake with a broker while its own folder was empty.
     was_empty: AtomicBool,
     /// Why this broker has no incarnation yet.
     waiting_for: Mutex<Option<String>>,
@@ -43,12 +43,12 @@ pub(super) struct Unlinked {
 struct Report {
     reason: String,
     at: Instant,
-    /// It makes this node unhealthy.
+    /// Whether it makes this node unhealthy.
     is_conflict: bool,
 }
 
 impl Cluster {
-    /// Acts on a peer's claim. `is_member` says that it was found at the address of one of this node's brokers.
+    /// Acts on a peer's claim. `is_member` says that the peer was dialled as a broker of this node's configuration.
     ///
     /// # Errors
     /// Why the two must not link now.
@@ -57,7 +57,7 @@ impl Cluster {
         match (self.parts.name, theirs.name) {
             (NodeName::Broker(node), NodeName::Broker(peer)) => {
                 self.meet_broker(&before, (node, peer), theirs, is_member)?;
-                // The peer has judged the claim that it was sent.
+                // The peer has decided on the claim in `mine`, which must still be current.
                 let is_same = mine.claim().id() == self.parts.local.id();
                 is_same.then_some(()).ok_or_else(|| "this node has a new incarnation".to_owned())
             }
@@ -91,7 +91,8 @@ impl Cluster {
             let _ = self.admit_level(theirs);
         }
         let verdict = match (judge((node, &before.claim), (peer, &claim)), claim.incarnation()) {
-            // It has met a removed broker first, and has received nothing from it.
+            // This broker adopted the incarnation of a removed broker that it met first, but has received no data from
+            // it.
             (FencingDecision::Fenced(_), Some(other)) if self.is_still_empty(node, before) => {
                 FencingDecision::Adopt(other.clone())
             }
@@ -126,7 +127,7 @@ impl Cluster {
                 }
                 Err(self.halt(reason))
             }
-            // A rehearsal that is given a wrong address must not stop the cluster that it is a copy of.
+            // A restore rehearsal with a wrong peer address must not stop the cluster that it is a copy of.
             FencingDecision::Superseded(reason) if !is_member || self.has_majority() => {
                 Err(self.report(peer, reason, is_member))
             }
@@ -134,7 +135,7 @@ impl Cluster {
         }
     }
 
-    /// Only a founder gets data without a link.
+    /// Whether this broker still has no data: it started empty, has never had a link, and is not a founder.
     fn is_still_empty(&self, node: u32, stored: &StoredIncarnation) -> bool {
         self.unlinked.was_empty.load(Ordering::Acquire)
             && !self.was_linked.load(Ordering::Acquire)
@@ -157,7 +158,7 @@ impl Cluster {
                 return Ok(());
             }
             Some(own) if own.lineage.id == theirs.lineage.id => theirs.rank() > own.rank(),
-            // It does not leave a working cluster for a rehearsal.
+            // A gateway must not leave a working cluster for a restore rehearsal.
             Some(_) if self.is_led() => false,
             Some(own) if theirs.lineage.started_ms > own.lineage.started_ms => true,
             // The operator may have gone back to the earlier data folders, or a clock was wrong.
@@ -202,7 +203,7 @@ impl Cluster {
         self.switch(before, StoredIncarnation::of(claim))
     }
 
-    /// `Cluster::enter`, with all that is stored.
+    /// Like `Cluster::enter`, but replaces the whole stored state, and closes all links.
     pub fn switch(
         &self,
         before: &Arc<StoredIncarnation>,
@@ -257,7 +258,7 @@ impl Cluster {
         reason
     }
 
-    /// A broker could not be reached.
+    /// Discards the claim of a broker that is no longer reachable.
     pub(super) fn forget_claim(&self, peer: u32) {
         self.unlinked.claims.lock().remove(&peer);
     }
@@ -267,7 +268,7 @@ impl Cluster {
         self.unlinked.waiting_for.lock().clone().filter(|_| self.parts.local.id().is_none())
     }
 
-    /// The signs that another incarnation has data which this node's lacks.
+    /// The evidence that another incarnation has data which this node's lacks, as messages.
     pub fn conflicts(&self) -> Vec<String> {
         let reports = self.unlinked.reports.lock();
         let current =
@@ -295,7 +296,7 @@ impl Cluster {
         let incarnation = match formation(node, &before.claim, &brokers, &claims) {
             Formation::Wait(reason) => return Ok(reason),
             Formation::Adopt(incarnation) => incarnation,
-            // Brokers that were added since these flags were written get the time to dial this one.
+            // Give the brokers that were added since these flags were written time to dial this one.
             Formation::Found(founders)
                 if !is_settled
                     && (before.claim.status == ClaimStatus::Empty

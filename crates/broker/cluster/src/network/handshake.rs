@@ -1,7 +1,7 @@
 //! The handshake of a connection: identifies the peer, and admits or rejects it.
 //!
-//! The dialling side says hello, the other answers with its own hello or a refusal, and the dialling side
-//! confirms with a heartbeat when it wants the connection to stay.
+//! The dialling side sends a hello, and the other responds with its own hello or a rejection. To keep the connection as
+//! a link, the dialling side then confirms with a heartbeat.
 
 use bytes::Bytes;
 use skep_broker_api::NodeName;
@@ -11,14 +11,14 @@ use tokio::time::timeout;
 use crate::limits::HANDSHAKE_TIMEOUT;
 use crate::network::frame::{Frame, HandshakeRejection, Hello};
 
-/// Why there is no link.
+/// Why a handshake failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum HandshakeError {
-    /// Nobody is there, or the connection broke: it may work the next time.
+    /// The connection failed, broke or timed out. A retry may succeed.
     Away(String),
-    /// The other side is there, but the two do not have the same incarnation.
+    /// The two nodes belong to different incarnations.
     Apart(String),
-    /// The other side does not let this node in, or this node does not want the other.
+    /// One side rejected the other.
     Refused(HandshakeRejection),
 }
 
@@ -28,7 +28,7 @@ pub(crate) async fn send(connection: &mut Connection, frame: &Frame) -> Result<(
     sent.map_err(|error| HandshakeError::Away(error.to_string()))
 }
 
-/// Waits for the next frame; gives what came with it, too.
+/// Waits for the next frame, and also returns those that arrived with it.
 async fn receive(connection: &mut Connection) -> Result<(Frame, Vec<Bytes>), HandshakeError> {
     let mut frames = Vec::new();
     match timeout(HANDSHAKE_TIMEOUT, connection.receiver.receive(&mut frames)).await {
@@ -44,8 +44,7 @@ async fn receive(connection: &mut Connection) -> Result<(Frame, Vec<Bytes>), Han
     Ok((frame, frames))
 }
 
-/// The dialling side: says hello and hears who is there. The connection stays only when
-/// [`confirm`] follows.
+/// Dialling side: exchanges hellos and checks the peer's. The connection becomes a link only if [`confirm`] follows.
 pub(crate) async fn introduce(
     connection: &mut Connection,
     mine: &Hello,
@@ -61,12 +60,12 @@ pub(crate) async fn introduce(
     }
 }
 
-/// The dialling side wants the connection to stay.
+/// Dialling side: keeps the connection as a link.
 pub(crate) async fn confirm(connection: &mut Connection) -> Result<(), HandshakeError> {
     send(connection, &Frame::Heartbeat).await
 }
 
-/// The accepting side: hears who comes.
+/// Accepting side: waits for the peer's hello.
 pub(crate) async fn expect_hello(connection: &mut Connection) -> Result<Hello, HandshakeError> {
     match receive(connection).await? {
         (Frame::Hello(theirs), _) => Ok(theirs),
@@ -74,7 +73,7 @@ pub(crate) async fn expect_hello(connection: &mut Connection) -> Result<Hello, H
     }
 }
 
-/// The accepting side: hears that the connection is to stay; gives the frames that came behind.
+/// Accepting side: waits for the confirmation, and returns the frames that arrived after it.
 pub(crate) async fn expect_confirmation(
     connection: &mut Connection,
 ) -> Result<Vec<Bytes>, HandshakeError> {
@@ -88,7 +87,7 @@ fn unexpected(what: &str, frame: &Frame) -> HandshakeError {
     HandshakeError::Away(format!("{what} was expected, not {}", frame.kind().name()))
 }
 
-/// Whether two nodes may be in one cluster; both sides ask it.
+/// Checks that two nodes may be in one cluster. Both sides run it.
 pub(crate) fn check(mine: &Hello, theirs: &Hello) -> Result<(), HandshakeRejection> {
     if theirs.protocol < mine.protocol_min || mine.protocol < theirs.protocol_min {
         return Err(HandshakeRejection::fatal(format!(
@@ -121,7 +120,7 @@ fn check_identity(mine: &Hello, theirs: &Hello) -> Result<(), HandshakeRejection
     Err(taken(theirs.name, &mine.address))
 }
 
-/// Two nodes with one number.
+/// The rejection of a duplicate node id.
 pub(crate) fn taken(name: NodeName, address: &str) -> HandshakeRejection {
     HandshakeRejection::fatal(format!(
         "duplicate node id: {name} is already at {address}; every broker needs a unique --node-id"

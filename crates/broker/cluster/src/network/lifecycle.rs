@@ -13,7 +13,7 @@ use crate::network::metrics::BROKEN;
 use crate::network::node::Cluster;
 
 impl Cluster {
-    /// Makes a link to who has introduced itself. What is sent on it waits until [`Cluster::live`].
+    /// Registers a link to a peer after its hello. Frames are queued until [`Cluster::run_link`].
     pub(super) fn begin_link(&self, peer: Hello) -> Arc<Link> {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
@@ -31,7 +31,7 @@ impl Cluster {
         link.peer.claim().id() == self.parts.local.id()
     }
 
-    /// Carries frames until the link breaks. `early` came with the handshake.
+    /// Runs a link until it closes. `early` holds the frames that arrived with the handshake.
     pub(super) async fn live(
         self: &Arc<Self>,
         link: Arc<Link>,
@@ -48,7 +48,7 @@ impl Cluster {
         self.down(&link);
     }
 
-    /// Both sides have agreed: each tells the other what it needs to know.
+    /// Sends a new peer the configuration, the status, the job streams and the long polls, and notifies Raft.
     fn up(&self, link: &Arc<Link>) {
         tracing::info!(node = %link.name(), address = link.peer.address, "connected");
         self.view.up(&link.peer);
@@ -74,7 +74,7 @@ impl Cluster {
         }
     }
 
-    /// Tells a broker of the streams that clients have open here; those that it has stay as they are.
+    /// Registers this node's job streams on a broker. It is idempotent.
     pub(super) fn tell_streams(&self, link: &Link) {
         for (stream, spec) in self.parts.hub.streams_here() {
             if can_serve(link, &spec) {
@@ -93,7 +93,7 @@ impl Cluster {
         }
         tracing::warn!(node = %link.name(), reason, "peer disconnected");
         if self.link(link.name()).is_some() {
-            // It is connected already.
+            // The peer has reconnected already.
             return;
         }
         self.parts.hub.announcements.forget(link.name());

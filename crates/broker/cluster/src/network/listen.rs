@@ -19,12 +19,11 @@ use crate::network::metrics::REFUSED;
 use crate::network::node::Cluster;
 use crate::network::stale_address;
 
-/// How long frames of an earlier life may still be on their way: what is heard later is a living
-/// node.
+/// How long frames of a process that has exited may still arrive. A later frame proves that it is alive.
 const LATE_FRAMES: Duration = HEARTBEAT;
 
-/// Takes connections for as long as the node runs. Those of strangers are few at a time: each takes a
-/// descriptor, and other brokers need some.
+/// Accepts connections for as long as the node runs. Those that have not sent a hello are limited, so that they cannot
+/// exhaust the file descriptors.
 pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener>) {
     let strangers = Arc::new(Semaphore::new(STRANGERS_MAX));
     loop {
@@ -65,7 +64,7 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
     }
     let refusal = match check(&mine, &theirs).map(|()| cluster.meet(&mine, &theirs, false)) {
         Err(refusal) => Some(refusal),
-        // An earlier release cannot judge this node's claim.
+        // An earlier release cannot evaluate this node's claim, so reject it explicitly.
         Ok(Err(reason)) if theirs.claim.is_none() => {
             let fatal = cluster.parts.local.id().is_some_and(|id| id != 0);
             let _ =
@@ -95,7 +94,7 @@ async fn welcome(
     mut theirs: Hello,
     mut connection: Connection,
 ) -> Result<(), HandshakeError> {
-    // Meeting the peer may have changed this node's claim. The peer judges it in turn.
+    // Checking the peer's claim may have changed this node's, so send a fresh hello.
     let mine = cluster.hello(theirs.purpose);
     let (own, other) = (mine.claim(), theirs.claim());
     if theirs.name.broker().is_none() && other.id() != own.id() {
@@ -119,8 +118,8 @@ async fn welcome(
     Ok(())
 }
 
-/// Whether another life of the same node is connected and lives. One that is silent has ended, and
-/// its connection just does not know yet.
+/// Rejects the peer if another live process with its node id is connected. A silent one has exited, and its connection
+/// has just not timed out yet.
 async fn taken_by_another(cluster: &Cluster, theirs: &Hello) -> Option<HandshakeRejection> {
     let known = cluster.link(theirs.name)?;
     if known.peer.incarnation == theirs.incarnation {

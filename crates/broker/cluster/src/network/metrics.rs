@@ -1,22 +1,22 @@
 //! Link metrics; each has a row in `docs/operating/metrics.md`.
 
-/// See the page.
+/// Open links.
 pub(crate) const LINKS: &str = "skep_links";
 
-/// See the page.
+/// Links that have closed.
 pub(crate) const BROKEN: &str = "skep_links_broken_total";
 
-/// See the page.
+/// Rejected handshakes.
 pub(crate) const REFUSED: &str = "skep_links_refused_total";
 
-/// See the page.
+/// Frames dropped by a full send queue.
 pub(crate) const DROPPED: &str = "skep_link_frames_dropped_total";
 
-/// See the page.
+/// Internal commands dropped because no leader was reachable.
 pub(crate) const WITHOUT_LEADER: &str = "skep_commands_without_leader_total";
 
-/// See the page.
+/// Requests sent to a leader on another node.
 pub(crate) const ROUTED: &str = "skep_requests_routed_total";
 
-/// See the page.
+/// Retries of requests that were not accepted.
 pub(crate) const REROUTED: &str = "skep_requests_rerouted_total";

@@ -1,9 +1,8 @@
 //! The network between nodes: links, status broadcasts and request routing.
 //!
-//! A node has one link to every other (`link`): frames (`frame`) of all purposes share it. Each
-//! node tells its roles to all (`announce`), so that every one of them knows the leaders (`view`) and
-//! sends requests there (`route`). Jobs that were activated for another node are kept until a worker
-//! has them, and go back when the link breaks (`serve`).
+//! A node has one link to every other (`link`), which multiplexes all frames (`frame`). Each node broadcasts its roles
+//! (`announce`), so that every node knows the leaders (`view`) and routes requests to them (`route`). Jobs that were
+//! activated for another node are held until it acknowledges them, and are yielded if the link closes (`serve`).
 
 mod announce;
 mod dial;
@@ -39,14 +38,14 @@ pub use start::{bind, start_network};
 pub use transport::ClusterTransport;
 pub use view::{ClusterView, Leader};
 
-/// A replica that takes the messages of its partition's other replicas.
+/// The receiving side of a replica's Raft transport.
 pub trait ReplicaReceiver: Send + Sync {
-    /// Hands over a message, in the call itself; the future gives the reply, or why there is none.
+    /// Passes a Raft message to the replica before it returns, which keeps their order. The future gives the response.
     fn receive(&self, from: u64, message: Bytes) -> BoxFuture<'static, Result<Bytes, RpcError>>;
 
-    /// A node is not connected any more.
+    /// A broker has disconnected.
     fn peer_lost(&self, node: u64);
 
-    /// A node is connected again.
+    /// A broker has connected.
     fn peer_found(&self, node: u64);
 }

@@ -30,13 +30,13 @@ use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
 use crate::protection::ProtectionRecord;
 
-/// What a node of a cluster is made of.
+/// The settings and dependencies of a [`Cluster`].
 pub struct ClusterParts {
     /// This node.
     pub name: NodeName,
     /// The cluster id.
     pub cluster_id: String,
-    /// Random number of this process.
+    /// A random id of this process.
     pub incarnation: u64,
     /// The cluster's incarnation.
     pub local: Arc<LocalIncarnation>,
@@ -46,7 +46,7 @@ pub struct ClusterParts {
     pub clock: Arc<dyn Clock>,
     /// The node's source of randomness.
     pub random: Arc<dyn Random>,
-    /// Where brokers dial this node; empty for gateways.
+    /// The address at which this broker is dialled; empty for gateways.
     pub address: String,
     /// Where clients reach it.
     pub client_address: String,
@@ -54,7 +54,7 @@ pub struct ClusterParts {
     pub zone: Option<Zone>,
     /// Opens and accepts connections.
     pub network: Arc<dyn Network>,
-    /// A link that is silent for this long is broken.
+    /// A link that is silent for this long is closed.
     pub link_silence: Duration,
     /// The newest cluster configuration that it knows.
     pub known: KnownConfig,
@@ -70,33 +70,33 @@ pub struct ClusterParts {
     pub faults: Option<Arc<FaultPoints>>,
 }
 
-/// Answers questions of operators that other nodes pass on.
+/// Handles the management requests of other nodes.
 pub(crate) type ManageHandler =
     Box<dyn Fn(Bytes) -> BoxFuture<'static, Result<Bytes, RpcError>> + Send + Sync>;
 
-/// Says what this node does for the metadata group, when it does anything.
+/// Returns the status of this node's replica of the metadata group, if it has one.
 pub(crate) type MetadataStatusSource = Box<dyn Fn() -> Option<ReplicaState> + Send + Sync>;
 
-/// The links and the knowledge of one node.
+/// A node's links and its view of the cluster.
 pub struct Cluster {
-    /// What it was started with.
+    /// Its settings and dependencies.
     pub parts: ClusterParts,
     /// The connected brokers and the partition leaders.
     pub view: ClusterView,
-    /// The zone that each broker named last, also of those that are down.
+    /// The last announced zone of each broker, including those that are down.
     pub zones: watch::Sender<Zones>,
     pub(super) unlinked: Unlinked,
     links: RwLock<BTreeMap<NodeName, Arc<Link>>>,
-    /// Replicas that take messages of the replication.
+    /// The local replicas that receive Raft messages.
     replicas: RwLock<BTreeMap<PartitionId, Arc<dyn ReplicaReceiver>>>,
     pub(super) manage: OnceLock<ManageHandler>,
     metadata: OnceLock<MetadataStatusSource>,
-    /// Addresses that nodes have told about themselves.
+    /// The addresses that brokers have advertised in their handshakes.
     told: Mutex<BTreeMap<u32, String>>,
-    /// Wakes who dials a broker: it has introduced itself.
+    /// Wakes the dialler of a broker that has introduced itself.
     wakes: Mutex<BTreeMap<u32, Arc<Notify>>>,
     sequence: AtomicU64,
-    /// Whether a link was ever up: until then a refusal is for the operator.
+    /// Whether a link was ever established. Until then, a fatal rejection stops this node.
     pub(super) was_linked: AtomicBool,
     failed: watch::Sender<Option<String>>,
     tasks: NodeTasks,
@@ -126,7 +126,7 @@ impl Cluster {
         cluster
     }
 
-    /// What this node says first.
+    /// This node's handshake frame.
     pub fn hello(&self, purpose: Purpose) -> Hello {
         let config = self.config();
         let (version, partition_count, replication_factor, members) =
@@ -166,7 +166,7 @@ impl Cluster {
         self.tasks.spawn(future);
     }
 
-    /// Ends all links and tasks.
+    /// Closes all links and aborts all tasks.
     pub fn stop(&self) {
         self.tasks.abort();
         let links = std::mem::take(&mut *self.links.write());
@@ -175,19 +175,19 @@ impl Cluster {
         }
     }
 
-    /// Waits until what was stopped has ended: its port is free then.
+    /// Waits until the aborted tasks have exited, which frees the port.
     pub async fn ended(&self) {
         self.tasks.ended().await;
     }
 
-    /// This node cannot go on: an operator has to act.
+    /// Fails this node after a fatal rejection, unless it has ever had a link.
     pub(crate) fn fail(&self, reason: &str) {
         if !self.was_linked.load(Ordering::Acquire) {
             self.failed.send_replace(Some(reason.to_owned()));
         }
     }
 
-    /// Stops serving at once, whatever links there are, and returns the reason.
+    /// Stops serving at once, even if it has links, and returns the reason.
     pub(super) fn halt(&self, reason: String) -> String {
         tracing::error!(reason, "this broker stops");
         self.failed.send_replace(Some(reason.clone()));
@@ -196,12 +196,12 @@ impl Cluster {
         reason
     }
 
-    /// Why this node cannot go on.
+    /// The fatal failure of this node, if any.
     pub fn halted(&self) -> Option<String> {
         self.failed.borrow().clone()
     }
 
-    /// Resolves with the reason when this node cannot go on.
+    /// Resolves with the reason of a fatal failure.
     pub fn failure(&self) -> impl Future<Output = String> + Send + use<> {
         let mut failed = self.failed.subscribe();
         async move {
@@ -218,7 +218,7 @@ impl Cluster {
         self.links.read().get(&name).filter(|link| !link.is_broken()).cloned()
     }
 
-    /// Whether a fault lets nothing pass between this node and another.
+    /// Whether an injected fault blocks all traffic between this node and another.
     pub(super) fn is_cut(&self, node: NodeName) -> bool {
         let faults = self.parts.faults.as_ref();
         faults.is_some_and(|faults| faults.has_messages() && faults.is_cut(&name_of(node)))
@@ -229,7 +229,7 @@ impl Cluster {
         self.link(NodeName::Broker(node)).is_some()
     }
 
-    /// Tells the current process of a connected broker from its earlier ones.
+    /// The random id of a connected broker's process, which changes when it restarts.
     pub fn incarnation_of(&self, node: u32) -> Option<u64> {
         self.link(NodeName::Broker(node)).map(|link| link.peer.incarnation)
     }
@@ -239,7 +239,7 @@ impl Cluster {
         self.links.read().values().filter(|link| !link.is_broken()).cloned().collect()
     }
 
-    /// Adds a link; one to an earlier or the same life of that node is given up.
+    /// Adds a link, and closes any earlier link to the same node.
     pub(crate) fn add_link(&self, link: &Arc<Link>) {
         let mut links = self.links.write();
         let before = links.insert(link.name(), link.clone());
@@ -252,10 +252,10 @@ impl Cluster {
         self.was_linked.store(true, Ordering::Release);
     }
 
-    /// Forgets a link that has broken, and what was known of the node; false when another link took its place.
+    /// Removes a closed link, and its node from the view. Returns false if another link has replaced it.
     ///
-    /// Both at once: a new link could come in between, and what its node says would be forgotten for as long as it
-    /// lives.
+    /// Both happen under one lock. Otherwise a new link could be added in between, and its node would be missing from
+    /// the view for the life of that link.
     pub(crate) fn remove_link(&self, link: &Arc<Link>) -> bool {
         let mut links = self.links.write();
         let is_current = links.get(&link.name()).is_some_and(|it| Arc::ptr_eq(it, link));
@@ -275,12 +275,12 @@ impl Cluster {
         }
     }
 
-    /// A replica takes messages of its partition from now on.
+    /// Routes the Raft messages of a partition to this replica.
     pub fn add_replica(&self, partition: PartitionId, replica: Arc<dyn ReplicaReceiver>) {
         self.replicas.write().insert(partition, replica);
     }
 
-    /// A replica takes no messages any more.
+    /// Stops routing the Raft messages of a partition.
     pub fn remove_replica(&self, partition: PartitionId) {
         self.replicas.write().remove(&partition);
     }
@@ -293,12 +293,13 @@ impl Cluster {
         self.replicas.read().values().cloned().collect()
     }
 
-    /// Where a broker is dialled first.
+    /// The first address at which a broker is dialled.
     pub fn address_of(&self, id: u32) -> Option<String> {
         self.addresses_of(id).into_iter().next()
     }
 
-    /// Where a broker may be: at the address that it told last, else at that of `--peers` or of the configuration.
+    /// The candidate addresses of a broker: the one that it last advertised, or else those of `--peers` and of the
+    /// configuration.
     pub(super) fn addresses_of(&self, id: u32) -> Vec<String> {
         if let Some(told) = self.told.lock().get(&id) {
             return vec![told.clone()];
@@ -311,19 +312,19 @@ impl Cluster {
         configured.into_iter().chain([stored]).collect()
     }
 
-    /// A broker has told where it is dialled: who dials it need not wait any longer.
+    /// Records the address that a broker has advertised, and wakes its dialler.
     pub(super) fn introduced(&self, hello: &Hello) {
         let Some(id) = hello.name.broker() else { return };
         self.told.lock().insert(id, hello.address.clone());
         self.wake(id).notify_one();
     }
 
-    /// Forgets what a broker told about its address: it was not there.
+    /// Discards a broker's advertised address after a failed attempt.
     pub(super) fn forget_told(&self, id: u32) {
         self.told.lock().remove(&id);
     }
 
-    /// Lets every dialler try again at once.
+    /// Makes every dialler retry at once.
     pub(super) fn wake_all(&self) {
         self.wakes.lock().values().for_each(|wake| wake.notify_one());
     }
@@ -332,17 +333,17 @@ impl Cluster {
         self.wakes.lock().entry(id).or_default().clone()
     }
 
-    /// Who answers questions of other nodes.
+    /// Sets the handler of management requests from other nodes.
     pub fn on_manage(&self, handler: ManageHandler) {
         let _ = self.manage.set(handler);
     }
 
-    /// What else is told with the replicas of partitions: that of the metadata group.
+    /// Sets the source of the metadata group's status, which is broadcast with those of the partitions.
     pub fn tell_metadata(&self, told: MetadataStatusSource) {
         let _ = self.metadata.set(told);
     }
 
-    /// What this node does for its partitions.
+    /// The status of this node's replicas, with the next sequence number.
     pub(crate) fn status(&self) -> NodeStatus {
         let mut replicas: Vec<_> =
             self.metadata.get().and_then(|told| told()).into_iter().collect();
@@ -357,10 +358,10 @@ impl Cluster {
         NodeStatus { incarnation: self.parts.incarnation, sequence, replicas, level, protection }
     }
 
-    /// Asks a node something about management.
+    /// Sends a management request to a broker.
     ///
     /// # Errors
-    /// When there is no answer; it may be done all the same, unless the error says otherwise.
+    /// When there is no response. The request may still have taken effect, unless the error says otherwise.
     pub async fn manage(
         &self,
         node: u32,
@@ -384,7 +385,7 @@ impl Cluster {
     }
 }
 
-/// Tells sets of brokers apart (FNV-1a over their numbers).
+/// An FNV-1a hash of the broker ids.
 fn members_mark(config: &ClusterConfig) -> u64 {
     config.brokers.keys().fold(fnv::EMPTY, |mark, id| fnv::add(mark, &id.to_le_bytes()))
 }

@@ -35,7 +35,7 @@ impl Peers for LinkPeers {
         let Some(link) = link else { return Box::pin(async { Err(away) }) };
         let partition = self.partition;
         let encode = |id| Frame::RaftRequest { request: id, partition, bytes: request }.encode();
-        // Queued here, in the order of the calls.
+        // Queued before the future is polled, so that requests leave in call order.
         let Ok(call) = link.request(FrameKind::RaftRequest, encode) else {
             return Box::pin(async { Err(away) });
         };

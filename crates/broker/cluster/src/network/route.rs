@@ -1,7 +1,7 @@
 //! Routes requests to the leader of a partition.
 //!
-//! What was certainly not taken is tried again until the caller's patience ends; what may have been taken is
-//! answered as such, and never sent twice.
+//! A request that was definitely not accepted is retried until a timeout. One that may have been accepted fails with an
+//! unknown outcome, and is never sent twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,19 +18,19 @@ use crate::network::link::{Link, Reply, SendError};
 use crate::network::metrics::{REROUTED, ROUTED};
 use crate::network::node::Cluster;
 
-/// Longest wait for an answer that is understood: beyond it a number is a mistake.
+/// Replaces a timeout that would overflow an [`Instant`].
 const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How long a request may wait for a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderWaitTimeout {
-    /// As long as makes sense.
+    /// Up to `LEADER_WAIT_MAX`, within the request's timeout.
     Wait,
-    /// Not at all: the caller has other partitions to ask.
+    /// Not at all, because the caller has other partitions to try.
     None,
 }
 
-/// When a caller gives up, and how long that was when it began.
+/// A request's deadline, and its original timeout for the error message.
 #[derive(Clone, Copy)]
 struct Deadline {
     at: Instant,
@@ -43,10 +43,10 @@ impl Deadline {
     }
 }
 
-/// What became of one attempt.
+/// The result of one attempt.
 enum Attempt {
     Done(Result<CommandResult, BrokerError>),
-    /// Certainly not taken; here it is again.
+    /// The command was definitely not accepted, and is safe to retry.
     NotTaken(Box<Command>, BrokerError),
 }
 
@@ -56,7 +56,7 @@ fn is_restricted(command: &Command) -> bool {
 }
 
 impl Cluster {
-    /// Brings a command to the leader of a partition and waits for the answer.
+    /// Sends a command to the leader of a partition, and waits for the result.
     pub async fn ask(
         &self,
         partition: PartitionId,
@@ -87,7 +87,8 @@ impl Cluster {
                 return Err(error);
             }
             metrics::counter!(REROUTED).increment(1);
-            // A leader that refuses does not lead any more, or not yet: its word may come late.
+            // The node that refused has lost leadership or is not ready yet. Wait for a leader change, or a short
+            // backoff.
             let pause = (now + RETRY_PAUSE).min(give_up);
             let _ = timeout_at(pause, leaders.changed()).await;
         }
@@ -119,7 +120,7 @@ impl Cluster {
         if let Some(rejection) = self.reject_unsupported(&link, &command) {
             return Attempt::Done(Ok(rejection));
         }
-        // It would drop the link at rights, and ignore tenants.
+        // Such a leader would close the link on a command with rights, and would ignore tenants.
         if link.peer.protocol < PROTOCOL_VERSION_OF_RIGHTS && is_restricted(&command) {
             let reason = format!(
                 "node {leader}, the leader of partition {partition}, runs a release without access control; upgrade it"
@@ -195,7 +196,7 @@ impl Cluster {
                 Attempt::NotTaken(Box::new(command), error)
             }
             Ok(CommandResult::Response(Response::Rejected { rejection, .. })) => {
-                // The intent is the command's; it does not travel.
+                // The intent is not in the response, because it is that of the command.
                 let intent = command.payload.intent_name();
                 Attempt::Done(Ok(CommandResult::Response(Response::Rejected { intent, rejection })))
             }

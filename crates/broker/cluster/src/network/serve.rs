@@ -17,7 +17,7 @@ use crate::network::metrics::WITHOUT_LEADER;
 use crate::network::node::Cluster;
 
 impl Cluster {
-    /// A frame has come. Called in the order of arrival; nothing here waits.
+    /// Handles a received frame. It is called in order of arrival, and must not block.
     pub(super) fn heard(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
         if link.arrived.is_repeated(&frame) {
             tracing::debug!(node = %link.name(), kind = frame.kind().name(), "dropped a duplicate frame");
@@ -41,14 +41,14 @@ impl Cluster {
                 self.serve_request(link, request, partition, timeout_ms, *command);
             }
             Frame::Answer { request, answer } => {
-                // Jobs guard themselves from here on, also when their caller has gone.
+                // From here on, dropping the jobs returns them, even if their caller is gone.
                 link.finish(request, Reply::Answer(Box::new(adopt_answer(link, *answer))));
             }
             Frame::Command { partition, command } => self.take_command(partition, *command),
             Frame::StreamOpen { stream, spec } => self.open_stream(link, stream, spec),
             Frame::StreamClose { stream } => self.close_stream(link, stream),
             Frame::StreamJobs { stream, jobs } => {
-                // Closed here, and the other side has not heard of it.
+                // The stream is closed here, but the peer does not know yet.
                 if !self.parts.hub.deliver(stream, adopt(link, jobs)) {
                     let _ = link.send(&Frame::StreamClose { stream });
                 }
@@ -82,7 +82,7 @@ impl Cluster {
             let _ = link.send(&reply(Err(RpcError::refused(reason))));
             return;
         };
-        // Handed over here, in the order of arrival; only the reply is waited for elsewhere.
+        // Pass the message on synchronously, to keep the order of arrival. Only the response is awaited in a task.
         let received = replica.receive(u64::from(from), bytes);
         let link = link.clone();
         task::spawn(async move {
@@ -118,7 +118,7 @@ impl Cluster {
         });
     }
 
-    /// A command that nobody waits for; when this node does not lead its sender repeats it.
+    /// Enqueues an internal command. If this node is not the leader, it is dropped and its sender retries.
     fn take_command(&self, partition: PartitionId, command: Command) {
         match self.parts.members.get(partition) {
             Some(member) if member.status.is_leader() => member.inbox.command(command),
@@ -132,7 +132,7 @@ impl Cluster {
         }
         let there: Weak<Link> = Arc::downgrade(link);
         let push = move |jobs| {
-            // Without a link the jobs are dropped here, and go back.
+            // If the link is gone, the jobs are dropped and so yielded.
             if let Some(link) = there.upgrade() {
                 push(&link, stream, jobs);
             }
@@ -142,7 +142,7 @@ impl Cluster {
                 let mut streams = link.streams.lock();
                 streams.push((stream, here));
                 drop(streams);
-                // The link may have broken meanwhile, and with it everything that was open on it.
+                // If the link closed meanwhile, its cleanup has missed this stream.
                 if link.is_broken() {
                     self.close_stream(link, stream);
                 }
@@ -163,7 +163,7 @@ impl Cluster {
         }
     }
 
-    /// Ends the streams that clients of a node had here.
+    /// Closes the streams that a peer has registered on this node.
     pub(super) fn close_streams(&self, link: &Link) {
         let streams = std::mem::take(&mut *link.streams.lock());
         for (_, here) in streams {
@@ -227,15 +227,14 @@ fn answer_request(
     let _ = link.send(&Frame::Answer { request, answer: Box::new(answer) });
 }
 
-/// Jobs for a stream of the other side.
+/// Sends jobs to a stream of the peer.
 fn push(link: &Arc<Link>, stream: u64, jobs: ActivatedJobs) {
     send_jobs(link, jobs, |delivery, jobs| {
         encode_stream_jobs(stream, delivery, jobs.truncated(), jobs.jobs())
     });
 }
 
-/// Sends jobs and keeps them until the other side says what became of them. When the link breaks
-/// first they go back.
+/// Sends jobs, and holds them until the peer acknowledges them. They are yielded if the link closes first.
 fn send_jobs(
     link: &Arc<Link>,
     mut jobs: ActivatedJobs,
@@ -244,7 +243,7 @@ fn send_jobs(
     let delivery = link.deliveries.number();
     let frame = encode(delivery, &jobs);
     jobs.strip();
-    // Kept first: the other side may be faster than this line.
+    // Register them before sending, because the acknowledgement may arrive at once.
     if let Err(refused) = link.deliveries.keep(delivery, jobs) {
         drop(refused);
     } else if link.send_jobs(frame).is_err() {
@@ -252,7 +251,7 @@ fn send_jobs(
     }
 }
 
-/// Jobs of another node become jobs that guard themselves.
+/// Wraps received jobs, so that confirming or dropping them sends the acknowledgement.
 fn adopt(link: &Arc<Link>, jobs: RemoteJobs) -> ActivatedJobs {
     let settle = RemoteDeliveryAck { link: link.clone(), delivery: jobs.delivery };
     ActivatedJobs::sent(jobs.jobs, jobs.truncated, Arc::new(settle))
@@ -268,7 +267,7 @@ fn adopt_answer(
     })
 }
 
-/// Tells the sender of jobs what became of them.
+/// Acknowledges a delivery over its link.
 struct RemoteDeliveryAck {
     link: Arc<Link>,
     delivery: u64,
@@ -286,7 +285,7 @@ impl DeliveryAck for RemoteDeliveryAck {
     }
 }
 
-/// A node that wants to hear of jobs.
+/// A peer's subscription to job announcements.
 struct JobSubscriber(Weak<Link>);
 
 impl Announce for JobSubscriber {

@@ -15,7 +15,7 @@ use crate::network::formation::form;
 use crate::network::listen::listen;
 use crate::network::node::Cluster;
 
-/// Listens for other nodes. The name of a new pod may be unknown, or have the address of its predecessor: then it waits.
+/// Binds the cluster port. Retries while the host name does not resolve to a local address, as happens for a new pod.
 pub async fn bind(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, BrokerError> {
     let may_pass = [ErrorKind::NotFound, ErrorKind::TimedOut, ErrorKind::AddrNotAvailable];
     let mut attempts = 0_u32;
@@ -43,10 +43,10 @@ pub async fn bind(network: &dyn Network, address: &str) -> Result<Box<dyn Listen
     }
 }
 
-/// Lets the others in, hears whether they let this node in, and dials them from then on.
+/// Starts the listener, introduces this node to the brokers, and then starts the diallers and broadcasts.
 ///
 /// # Errors
-/// When one of them refuses this node for a reason that an operator has to remove.
+/// When a broker rejects this node for a reason that an operator has to resolve.
 pub async fn start_network(
     cluster: &Arc<Cluster>,
     listener: Option<Box<dyn Listener>>,

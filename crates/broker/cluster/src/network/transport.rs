@@ -10,12 +10,12 @@ use crate::network::frame::Frame;
 use crate::network::metrics::WITHOUT_LEADER;
 use crate::network::node::Cluster;
 
-/// To the leader of the partition, here or elsewhere. Without one the command is dropped: the engine
-/// of its sender repeats it.
+/// Sends a command to the partition's leader, local or remote. Without a leader it is dropped, and the sender's engine
+/// retries.
 pub struct ClusterTransport {
     /// The replicas on this node.
     pub members: Arc<ReplicaRegistry>,
-    /// Not an owner: what partitions hold must not keep links alive.
+    /// Weak, so that partitions do not keep the links alive.
     pub cluster: Weak<Cluster>,
 }
 

@@ -12,7 +12,7 @@ use skep_protocol::PartitionId;
 
 use crate::network::frame::{Hello, NodeStatus};
 
-/// Who leads a partition.
+/// The leader of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leader {
     /// The broker.
@@ -23,7 +23,7 @@ pub struct Leader {
 /// Leaders by partition.
 pub(crate) type Leaders = BTreeMap<PartitionId, Leader>;
 
-/// The brokers that are connected, this node among them, and what they last said.
+/// The connected brokers, including this node, and the last status of each.
 pub struct ClusterView {
     nodes: Mutex<BTreeMap<u32, KnownBroker>>,
     leaders: watch::Sender<Arc<Leaders>>,
@@ -41,7 +41,7 @@ impl ClusterView {
         Self { nodes: Mutex::default(), leaders: watch::Sender::new(Arc::default()) }
     }
 
-    /// A broker is connected.
+    /// Adds a broker that has connected.
     pub(crate) fn up(&self, hello: &Hello) {
         let Some(id) = hello.name.broker() else { return };
         let known = KnownBroker {
@@ -55,7 +55,7 @@ impl ClusterView {
         self.publish(&nodes);
     }
 
-    /// A broker is not connected any more.
+    /// Removes a broker that has disconnected, unless a newer process has replaced it.
     pub(crate) fn lost(&self, hello: &Hello) {
         let Some(id) = hello.name.broker() else { return };
         let mut nodes = self.nodes.lock();
@@ -65,12 +65,12 @@ impl ClusterView {
         }
     }
 
-    /// A broker says what it does. What is older than what is known is ignored.
+    /// Records a broker's status, unless it is stale.
     pub(crate) fn heard(&self, id: u32, status: NodeStatus) {
         let mut nodes = self.nodes.lock();
         let Some(known) = nodes.get_mut(&id) else { return };
         if known.incarnation == status.incarnation && known.status.sequence < status.sequence {
-            // Most are repetitions, and the leaders are computed from the replicas of all brokers.
+            // Most statuses are repeats, and recomputing the leaders reads the replicas of all brokers.
             let has_news = !claims(&known.status).eq(claims(&status));
             known.status = status;
             if has_news {
@@ -79,7 +79,7 @@ impl ClusterView {
         }
     }
 
-    /// Tells who waits for a leader, when the leaders have changed.
+    /// Recomputes the leaders, and notifies the watchers of a change.
     fn publish(&self, nodes: &BTreeMap<u32, KnownBroker>) {
         let leaders = leaders(nodes);
         self.leaders.send_if_modified(|known| {
@@ -91,17 +91,17 @@ impl ClusterView {
         });
     }
 
-    /// Who leads a partition, as far as this node knows.
+    /// The leader of a partition, as far as this node knows.
     pub fn leader(&self, partition: PartitionId) -> Option<u32> {
         self.leaders.borrow().get(&partition).map(|leader| leader.node)
     }
 
-    /// The leaders, and those to come.
+    /// Watches the leaders.
     pub fn leaders(&self) -> watch::Receiver<Arc<Leaders>> {
         self.leaders.subscribe()
     }
 
-    /// What partitions have not acknowledged, as the leaders of the others say.
+    /// The unacknowledged distributions of all partitions, as their leaders report them.
     pub fn distributions(&self) -> Vec<DistributionStatus> {
         let nodes = self.nodes.lock();
         let leaders = self.leaders.borrow();
@@ -130,13 +130,13 @@ impl ClusterView {
                 .status
                 .replicas
                 .iter()
-                // The metadata group is nothing that clients can use.
+                // Clients cannot use the metadata group.
                 .filter(|replica| replica.status.id != METADATA_PARTITION)
                 .map(|replica| {
                     let mut status = replica.status.clone();
                     let leads = leaders.get(&status.id).is_some_and(|leader| leader.node == *id);
                     if status.role == PartitionRole::Leader && !leads {
-                        // It was replaced and does not know yet.
+                        // A deposed leader that does not know it yet.
                         status.role = PartitionRole::Follower;
                     }
                     status
@@ -147,7 +147,7 @@ impl ClusterView {
     }
 }
 
-/// The partitions that a node says it leads, and their terms.
+/// The partitions that a node claims to lead, with their terms.
 fn claims(status: &NodeStatus) -> impl Iterator<Item = (PartitionId, u64)> {
     let leading = status.replicas.iter().filter(|replica| {
         replica.status.role == PartitionRole::Leader
@@ -156,7 +156,7 @@ fn claims(status: &NodeStatus) -> impl Iterator<Item = (PartitionId, u64)> {
     leading.map(|replica| (replica.status.id, replica.term))
 }
 
-/// The connected nodes that say that they lead, of several the one with the highest term.
+/// The leader of each partition: the connected broker that claims the highest term.
 fn leaders(nodes: &BTreeMap<u32, KnownBroker>) -> Leaders {
     let mut leaders = Leaders::new();
     for (&node, known) in nodes {

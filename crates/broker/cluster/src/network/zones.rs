@@ -20,7 +20,7 @@ impl Cluster {
         });
     }
 
-    /// The zones of members and of connected brokers. The id of any other may come back in another zone.
+    /// The zones of members and of connected brokers. Any other broker id may be reused in another zone.
     pub fn known_zones(&self) -> Zones {
         let (config, mut zones) = (self.config(), self.zones.borrow().clone());
         zones.0.retain(|node, _| {

@@ -25,7 +25,7 @@ use crate::node::{NodeState, RunningNode};
 use crate::replica::Replicas;
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// The task that takes backups; dropping this ends it.
+/// The running backup tasks. Dropping this stops them.
 pub(super) struct RunningBackups {
     handle: Backups,
     store: Arc<dyn BackupStore>,
@@ -38,7 +38,7 @@ impl Drop for RunningBackups {
     }
 }
 
-/// Adds to a node's configuration what its backups need before its replicas start; returns the store.
+/// Adds the log shipper to the configuration before the replicas start, and returns the backup store.
 pub(super) fn prepare(
     config: &mut BrokerConfig,
     disk: &Arc<dyn Disk>,
@@ -60,7 +60,7 @@ pub(super) fn prepare(
     Some(store)
 }
 
-/// The way to the partitions that does not keep the node alive.
+/// Submits commands to partitions, without keeping the node alive.
 fn submit(node: Weak<NodeState>) -> Submit {
     Box::new(move |partition: PartitionId, command: Command| {
         let node = node.clone();
@@ -74,16 +74,16 @@ fn submit(node: Weak<NodeState>) -> Submit {
 }
 
 impl RunningNode {
-    /// The backups in the store of this node.
+    /// The handle to this node's backup driver.
     ///
     /// # Errors
-    /// When it has no store, or stops.
+    /// When the node has no backup store, or is stopping.
     pub fn backups(&self) -> Result<Backups, BackupError> {
         let backups = self.0.backups.lock();
         backups.as_ref().map(|it| it.handle.clone()).ok_or(BackupError::NotConfigured)
     }
 
-    /// Starts the task that takes backups, if there is a store.
+    /// Starts the backup driver, the scheduler and the restore point recorder, if there is a store.
     pub(super) fn start_backups(
         &self,
         store: Option<Arc<dyn BackupStore>>,
@@ -160,7 +160,7 @@ impl RunningNode {
     }
 }
 
-/// How long another node may take to answer: it may have to wait for partition 1.
+/// Timeout of a backup request to another node, which may have to wait for partition 1.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Collects from all connected brokers the failures that they cannot write to the store.
@@ -195,7 +195,7 @@ impl NodeState {
         let Some((has_store, own, is_archiving)) = self.replicas.lock().as_ref().map(config) else {
             return Vec::new();
         };
-        // A broker that shuts down has closed its store. Its successor writes the part.
+        // A broker that is shutting down has closed its store. The next leader writes the part.
         if has_store && self.backups.lock().is_none() {
             return Vec::new();
         }
@@ -234,7 +234,7 @@ impl NodeState {
         }
     }
 
-    /// Answers a request about backups: here, or where there is a store.
+    /// Handles a backup request, or forwards it to a broker that has a store.
     pub(super) async fn manage_backups(&self, call: BackupCall) -> ManageResult {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         if let Some(backups) = here {
@@ -245,7 +245,7 @@ impl NodeState {
         let brokers = cluster.config().map(|config| config.brokers.clone()).unwrap_or_default();
         for node in brokers.into_keys().filter(|node| cluster.is_linked(*node)) {
             let request = encode(&NodeRequest::Backups(call))?;
-            // Whether it was done is not known when no answer comes: nobody else is asked then.
+            // Without a response the outcome is unknown, so do not try another broker.
             let answer = cluster.manage(node, request, ANSWER_TIMEOUT).await?;
             match decode::<ManageResult>(&answer)? {
                 Err(other) if other.kind == RefusalKind::Unsupported => refusal = other,
@@ -255,7 +255,7 @@ impl NodeState {
         Err(refusal)
     }
 
-    /// Answers another node, which has no store.
+    /// Handles a backup request that a node without a store has forwarded.
     pub(super) async fn answer_backups(&self, call: BackupCall) -> ManageResult {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         match here {

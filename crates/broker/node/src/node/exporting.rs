@@ -15,32 +15,32 @@ use skep_env::{read_file, replace_file, watch};
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// Name of the file with the wishes of a node that is alone, in its data folder.
+/// The file with a standalone broker's desired exporter state, in its data folder.
 const FILE_NAME: &str = "exporting.json";
 
-/// How long another broker may take to tell.
+/// Timeout of a status request to another broker.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What is not in the configuration of a cluster.
+/// The exporter state that is not in the cluster configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LocalExporting {
     /// The exporters of this node are paused.
     pub(super) is_paused: bool,
-    /// The wishes of a node that is alone.
+    /// The desired state on a standalone broker.
     alone: Exporting,
 }
 
-/// What the exporters of this node shall do.
+/// The desired state of this node's exporters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExporterControl {
-    /// What holds on all brokers.
+    /// The cluster-wide part.
     pub exporting: Exporting,
-    /// Those of this broker stand still.
+    /// Whether exporting is paused on this broker.
     pub is_paused: bool,
 }
 
 impl RunningNode {
-    /// What the exporters of this node shall do, as soon as it is something else than `known`.
+    /// Waits until the desired state of this node's exporters differs from `known`, and returns it.
     pub async fn exporter_control(&self, known: Option<&ExporterControl>) -> ExporterControl {
         let mut here = self.0.exporting.subscribe();
         let configs = self.0.cluster.as_ref().map(|cluster| cluster.parts.known.subscribe());
@@ -72,7 +72,7 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// Reads the wishes of a node that is alone.
+    /// Loads a standalone broker's desired exporter state.
     pub(super) fn remember_exporting(&self) -> std::io::Result<()> {
         let replicas = self.replicas.lock();
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
@@ -85,7 +85,7 @@ impl NodeState {
         Ok(())
     }
 
-    /// Changes the wishes of a node that is alone: they survive it.
+    /// Changes a standalone broker's desired exporter state, durably.
     fn wish_alone(&self, change: impl FnOnce(&mut Exporting)) -> Result<Exporting, Refusal> {
         let replicas = self.replicas.lock();
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
@@ -103,12 +103,12 @@ impl NodeState {
         Ok(wishes)
     }
 
-    /// The wishes of a node that is alone.
+    /// A standalone broker's desired exporter state.
     pub(super) fn exporting_alone(&self) -> Exporting {
         self.exporting.borrow().alone.clone()
     }
 
-    /// Answers what a node that is alone can answer.
+    /// Handles a management request on a standalone broker.
     pub(super) fn manage_alone(&self, request: ManageRequest) -> ManageResult {
         match request {
             ManageRequest::Exporting { state } => {
@@ -139,7 +139,7 @@ impl NodeState {
         }
     }
 
-    /// What the exporters of this node tell.
+    /// The status reports of this node's exporters.
     pub(super) fn exporters_here(&self) -> Vec<Value> {
         let replicas = self.replicas.lock();
         let readers = replicas.as_ref().map(|replicas| replicas.parts.config.readers.clone());
@@ -147,8 +147,8 @@ impl NodeState {
         told.filter_map(|text| serde_json::from_str(&text).ok()).collect()
     }
 
-    /// What the exporters of all brokers tell, by name. A broker that does not answer is missing in it: its partitions
-    /// are soon led by others.
+    /// The status of each exporter on all brokers, by name. A broker that does not respond is left out: its partitions
+    /// soon have other leaders.
     pub(super) async fn exporters(&self) -> BTreeMap<String, Value> {
         let mut told = vec![(self.shape.node_id, self.exporters_here())];
         let mut wishes = self.exporting.borrow().alone.exporters.clone();
@@ -167,7 +167,7 @@ impl NodeState {
         merge(told, &wishes)
     }
 
-    /// Lets an exporter do something else.
+    /// Changes the desired state of one exporter.
     pub(super) async fn steer(
         self: &std::sync::Arc<Self>,
         name: &str,
@@ -200,7 +200,7 @@ fn unknown_exporter(name: &str, exporters: &BTreeMap<String, Value>) -> Refusal 
     Refusal::not_found(format!("there is no exporter '{name}'; the brokers have: {known}"))
 }
 
-/// The records that an exporter cannot send, by partition.
+/// The position of the record that an exporter is retrying, by partition.
 fn stuck(exporter: &Value) -> BTreeMap<u32, u64> {
     let partitions = exporter["partitions"].as_array().into_iter().flatten();
     let failing = partitions.filter(|partition| partition["phase"] == "RETRYING");
@@ -211,7 +211,7 @@ fn stuck(exporter: &Value) -> BTreeMap<u32, u64> {
     failing.filter_map(place).collect()
 }
 
-/// One entry for each exporter, with its partitions wherever they are led.
+/// Merges the brokers' reports into one entry for each exporter, with all its partitions.
 fn merge(
     told: Vec<(Option<u32>, Vec<Value>)>,
     wishes: &BTreeMap<String, DesiredExporterState>,

@@ -9,7 +9,7 @@ use skep_protocol::{Command, NO_KEY, Payload};
 use crate::node::RunningNode;
 
 impl RunningNode {
-    /// Submits a command to partition 1, and returns the event that fulfilled it.
+    /// Submits a command to partition 1, and returns the resulting event.
     pub(super) async fn submit_to_first(
         &self,
         payload: Payload,

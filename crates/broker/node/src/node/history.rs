@@ -1,4 +1,4 @@
-//! The history in a node's data folder: its default policy, and views whose replica has left.
+//! Deletes or keeps the views of replicas that have left this node.
 
 use skep_broker_api::ClusterConfig;
 use skep_protocol::PartitionId;
@@ -21,7 +21,8 @@ pub(super) fn remove_orphaned_views(view: &View, config: &ClusterConfig, node: u
     }
 }
 
-/// Before a replica is deleted: if it was removed by force, its view may be the only copy of some history.
+/// Keeps the view of a replica that was removed by force, because it may be the only copy of some history. Call it
+/// before the replica is deleted.
 pub(super) fn keep_given_up(
     view: Option<&View>,
     config: &ClusterConfig,

@@ -8,15 +8,15 @@ use tokio::sync::oneshot;
 use crate::node::RunningNode;
 
 impl RunningNode {
-    /// The state of this node's replica of a partition, as soon as nothing is under way in it.
-    /// `None` when this node has no such replica, or it ends.
+    /// The state of this node's replica of a partition, as soon as no round is in flight. `None` if there is no such
+    /// replica, or it stops.
     pub async fn inspect(&self, partition: PartitionId) -> Option<Inspection> {
         let (reply, inspection) = oneshot::channel();
         self.inbox_of(partition)?.control(Control::Inspect(Inspector::Rows(reply)));
         inspection.await.ok()
     }
 
-    /// The same, without holding the state in memory, however large it is. The partition waits meanwhile.
+    /// Like [`RunningNode::inspect`], but only a summary, in constant memory. The partition is blocked meanwhile.
     pub(crate) async fn summarize_blocking(&self, partition: PartitionId) -> Option<StateSummary> {
         let (reply, summary) = oneshot::channel();
         self.inbox_of(partition)?.control(Control::Inspect(Inspector::Summary(reply)));

@@ -6,11 +6,11 @@ use skep_cluster::{change_view, cluster_view};
 use crate::node::RunningNode;
 
 impl RunningNode {
-    /// Asks whoever can do it, wherever it is: the coordinator of the cluster, or for backups a
-    /// broker with a store.
+    /// Routes a management request to the node that can serve it: usually the coordinator, and for backups a broker
+    /// with a store.
     ///
     /// # Errors
-    /// Why it is not done.
+    /// When the request is refused, or no such node is reachable.
     pub async fn manage(&self, request: ManageRequest) -> ManageResult {
         match request {
             ManageRequest::Backups(call) => self.0.manage_backups(call).await,

@@ -58,16 +58,16 @@ use crate::replica::Replicas;
 
 pub use exporting::ExporterControl;
 
-/// A broker or a standalone gateway at work. Clones are the same node; it is stopped by [`RunningNode::shutdown`], or when the
+/// A running broker or standalone gateway. Clones share the node, which stops on [`RunningNode::shutdown`] or when the
 /// last clone is dropped.
 #[derive(Clone)]
 pub struct RunningNode(Arc<NodeState>);
 
-/// What a node was started as.
+/// A node's identity and size at its start.
 struct NodeLayout {
-    /// None for a gateway.
+    /// `None` for a gateway.
     node_id: Option<u32>,
-    /// Number of partitions of a node that is alone.
+    /// The number of partitions of a standalone broker.
     partitions: u32,
     client_address: String,
 }
@@ -78,39 +78,39 @@ struct NodeState {
     members: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
-    /// The others, when this node is not alone.
+    /// The links to other nodes; `None` on a standalone broker.
     cluster: Option<Arc<Cluster>>,
     features: Arc<Features>,
     protection: Arc<ProtectionRecord>,
     /// The incarnation that this node belongs to.
     local: Arc<LocalIncarnation>,
-    /// What can be searched in.
+    /// The searchable view.
     view: Option<View>,
     replicas: Mutex<Option<Replicas>>,
-    /// What writes checkpoints, and the replicas.
+    /// The threads to join at shutdown. That of a replica has its partition id.
     bodies: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,
     control: ControlPlane,
     /// Replicas of this node that have diverged.
     findings: Findings,
-    /// How many numbers [`RunningNode::next_awaited`] gave.
+    /// The counter of [`RunningNode::next_awaited`].
     awaited: AtomicU64,
-    /// None without a store, and when the node stops.
+    /// `None` without a backup store, and once the node is stopping.
     backups: Mutex<Option<RunningBackups>>,
-    /// What its exporters shall do that no cluster has decided.
+    /// The exporter state that is not in the cluster configuration.
     exporting: exporting::Exporters,
-    /// The purges of a node that is alone.
+    /// The purges of a standalone broker.
     purges: purge::Standalone,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
 }
 
 impl RunningNode {
-    /// Opens the data folder and starts the replicas. A node that is alone returns when all partitions
-    /// take commands; a broker of a cluster as soon as it does its part.
+    /// Opens the data folder and starts the replicas. A standalone broker returns when all partitions accept commands;
+    /// a broker of a cluster does not wait for leaders.
     ///
     /// # Errors
-    /// Internal, with what to do: the folder cannot be used, is damaged, belongs to another
-    /// process, node or cluster, or was written by a newer version; or the cluster refuses this node.
+    /// Internal, with the remedy: the folder cannot be used, is damaged, belongs to another process, node or cluster,
+    /// or was written by a newer version; or the cluster rejects this node.
     pub async fn start(mut config: BrokerConfig, env: Environment) -> Result<Self, BrokerError> {
         if let Some(view) = &config.view {
             config.readers.push(Arc::new(view.clone()));
@@ -130,7 +130,7 @@ impl RunningNode {
         }
         for member in broker.0.members.all() {
             if let Err(error) = member.status.leading().await {
-                // Nothing is left behind: the folder is free for the next attempt.
+                // Release the data folder for the next attempt.
                 broker.shutdown().await;
                 return Err(error);
             }
@@ -140,10 +140,10 @@ impl RunningNode {
         Ok(broker)
     }
 
-    /// Starts a node without data that brings requests to the brokers of a cluster.
+    /// Starts a standalone gateway, which has no data and routes requests to the brokers.
     ///
     /// # Errors
-    /// Internal, with what to do, when the settings make no sense.
+    /// Internal, with the remedy, when the settings are invalid.
     pub async fn start_gateway(
         config: GatewayConfig,
         env: Environment,
@@ -153,16 +153,15 @@ impl RunningNode {
         Ok(gateway)
     }
 
-    /// How many partitions there are; their numbers begin with 1. 0 while a gateway has not reached
-    /// any broker.
+    /// The number of partitions, whose ids start at 1; 0 while a gateway has not reached any broker.
     #[must_use]
     pub fn partitions(&self) -> u32 {
         let Some(cluster) = &self.0.cluster else { return self.0.shape.partitions };
         cluster.config().map_or(0, |config| config.partition_count)
     }
 
-    /// How many partitions messages and what else has a home are spread over; like
-    /// [`RunningNode::partitions`], but it never changes.
+    /// The number of partitions over which correlation keys are hashed. Unlike [`RunningNode::partitions`], it never
+    /// changes.
     #[must_use]
     pub fn message_partitions(&self) -> u32 {
         let Some(cluster) = &self.0.cluster else { return self.0.shape.partitions };
@@ -208,7 +207,7 @@ impl RunningNode {
         }
     }
 
-    /// What faults of messages may name: the other nodes of the cluster, reachable or not.
+    /// The targets that faults can name, including nodes that are not reachable.
     #[must_use]
     pub fn fault_targets(&self) -> Targets {
         let config = self.0.cluster.as_ref().and_then(|cluster| cluster.config());
@@ -219,7 +218,7 @@ impl RunningNode {
         chaos::targets(self.0.shape.node_id, brokers, self.partitions(), readers)
     }
 
-    /// What partitions have not acknowledged of what others distribute to them, as this node knows.
+    /// The unacknowledged distributions of all partitions, as far as this node knows.
     #[must_use]
     pub fn distributions(&self) -> Vec<DistributionStatus> {
         match &self.0.cluster {
@@ -231,8 +230,7 @@ impl RunningNode {
         }
     }
 
-    /// Resolves with the reason when this node cannot go on and an operator has to act: the cluster
-    /// refuses it.
+    /// Resolves with the reason when the cluster rejects or fences this node, so that an operator has to act.
     pub async fn failure(&self) -> String {
         match &self.0.cluster {
             Some(cluster) => cluster.failure().await,
@@ -240,25 +238,24 @@ impl RunningNode {
         }
     }
 
-    /// The last CHECKPOINT that a partition committed, as this node knows: its id, and the position
-    /// up to which a backup of that id goes.
+    /// The id and position of the last backup checkpoint that this node's replica of a partition has committed.
     #[must_use]
     pub fn backup_checkpoint(&self, partition: PartitionId) -> Option<(u64, u64)> {
         let member = self.0.members.get(partition)?;
         member.status.backup_checkpoint()
     }
 
-    /// The clock that the engine runs by.
+    /// The engine's clock.
     #[must_use]
     pub fn clock(&self) -> Arc<dyn Clock> {
         self.0.clock.clock()
     }
 
-    /// Hands a command to a partition and waits for its answer. Jobs that a command activates count
-    /// as delivered: use [`RunningNode::activate_jobs`] to be sure of that.
+    /// Submits a command to a partition, and waits for the response. Jobs that it activates are confirmed at once; use
+    /// [`RunningNode::activate_jobs`] to confirm them after their delivery.
     ///
     /// # Errors
-    /// See [`BrokerError`]; a refusal by the engine is a [`Response::Rejected`].
+    /// See [`BrokerError`]; a rejection by the engine is a [`Response::Rejected`].
     pub async fn submit(
         &self,
         partition: PartitionId,
@@ -268,8 +265,8 @@ impl RunningNode {
         response(self.ask(partition, command, timeout, LeaderWaitTimeout::Wait).await?)
     }
 
-    /// [`RunningNode::submit`] without patience: when nobody is known to lead the partition it is refused
-    /// at once. For commands that another partition can take as well.
+    /// Like [`RunningNode::submit`], but fails at once if the partition has no known leader. For commands that another
+    /// partition can take instead.
     ///
     /// # Errors
     /// See [`BrokerError`].
@@ -282,8 +279,8 @@ impl RunningNode {
         response(self.ask(partition, command, timeout, LeaderWaitTimeout::None).await?)
     }
 
-    /// Activates jobs of one partition. When the future is dropped, or what it gives is dropped
-    /// without being confirmed, the jobs go back.
+    /// Activates jobs of one partition. They are yielded if the future is dropped, or its result is dropped without
+    /// being confirmed.
     ///
     /// # Errors
     /// See [`BrokerError`].
@@ -349,13 +346,13 @@ impl RunningNode {
         self.0.members.get(partition).map(|member| member.inbox.clone())
     }
 
-    /// Sends a command of the node itself; backpressure never refuses it.
+    /// Sends an internal command, which bypasses backpressure and has no response.
     pub fn send(&self, partition: PartitionId, command: Command) {
         self.0.transport.send(partition, command);
     }
 
-    /// Resolves when jobs of this type become available on any partition after this call. It says
-    /// "ask again": whoever waits is told.
+    /// Resolves when jobs of this type become available on any partition after this call. The caller must then poll
+    /// again.
     #[must_use]
     pub fn jobs_available(&self, job_type: &str) -> JobsAvailable {
         let available = self.0.hub.announcements.wait(job_type);
@@ -379,8 +376,8 @@ impl RunningNode {
         self.0.hub.status()
     }
 
-    /// Stops: other brokers lead what this one led, nothing is accepted any more, what was accepted is
-    /// finished, checkpoints are written and everything is closed. A second call waits for nothing.
+    /// Shuts down gracefully: transfers leaderships, rejects new requests, drains the accepted ones, writes checkpoints
+    /// and closes everything. A second call does not wait.
     pub async fn shutdown(&self) {
         self.0.hand_over().await;
         self.0.hub.close();
@@ -388,9 +385,9 @@ impl RunningNode {
         drop(self.0.backups.lock().take());
         self.0.control.stop().await;
         let replicas = self.0.replicas.lock().take();
-        // Closed at the very end, when nobody writes any more.
+        // The journal is closed last, when nothing writes to it.
         let journal = replicas.as_ref().map(|replicas| replicas.parts.data.journal.clone());
-        // With the last sender of checkpoints ends who writes them.
+        // The checkpoint writer exits when its last sender is dropped.
         drop(replicas);
         let bodies = std::mem::take(&mut *self.0.bodies.lock());
         for (_, body) in bodies {
@@ -406,7 +403,7 @@ impl RunningNode {
     }
 }
 
-/// Partitions of which a node is to have a replica.
+/// The partitions that the configuration assigns to a node.
 fn assigned((config, node): (&ClusterConfig, u32)) -> Vec<PartitionId> {
     replicas_of(config, node).into_keys().collect()
 }

@@ -44,7 +44,7 @@ impl RunningNode {
         })
     }
 
-    /// Tells all replicas of this node, and those only, what to do; says which they are.
+    /// Applies a control command to this node's replicas, and returns their partitions.
     ///
     /// # Errors
     /// When a pause or its end cannot be stored; then it is not applied.

@@ -1,4 +1,4 @@
-//! Explains why the cluster does not serve its data, and names the way back.
+//! Explains why the cluster does not serve its data, with the remedy.
 
 use skep_broker_api::ClusterConfig;
 use skep_cluster::Cluster;
@@ -45,7 +45,7 @@ impl NodeState {
             .or_else(|| self.local.stored().awaits_plan(node).then(forcing))
     }
 
-    /// Whether this broker's replica has lost its data, and no leader is there to bring it back.
+    /// Whether this broker's replica has lost its data, and has no leader to recover it from.
     pub(super) fn is_stranded(&self, partition: PartitionId) -> bool {
         let Some(cluster) = &self.cluster else { return false };
         let raft = self.members.get(partition).and_then(|member| member.raft());

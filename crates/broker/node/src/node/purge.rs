@@ -1,4 +1,4 @@
-//! Purge: who may ask for it, the commands for partition 1, and the whole of it on a standalone node.
+//! Purge: the permission check, the commands for partition 1, and the whole procedure on a standalone broker.
 //!
 //! In a cluster a purge is a change that the coordinator carries out. See `docs/adr/0026-purge.md`.
 
@@ -18,7 +18,8 @@ use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
 use crate::node::first_partition::unexpected_response;
 use crate::node::{NodeState, RunningNode};
 
-/// A standalone node has no metadata group. Its only changes are purges, and they have the purge's number.
+/// The purges of a standalone broker. It has no metadata group, so purges are its only changes, and use the purge id as
+/// the change id.
 #[derive(Default)]
 pub(super) struct Standalone {
     /// Held during a purge.
@@ -38,7 +39,7 @@ impl NodeState {
         self.replicas.lock().as_ref().is_some_and(|replicas| replicas.parts.config.allows_purge)
     }
 
-    /// Refuses unless this broker allows a purge. A standalone gateway has no say.
+    /// Fails unless this broker allows a purge. A standalone gateway always passes.
     pub(super) fn check_purge_allowed(&self) -> Result<(), Refusal> {
         match self.shape.node_id.filter(|_| !self.allows_purge()) {
             None => Ok(()),
@@ -109,7 +110,7 @@ impl RunningNode {
         self.0.cluster.is_none() && self.0.allows_purge()
     }
 
-    /// A standalone node as a cluster of one broker.
+    /// The configuration of a standalone broker, as a cluster of one.
     pub(super) fn config_alone(&self) -> Result<ClusterConfig, Refusal> {
         let brokers = BTreeMap::from([(self.0.shape.node_id.unwrap_or_default(), String::new())]);
         let config = ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.partitions(), 1)?;
@@ -117,7 +118,7 @@ impl RunningNode {
         Ok(ClusterConfig { last: self.0.purges.last(), exporting, ..config })
     }
 
-    /// Responds when all partitions have purged.
+    /// Purges a standalone broker, and returns when all partitions have confirmed it.
     async fn purge_alone(&self, dry_run: bool) -> ManageResult {
         let _running = self.0.purges.running.lock().await;
         let last = self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await;

@@ -1,6 +1,6 @@
 //! Routes state queries to partition leaders.
 //!
-//! A question changes nothing, so it is asked again until a leader answers or the caller's patience ends.
+//! A query has no side effects, so it is retried until a leader responds or a timeout expires.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, encode};
 
 impl RunningNode {
-    /// Asks a partition something about its state. The answer has everything that was acknowledged before.
+    /// Queries the state of a partition. The result reflects every command that was acknowledged before.
     ///
     /// # Errors
     /// See [`BrokerError`]; unavailable when the partition has no leader.
@@ -55,12 +55,11 @@ impl RunningNode {
         })
     }
 
-    /// A number for a request that no other request of the cluster has: by it [`StateQuery::Awaited`] names
-    /// the request.
+    /// A cluster-wide unique request id, by which [`StateQuery::Awaited`] finds the request.
     #[must_use]
     pub fn next_awaited(&self) -> u64 {
         let count = self.0.awaited.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        // Lives of nodes are random numbers: what they count from there does not meet.
+        // Each process counts from its random id, so a collision is improbable.
         let life = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
         life.wrapping_add(count).max(1)
     }
@@ -93,7 +92,7 @@ impl NodeState {
         })
     }
 
-    /// Asks this node's replica.
+    /// Queries this node's replica.
     async fn read_here(
         &self,
         partition: PartitionId,
@@ -103,7 +102,7 @@ impl NodeState {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
         };
-        // Taken before the read, which therefore has everything that was committed at that time.
+        // Taken before the read, so that the read reflects everything that was committed at that time.
         let quorum_age = member.raft().and_then(|raft| raft.quorum_age());
         let (reply, answer) = oneshot::channel();
         member.inbox.control(Control::Read(question, reply));
@@ -120,7 +119,7 @@ impl NodeState {
         Ok(finding)
     }
 
-    /// Answers a question that another node brings.
+    /// Serves the query of another node.
     pub(super) async fn read_for_node(
         &self,
         partition: PartitionId,

@@ -53,7 +53,7 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// Whether this broker knows its replicas, and takes part in the metadata group.
+    /// Why this broker's configuration may be outdated, or why it does not take part in the metadata group yet.
     fn membership_obstacle(
         &self,
         cluster: &Cluster,
@@ -64,7 +64,7 @@ impl NodeState {
             return Some("a newer cluster configuration is on its way".to_owned());
         }
         let Some(member) = config.member(METADATA_PARTITION, node) else {
-            // Without replicas nothing else would show that its configuration comes from flags, and is outdated.
+            // A broker without replicas has no other sign that the configuration from its flags is outdated.
             let is_isolated = config.partitions_of(node).next().is_none()
                 && !config.brokers.keys().any(|other| cluster.is_linked(*other));
             return is_isolated.then(|| "no other broker is connected".to_owned());
@@ -76,7 +76,7 @@ impl NodeState {
         let Some(raft) = raft.filter(|raft| votes(raft, node)) else {
             return Some("the replica of the metadata group does not vote yet".to_owned());
         };
-        // Once is enough: partitions serve without a coordinator.
+        // Reaching the leader once is enough, because partitions serve without a coordinator.
         let has_joined = &self.members.has_joined_metadata_group;
         if cluster.view.leader(METADATA_PARTITION).is_some() && raft.has_followed_or_leads() {
             has_joined.store(true, Ordering::Relaxed);
@@ -107,7 +107,7 @@ impl NodeState {
         self.data_obstacle(member.id)
     }
 
-    /// What this broker's replica has yet to copy from a connected one.
+    /// The data that this broker's replica has yet to copy from a connected one, as a message.
     pub(super) fn data_obstacle(&self, partition: PartitionId) -> Option<String> {
         let cluster = self.cluster.as_ref()?;
         if partition == METADATA_PARTITION || cluster.config()?.members(partition).len() < 2 {

@@ -11,7 +11,7 @@ use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
-    /// What each broker of the cluster tells about itself; nothing of those that do not answer in time.
+    /// The report of each broker of the cluster; `None` for one that does not respond in time.
     pub async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
         let own = self.0.shape.node_id.map(|node| (node, Some(self.0.report())));
         let mut reports: BTreeMap<_, _> = own.into_iter().collect();
@@ -26,7 +26,7 @@ impl RunningNode {
                 let Ok(request) = encode(&NodeRequest::Portrait) else { return (*node, None) };
                 let report = match cluster.manage(*node, request, timeout).await {
                     Ok(answer) => decode(&answer).ok(),
-                    // It is there, and too old to know the question.
+                    // It is reachable, but its release does not know the request.
                     Err(RpcError::Refused(_)) => Some(BrokerReport::default()),
                     Err(_) => None,
                 };
@@ -39,7 +39,7 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// What this node tells.
+    /// This node's report.
     pub(super) fn report(&self) -> BrokerReport {
         let faults = self.faults.iter().flat_map(|points| points.list());
         BrokerReport {
@@ -62,7 +62,8 @@ impl NodeState {
         Some(DiskSpace { free: disk.free_bytes(&folder).ok()?, total })
     }
 
-    /// One with a stream has as many as are open; one that only asks is one.
+    /// The number of workers by job type and name. Each open stream counts as one; a worker that only polls counts
+    /// once.
     fn workers(&self) -> BTreeMap<String, BTreeMap<String, u32>> {
         let mut workers: BTreeMap<String, BTreeMap<String, u32>> = BTreeMap::new();
         for stream in self.hub.status().into_iter().filter(|it| it.spec.is_authorized()) {

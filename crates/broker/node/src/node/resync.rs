@@ -13,7 +13,7 @@ use crate::limits;
 use crate::node::NodeState;
 
 impl NodeState {
-    /// Ends when the replica has caught up, or cannot.
+    /// Repairs a replica. Returns when it has caught up, or has failed.
     pub(super) async fn resync(self: Arc<Self>, member: Arc<ReplicaHandle>, difference: String) {
         let partition = member.id;
         let diverged = format!("this replica has diverged: {difference}");
@@ -36,14 +36,15 @@ impl NodeState {
         }
     }
 
-    /// Stops the replica and sets its files aside; returns where. Without that it stays stopped until the next comparison.
+    /// Stops the replica, moves its files aside and returns their folder. If that fails, the replica stays stopped
+    /// until the next comparison.
     async fn quarantine(&self, member: &Arc<ReplicaHandle>, diverged: &str) -> Option<PathBuf> {
         let partition = member.id;
         let _exclusive = self.control.replica_changes.lock().await;
         self.members.get(partition).filter(|it| Arc::ptr_eq(it, member))?;
         self.findings.report(partition, diverged.to_owned());
         member.status.set_broken(0, diverged.to_owned());
-        // Not dead for a liveness probe: a restart would only interrupt the repair.
+        // Report it as unhealthy rather than dead: a restart by a liveness probe would only interrupt the repair.
         member.status.set_resyncing(Some(diverged.to_owned()));
         self.stop_replica(member, Control::Diverged(diverged.to_owned())).await;
         match self.set_aside(partition, diverged) {
@@ -70,14 +71,14 @@ impl NodeState {
         let replicas = self.replicas.lock();
         let replicas =
             replicas.as_ref().ok_or_else(|| io::Error::other("this node is stopping"))?;
-        // The view first: a crash in between must not leave it to a replica that no comparison suspects.
+        // Move the view first: after a crash in between, a fresh replica that passes every comparison would inherit it.
         if let Some(view) = &self.view {
             view.set_aside(partition).map_err(io::Error::other)?;
         }
         replicas.parts.data.set_aside(partition, reason)
     }
 
-    /// Starts the replica without data; `None` when this node is not to have it any more.
+    /// Starts the replica without data; `None` if it is no longer assigned to this node.
     async fn restart(self: &Arc<Self>, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
         loop {
             let followed = self.follow_config().await;

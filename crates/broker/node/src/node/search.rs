@@ -17,14 +17,14 @@ use crate::remote_views::{remote_replicas, search_at};
 use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
-    /// How the views of this node are; none without a view.
+    /// The status of this node's views; empty if the view is off.
     #[must_use]
     pub fn views(&self) -> Vec<Report> {
         self.0.view.as_ref().map_or_else(Vec::new, View::reports)
     }
 
-    /// Asks the view of a partition. The answer has everything that any gateway acknowledged before, as long as the
-    /// partition has a leader, and else what the question names.
+    /// Queries the view of a partition. If its leader is reachable, the result reflects every command that was
+    /// acknowledged before; otherwise only the position that the request names.
     ///
     /// # Errors
     /// See [`BrokerError`]; unavailable when no replica of the partition can be reached.
@@ -53,7 +53,7 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// The last position that a partition has committed; 0 when nobody knows.
+    /// The committed position of a partition, from its leader; 0 if that is unknown or does not respond.
     async fn committed(&self, partition: PartitionId) -> u64 {
         if let Some(position) = self.committed_here(partition) {
             return position;
@@ -62,11 +62,11 @@ impl NodeState {
         let Some(leader) = cluster.view.leader(partition) else { return 0 };
         let Ok(document) = encode(&NodeRequest::Committed { partition }) else { return 0 };
         let answer = cluster.manage(leader, document, COMMIT_POSITION_TIMEOUT).await;
-        // A leader of a release that does not know the question refuses.
+        // A leader of an earlier release rejects the request.
         answer.and_then(|bytes| decode(&bytes)).unwrap_or_default()
     }
 
-    /// The same when this node leads the partition.
+    /// The committed position, if this node leads the partition.
     pub(super) fn committed_here(&self, partition: PartitionId) -> Option<u64> {
         let member = self.members.get(partition)?;
         member.status.is_leader().then(|| member.status.read().last_position)
@@ -89,7 +89,7 @@ impl NodeState {
             "no replica of partition {partition} can be searched right now"
         )));
         for node in self.replicas(cluster, partition) {
-            // The leader knows by itself what is committed.
+            // A follower has to wait for the leader's committed position. The leader adds that itself.
             if Some(node) != leader && !std::mem::replace(&mut knows_committed, true) {
                 asked.position = asked.position.max(self.committed(partition).await);
             }
@@ -105,8 +105,8 @@ impl NodeState {
         last
     }
 
-    /// The nodes whose view of a partition may be asked: this one, the leader, which reads soonest what is committed, and
-    /// the others.
+    /// The nodes whose view of a partition is queried, in order: this one, the leader, whose view lags least, and the
+    /// others.
     fn replicas(&self, cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
         let here = self.view.as_ref().is_some_and(|view| view.has(partition));
         let here = self.shape.node_id.filter(|_| here);
@@ -114,11 +114,11 @@ impl NodeState {
         here.into_iter().chain(remote_replicas.filter(|node| cluster.is_linked(*node))).collect()
     }
 
-    /// Asks this node's view.
+    /// Queries this node's view.
     async fn search_here(&self, partition: PartitionId, mut asked: ViewRequest) -> ViewResponse {
         if asked.question.as_ref().is_some_and(ViewQuery::is_search) {
             if self.is_stranded(partition) {
-                // Its view would report that there is nothing.
+                // Its empty view would wrongly report no results.
                 let reason = format!(
                     "partition {partition} has no leader, and this replica does not have its data; see /health"
                 );
@@ -173,7 +173,7 @@ impl NodeState {
         }
     }
 
-    /// Answers a question that another node brings.
+    /// Serves the view query of another node.
     pub(super) async fn search_for_node(
         &self,
         partition: PartitionId,
@@ -185,7 +185,7 @@ impl NodeState {
     }
 }
 
-/// Whether another replica may give a better answer.
+/// Whether the query should be retried on another replica.
 fn wants_another(answer: &Result<ViewResponse, BrokerError>) -> bool {
     match answer {
         Ok(answer) => {

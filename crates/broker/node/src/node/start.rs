@@ -60,7 +60,7 @@ fn hub(members: &Arc<ReplicaRegistry>) -> Arc<JobHub> {
     }))
 }
 
-/// A node that runs nothing yet.
+/// The state of a node whose replicas have not started yet.
 fn idle(
     shape: NodeLayout,
     env: &Environment,
@@ -93,7 +93,7 @@ fn idle(
     }
 }
 
-/// A node without others.
+/// Starts a standalone broker.
 fn start_alone(
     config: BrokerConfig,
     env: Environment,
@@ -138,7 +138,7 @@ fn form_alone(data: &DataFolder, node_id: u32, env: &Environment) -> Result<(), 
     })
 }
 
-/// A broker of a cluster.
+/// Starts a broker of a cluster.
 async fn start_member(
     config: BrokerConfig,
     settings: ClusterSettings,
@@ -148,7 +148,7 @@ async fn start_member(
 ) -> Result<NodeState, BrokerError> {
     let node_id = config.node_id;
     settings.check(node_id)?;
-    // First the port: one that is taken must not cost a recovery.
+    // Bind the port first, so that a port in use is reported before a long recovery.
     let listener = match settings.listens_at(node_id) {
         Some(address) => Some(bind(&*env.network, &address).await?),
         None => None,
@@ -189,7 +189,7 @@ async fn start_member(
     if let (Some(view), Some(document)) = (&config.view, &document) {
         history::remove_orphaned_views(view, document, node_id);
     }
-    // Otherwise `follow_config` starts them later.
+    // Without an active incarnation, `reconcile` starts the replicas later.
     let is_active = data.incarnation.stored().is_active(node_id);
     let mine: Vec<_> = document
         .iter()
@@ -211,14 +211,14 @@ async fn start_member(
     Ok(inner)
 }
 
-/// Where the others dial this node.
+/// The address at which other nodes dial this one.
 fn address(settings: &ClusterSettings, node_id: u32, listener: Option<&dyn Listener>) -> String {
     let told = settings.advertise.clone().or_else(|| settings.peers.get(&node_id).cloned());
     let listens_at = || listener.map(Listener::local_address);
     told.or_else(listens_at).unwrap_or_default()
 }
 
-/// The configuration that flags say: none when the cluster exists without this node.
+/// The initial configuration from the flags; `None` for a broker that joins an existing cluster.
 fn first_config(
     config: &BrokerConfig,
     settings: &ClusterSettings,
@@ -234,7 +234,7 @@ fn first_config(
         .map_err(|refusal| BrokerError::internal(refusal.reason))
 }
 
-/// What this node knew before, or what flags say when it is new.
+/// The stored configuration, or the initial one from the flags on a new broker.
 fn known_config(
     data: &DataFolder,
     first: Option<ClusterConfig>,
@@ -270,8 +270,8 @@ fn known_config(
     Ok(known)
 }
 
-/// Flags that say something else than the data: refused while nothing was ever changed, else what was
-/// changed counts.
+/// Compares the flags with the stored configuration. A mismatch is an error at version 1, and only a warning once the
+/// cluster has been reconfigured.
 fn check_flags(
     stored: &ClusterConfig,
     config: &BrokerConfig,
@@ -333,7 +333,7 @@ fn start_replicas(
     Ok(())
 }
 
-/// A node that has no data: it only knows where to go.
+/// Starts a standalone gateway, which has links but no data.
 pub(super) async fn start_gateway(
     config: GatewayConfig,
     env: Environment,

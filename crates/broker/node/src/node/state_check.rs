@@ -90,7 +90,7 @@ impl NodeState {
                 Err(error) => tracing::debug!(partition, node, %error, "no state digest"),
             }
         }
-        // A majority of other voters than today's is no licence to discard a replica.
+        // If the voters have changed, this majority must not cause a replica to be discarded.
         let now = raft.look();
         if status.is_changing || now.is_changing || now.voters != status.voters {
             return Some((0, cost));
@@ -132,7 +132,7 @@ impl NodeState {
         member: &ReplicaHandle,
         entry: EntryId,
     ) -> Result<ReplicaDigest, RpcError> {
-        // One that is still recovering holds no quorum up, so it must not outvote another.
+        // A replica that is still recovering is in no quorum, so its digest must not outvote another.
         let (raft, store) =
             member.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
         let pinned = PinnedState::new(&store, &raft, entry)?;
@@ -183,7 +183,7 @@ impl NodeState {
         digest.await.map_err(|_| not_running())
     }
 
-    /// Acts on a comparison, if this node's replica as it runs now took part in it.
+    /// Acts on a comparison, if the running replica contributed its digest to it.
     pub(super) fn judge(self: &Arc<Self>, partition: PartitionId, comparison: &Comparison) {
         let (Some(node), Some(cluster), Some(member)) =
             (self.shape.node_id, &self.cluster, self.members.get(partition))
@@ -222,9 +222,9 @@ impl NodeState {
 }
 
 impl RunningNode {
-    /// Row counts and a digest of this node's replica of a partition, computed beside it.
+    /// Row counts and a digest of this node's replica of a partition, computed off its thread where possible.
     pub async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
-        // A checkpoint may purge the log during the first attempt.
+        // A checkpoint may compact the log during the first attempt.
         for _ in 0..2 {
             if let Some(summary) = self.0.pinned_summary(partition).await {
                 return Some(summary);

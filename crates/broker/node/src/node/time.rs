@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 use crate::node::RunningNode;
 
 impl RunningNode {
-    /// Whether the clock may be moved.
+    /// Whether the node has a virtual clock.
     #[must_use]
     pub fn is_time_virtual(&self) -> bool {
         matches!(self.0.clock, NodeClock::Controlled(_))
@@ -33,7 +33,7 @@ impl RunningNode {
         Ok(now_ms)
     }
 
-    /// Gives the clock back to the machine and waits until the broker is idle.
+    /// Returns to the wall clock, and waits until the broker is idle.
     ///
     /// # Errors
     /// Unavailable when this node runs by the wall clock.
@@ -53,12 +53,12 @@ impl RunningNode {
         }
     }
 
-    /// Waits until nothing is queued, in flight or due on any partition, nor under way between them.
+    /// Waits until nothing is queued, in flight or due on any partition, or in transit between them.
     pub async fn quiesce(&self) {
         let mut before = Vec::new();
         loop {
-            // Idle twice with nothing done between: at the moment of the last reading of the first
-            // pass all were idle at once, and only they could have given each other work.
+            // Termination detection: if two passes read the same activity counters, all partitions were idle at once at
+            // the end of the first, and only they could have given each other work.
             let mut now = Vec::new();
             for member in self.0.members.all() {
                 let (reply, idle) = oneshot::channel();

@@ -46,7 +46,7 @@ impl NodeState {
 
     fn next_level(&self) -> Option<FeatureLevel> {
         match self.features.current() {
-            // Its voters have no level either, or this node would have learned it: the cluster is new.
+            // The group's voters have no level either, or this node would have learned it: the cluster is new.
             None => Some(FeatureLevel::LATEST),
             Some(level) => level.next().filter(|_| self.upgrade_status().waiting_for.is_empty()),
         }

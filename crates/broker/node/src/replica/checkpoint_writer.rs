@@ -10,10 +10,10 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::config::BrokerConfig;
 
-/// A checkpoint on its way to the body that writes them.
+/// A job for the checkpoint writer.
 pub(super) enum WriteJob {
     Write(Store, CheckpointJob),
-    /// It is written, and nobody else has it any more.
+    /// Frees the changes of a written checkpoint, off the partition's thread.
     Forget(Arc<dyn StateChanges>),
     /// Dropped when all earlier jobs are done.
     Barrier(oneshot::Sender<()>),
@@ -35,7 +35,7 @@ pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journa
         };
         let result = store.write(&job.checkpoint);
         if matches!(result, Err(StateError::Full { .. })) {
-            // The next attempt finds room; with it done the log can be purged.
+            // Free space for the retry, after which the log can be compacted.
             journal.release_ballast();
         }
         job.inbox.control(match result {
@@ -45,7 +45,7 @@ pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journa
     }
 }
 
-/// Waits until the checkpoints that are queued by now are written.
+/// Waits until the checkpoints that are already queued are written.
 pub(super) async fn wait_for_checkpoints(writer: &mpsc::Sender<WriteJob>) {
     let (reached, barrier) = oneshot::channel();
     drop(writer.send(WriteJob::Barrier(reached)).await);
@@ -72,7 +72,7 @@ pub(super) fn checkpoint_settings(
             }
         }),
         forget: Box::new(move |changes| {
-            // Whoever has it last gives its memory back; without that body it is this replica.
+            // If the writer is gone, the changes are freed on this thread.
             let _ = forgetting.try_send(WriteJob::Forget(changes));
         }),
     }

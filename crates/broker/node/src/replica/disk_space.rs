@@ -1,11 +1,10 @@
 //! The disk budget of a node's replicas.
 //!
-//! The log and the states of all partitions share one disk. What a partition has taken on takes room in the log
-//! at once, and in the state with the next checkpoint, before the log can be purged. So that is set aside, and
-//! a reserve behind it for what frees space. A state store that has deleted much has room in its own file, which
-//! the disk does not know of.
+//! The log and the states of all partitions share one disk. An accepted command takes space in the log at once, and in
+//! the state at the next checkpoint, before the log can be compacted. The budget reserves both, and a further reserve
+//! for commands that free space. Free pages inside a state store count too, although the file system does not see them.
 //!
-//! The view never skips the log, so new work also leaves room for what the view has yet to write, and for its reserve.
+//! The view never skips the log, so the budget also covers the view's backlog and its reserve.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -35,20 +34,20 @@ pub(crate) struct Space {
 
 #[derive(Default)]
 struct Shared {
-    /// By how much the state of each partition is about to grow.
+    /// The pending growth of each partition's state store, in bytes.
     growth: BTreeMap<PartitionId, u64>,
-    /// What each partition has not written to the log yet.
+    /// The bytes that each partition has yet to write to the log.
     log: BTreeMap<PartitionId, u64>,
 }
 
-/// What one partition knows of the room on the disk.
+/// One partition's cached sample of the free space.
 pub(crate) struct SpaceMonitor {
     space: Arc<Space>,
     partition: PartitionId,
     tables: Arc<dyn StateStore>,
-    /// When it was looked last, monotonic microseconds.
+    /// The time of the last sample, in monotonic microseconds.
     looked_us: Option<u64>,
-    /// What was free then, on the disk and in the partition's own store.
+    /// The free bytes on the disk and, below, inside the partition's own store.
     free_bytes: u64,
     store_bytes: u64,
     view: Option<SpaceDemand>,
@@ -71,7 +70,7 @@ impl Space {
         })
     }
 
-    /// The view is on this disk, too.
+    /// Adds a view that is on the same disk to the budget.
     pub(crate) fn share_with(self: &Arc<Self>, view: &View, readers: &Readers) {
         self.view.get_or_init(|| view.clone());
         let has_exporters = readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders);
@@ -98,13 +97,13 @@ impl Space {
         sizes.sum::<u64>() + if has_exporters { log } else { 0 }
     }
 
-    /// How much the partitions are about to take, in bytes.
+    /// The bytes that all partitions are about to write.
     fn pending_bytes(&self) -> u64 {
         let shared = self.shared.lock();
         shared.growth.values().sum::<u64>() + shared.log.values().sum::<u64>()
     }
 
-    /// The view of one partition with this store.
+    /// A monitor for the partition with this store.
     pub(crate) fn watch(
         self: &Arc<Self>,
         partition: PartitionId,
@@ -123,7 +122,7 @@ impl Space {
 }
 
 impl SpaceMonitor {
-    /// What there is room for, when so much is on its way.
+    /// The disk budget, given the bytes that this partition has yet to write.
     pub(crate) fn room(&mut self, pending: PendingBytes) -> DiskBudget {
         self.look();
         let space = &self.space;
@@ -143,7 +142,7 @@ impl SpaceMonitor {
         let segment_bytes = space.journal.segment_bytes();
         let reserve = limits::LOG_RESERVE_BYTES.min(segment_bytes / 4);
         let log = SpaceRequirement { bytes: log + reserve, reserve };
-        // As long as there is room for another segment, the journal takes it by itself.
+        // While another segment fits on the disk, the journal can grow.
         let is_log_free = self.free_bytes >= segment_bytes;
         let state_has = self.free_bytes.saturating_add(space.journal.ballast_bytes());
         let log_has = if is_log_free { u64::MAX } else { space.journal.room_bytes() };
@@ -163,7 +162,7 @@ impl SpaceMonitor {
         DiskBudget { admits, reason: self.reason(missing) }
     }
 
-    /// Asks the disk and the store now and then: it costs system calls.
+    /// Samples the free space, at most once per interval because it costs system calls.
     fn look(&mut self) {
         let now_us = self.space.clock.monotonic_us();
         let is_known = |looked_us: u64| now_us.saturating_sub(looked_us) < limits::SPACE_LOOK_US;
@@ -171,14 +170,14 @@ impl SpaceMonitor {
             return;
         }
         self.looked_us = Some(now_us);
-        // Whoever cannot be asked has no limit: the disk itself still refuses.
+        // If the free space is unknown, assume no limit. A full disk still fails the write.
         self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
         self.store_bytes = self.tables.room_bytes().unwrap_or(0);
         self.view = self.space.view.get().and_then(View::space_demand);
     }
 
     fn reason(&self, missing: u64) -> String {
-        // In steps, so that it does not change with every command.
+        // Round up, so that the message does not change with every command.
         let megabytes = missing.div_ceil(SHOWN_STEP_BYTES) * SHOWN_STEP_BYTES / 1_000_000;
         format!(
             "the disk is full: {} needs {megabytes} MB more before new work is accepted. Commands \
@@ -198,17 +197,17 @@ impl Drop for SpaceMonitor {
     }
 }
 
-/// Amounts that people are told are multiples of this.
+/// The granularity of sizes in messages.
 const SHOWN_STEP_BYTES: u64 = 5_000_000;
 
-/// What has to be there, with the part of it that is the reserve.
+/// The required free bytes, and the part of them that is the reserve.
 struct SpaceRequirement {
     bytes: u64,
     reserve: u64,
 }
 
 impl SpaceRequirement {
-    /// What can be taken on with so much, and how much is missing for everything.
+    /// The admission level with this many free bytes, and the bytes that are missing for full admission.
     fn met_by(&self, bytes: u64) -> (AdmissionLevel, u64) {
         let missing = self.bytes.saturating_sub(bytes);
         let admits = match missing {

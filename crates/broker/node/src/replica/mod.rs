@@ -40,21 +40,21 @@ use crate::replica::checkpoint_writer::{
 };
 use crate::replica::disk_space::Space;
 
-/// How a replica without data begins.
+/// The initial Raft membership of a replica without data.
 pub(crate) struct InitialMembership {
     /// The members of its group, each with its priority.
     pub(crate) members: BTreeMap<u64, u32>,
-    /// The group certainly exists.
+    /// The group is known to exist, so this replica must not bootstrap it.
     pub(crate) joins: bool,
 }
 
 impl InitialMembership {
-    /// As the only member.
+    /// A group with this node as its only member.
     pub(crate) fn alone(node: u32) -> Self {
         Self { members: BTreeMap::from([(u64::from(node), 1)]), joins: false }
     }
 
-    /// As the configuration says.
+    /// The membership according to the configuration.
     pub(crate) fn of(
         config: &ClusterConfig,
         id: PartitionId,
@@ -69,13 +69,13 @@ impl InitialMembership {
     }
 }
 
-/// The members of a partition with their priorities, as the replication wants them.
+/// The members of a partition with their priorities, in Raft's types.
 pub(crate) fn priorities(config: &ClusterConfig, partition: PartitionId) -> BTreeMap<u64, u32> {
     let members = config.members(partition).iter();
     members.map(|member| (u64::from(member.node), member.priority)).collect()
 }
 
-/// What all replicas of a node share, and what a new one is started with.
+/// The settings and dependencies that all replicas of a node share.
 pub(crate) struct ReplicasParts {
     pub(crate) config: BrokerConfig,
     pub(crate) clock: Arc<dyn Clock>,
@@ -85,12 +85,12 @@ pub(crate) struct ReplicasParts {
     pub(crate) transport: Arc<dyn Transport>,
     /// Each replica's share of the memory budget.
     pub(crate) memory: MemoryShare,
-    /// Number of partitions of the cluster, as this node was told at its start.
+    /// The number of partitions at this node's start.
     pub(crate) partitions: u32,
     pub(crate) random: Arc<dyn Random>,
     /// Fault points, when the node was started for chaos.
     pub(crate) faults: Option<Arc<FaultPoints>>,
-    /// The others, unless this node is alone.
+    /// The links to other nodes; `None` on a standalone broker.
     pub(crate) cluster: Option<Weak<Cluster>>,
 }
 
@@ -102,9 +102,9 @@ pub(crate) struct Replicas {
 }
 
 impl Replicas {
-    /// Starts what writes checkpoints.
+    /// Starts the checkpoint writer, and returns its thread.
     pub(crate) fn new(parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
-        // There is room for all: a partition has at most one job of each kind.
+        // The queue never fills: a partition has at most one job of each kind.
         let (writer, jobs) = mpsc::channel(3 * PARTITIONS_MAX as usize);
         let journal = parts.data.journal.clone();
         let write: MakeBody = Box::new(move || Box::pin(write_checkpoints(jobs, journal)));
@@ -122,8 +122,8 @@ impl Replicas {
         Ok((Self { parts, writer, space }, body))
     }
 
-    /// The number of partitions that the cluster began with: engines spread correlation keys over them,
-    /// and know of more only by the log.
+    /// The initial number of partitions. Engines hash correlation keys over them, and learn of further ones only from
+    /// the log.
     pub(crate) fn message_partitions(&self) -> u32 {
         let cluster = self.parts.cluster.as_ref().and_then(Weak::upgrade);
         let config = cluster.and_then(|cluster| cluster.config());
@@ -190,7 +190,8 @@ impl Replicas {
         spawn(&*self.parts.tasks, &name, Box::new(move || Box::pin(run(seed))))
     }
 
-    /// An only replica is created once: on another disk it waits for data.
+    /// Keeps a partition's only replica from bootstrapping again on a replaced disk, which would hide the loss of its
+    /// data. It waits for data instead.
     pub(crate) fn restrict(
         &self,
         partition: PartitionId,
@@ -207,7 +208,7 @@ impl Replicas {
         InitialMembership { joins: beginning.joins || is_lost, ..beginning }
     }
 
-    /// What a forced reconfiguration has decided for this replica.
+    /// The membership that a forced reconfiguration imposes on this replica, if any.
     fn forced(&self, partition: PartitionId) -> Option<ForcedMembership> {
         let stored = self.parts.data.incarnation.stored();
         let applies = stored.slots.contains(&self.parts.data.slot(partition));
@@ -243,7 +244,7 @@ impl Replicas {
             .then(|| Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)))
     }
 
-    /// How a replica writes its parts of backups; not at all without a place for them.
+    /// The settings for a replica's backup parts; `None` without a backup store.
     fn part_settings(&self, member: &ReplicaHandle, state: &Store) -> Option<PartSettings> {
         let state = state.clone();
         Some(PartSettings {
@@ -259,7 +260,7 @@ impl Replicas {
         })
     }
 
-    /// The way to the other replicas of a partition.
+    /// Raft's transport to the other replicas of a partition.
     pub(crate) fn peers(&self, partition: PartitionId) -> Arc<dyn Peers> {
         match &self.parts.cluster {
             Some(cluster) => Arc::new(LinkPeers { cluster: cluster.clone(), partition }),
@@ -273,7 +274,7 @@ fn spawn(tasks: &dyn Tasks, name: &str, make: MakeBody) -> Result<Dedicated, Bro
     spawned.map_err(|error| BrokerError::internal(format!("cannot start {name}: {error}")))
 }
 
-/// What a replica starts with.
+/// The settings and dependencies of one replica's thread.
 struct ReplicaSetup {
     config: BrokerConfig,
     clock: Arc<dyn Clock>,
@@ -293,7 +294,7 @@ struct ReplicaSetup {
     store: Store,
     journal: Arc<Journal>,
     space: Arc<Space>,
-    /// Locked until the last replica has ended.
+    /// Keeps the data folder locked until the last replica has stopped.
     dir: Arc<DataDir>,
     features: Arc<Features>,
     protection: Arc<ProtectionRecord>,
@@ -303,7 +304,7 @@ struct ReplicaSetup {
     backup: Option<PartSettings>,
 }
 
-/// However a replica ends, nobody waits for it any more.
+/// Marks a replica as dead and fails its requests when its thread exits, even by a panic.
 struct ExitGuard {
     status: Arc<SharedStatus>,
     inbox: Arc<Inbox>,
@@ -313,12 +314,12 @@ impl Drop for ExitGuard {
     fn drop(&mut self) {
         let reason = "the partition's thread has exited; see the log, and restart this node";
         self.status.set_health(PartitionHealth::Dead { reason: reason.to_owned() });
-        // Requests that wait are dropped with their replies, which tells their callers.
+        // Dropping the queued requests closes their reply channels, which notifies their callers.
         drop(self.inbox.close());
     }
 }
 
-/// The life of a replica.
+/// The body of a replica's thread.
 async fn run(seed: ReplicaSetup) {
     let status = seed.member.status.clone();
     let _ending = ExitGuard { status: status.clone(), inbox: seed.member.inbox.clone() };
@@ -405,13 +406,14 @@ async fn run_partition(seed: ReplicaSetup) -> Result<(), ReplicaFailure> {
     partition.run().await;
     drop(attached);
     watch.abort();
-    // A follower ends without waiting for its checkpoint, which must not change the state under its next replica.
+    // A follower stops without waiting for its checkpoint. That write must not change the store under a restarted
+    // replica.
     wait_for_checkpoints(&seed.writer).await;
     drop(seed.dir);
     Ok(())
 }
 
-/// While this lives, messages of other nodes reach the replica.
+/// Registers a replica's Raft and store with its handle and with the network, until it is dropped.
 struct Attached {
     member: Arc<ReplicaHandle>,
     cluster: Option<Arc<Cluster>>,
@@ -442,7 +444,7 @@ impl Drop for Attached {
     }
 }
 
-/// Takes the messages of the other members.
+/// Passes received Raft messages to a replica.
 pub(crate) struct Receiver(pub(crate) Arc<RaftReplication>);
 
 impl ReplicaReceiver for Receiver {

@@ -1,4 +1,4 @@
-//! The digest of a replica as of a committed entry, computed beside its partition.
+//! The digest of a replica's state as of a committed entry, computed off the partition's thread.
 //!
 //! A scratch engine reads a snapshot of the last checkpoint and replays the log up to the entry, as a restart would.
 
@@ -18,11 +18,11 @@ use crate::state::{CheckpointSnapshot, Store};
 pub enum ReplicaDigest {
     /// The digest of each table.
     Computed(StateDigest),
-    /// Its state cannot be read, or the log does not fit it; with the reason.
+    /// The state is unreadable, or the log cannot be replayed onto it. Holds the reason.
     Broken(String),
 }
 
-/// A checkpoint that later ones do not change, and the log from there to an entry.
+/// A snapshot of the last checkpoint, and the log from there to an entry.
 pub struct PinnedState {
     checkpoint: Arc<dyn Backing>,
     log: LogReplay,
@@ -33,7 +33,7 @@ fn unavailable(error: impl std::fmt::Display) -> RpcError {
 }
 
 impl PinnedState {
-    /// Pins the last checkpoint; fails when that is beyond the entry already.
+    /// Pins the last checkpoint. Fails if that is already past the entry.
     pub fn new(store: &Store, raft: &RaftReplication, entry: EntryId) -> Result<Self, RpcError> {
         let Some(snapshot) = CheckpointSnapshot::of(store).map_err(unavailable)? else {
             let log = raft.replay(None, entry).map_err(unavailable)?;
@@ -43,13 +43,13 @@ impl PinnedState {
         Ok(Self { checkpoint: Arc::new(snapshot), log })
     }
 
-    /// Replays and reads every row; blocks. Fails when the log was purged meanwhile.
+    /// Replays the log and hashes every row. Blocks, and fails if the log was compacted in the meantime.
     pub fn digest(self, settings: Settings) -> Result<ReplicaDigest, RpcError> {
         let digest = self.replay(settings)?.and_then(|it| it.digest().map_err(|it| it.to_string()));
         Ok(digest.map_or_else(ReplicaDigest::Broken, ReplicaDigest::Computed))
     }
 
-    /// The same for an operator; `None` if the state cannot be read.
+    /// Like [`Self::digest`], but returns a summary for an operator; `None` if the state cannot be read.
     pub fn summary(self, settings: Settings, entry: EntryId) -> Option<StateSummary> {
         let engine = self.replay(settings).ok()?.ok()?;
         let mut summary = StateSummary::of(Some(entry), engine.last_position());
@@ -57,11 +57,11 @@ impl PinnedState {
         engine.take_failure().is_none().then_some(summary)
     }
 
-    /// The inner error says why the log does not fit the state.
+    /// The inner error says why the log cannot be replayed onto the state.
     fn replay(mut self, settings: Settings) -> Result<Result<Engine, String>, RpcError> {
         let mut engine = Engine::new(settings, self.checkpoint).map_err(unavailable)?;
         let mut unfit = None;
-        // Read to the end in any case: only its last entry proves that this log is the leader's.
+        // Read to the end even after an error: only the last entry proves that this log matches the leader's.
         while let Some(batches) = self.log.next_batches().map_err(unavailable)? {
             for batch in batches {
                 let records = codec::decode_entries(batch).map_err(unavailable)?;

@@ -9,11 +9,12 @@ use tokio::time::Instant;
 
 use crate::limits::RESYNC_PAUSE;
 
-/// By partition.
+/// The divergence status of each partition's local replica.
 #[derive(Default)]
 pub struct Findings {
     divergences: Mutex<BTreeMap<PartitionId, Divergence>>,
-    /// All voters took part in a comparison without a majority. A later majority can only consist of copies.
+    /// Partitions whose voters all took part in a comparison that had no majority. A later majority can only result
+    /// from copying one of those states, so it proves nothing.
     contested: Mutex<BTreeSet<PartitionId>>,
     resynced: Mutex<BTreeMap<PartitionId, Instant>>,
 }
@@ -24,7 +25,7 @@ impl Findings {
         self.divergences.lock().get(&partition).cloned()
     }
 
-    /// Records and logs a divergence; one that lasts is logged once.
+    /// Records a divergence, and logs it unless it is already known.
     pub fn report(&self, partition: PartitionId, reason: String) {
         if self.get(partition).is_none_or(|known| known.is_repaired) {
             tracing::error!(partition, %reason, "replica divergence");
@@ -33,14 +34,15 @@ impl Findings {
         set_gauge(partition, 1.0);
     }
 
-    /// The replica was resynchronised.
+    /// Records that the replica was resynchronised.
     pub fn repair(&self, partition: PartitionId, reason: String) {
         tracing::warn!(partition, %reason, "a diverged replica was resynchronised");
         self.divergences.lock().insert(partition, Divergence { reason, is_repaired: true });
         set_gauge(partition, 0.0);
     }
 
-    /// The replica agrees with the majority, or has left this node. A repair stays on record.
+    /// Clears the divergence of a replica that agrees with the majority or has left this node. A repair stays on
+    /// record.
     pub fn clear(&self, partition: PartitionId) {
         self.divergences.lock().retain(|id, it| *id != partition || it.is_repaired);
         self.contested.lock().remove(&partition);
@@ -57,7 +59,7 @@ impl Findings {
         self.contested.lock().contains(&partition)
     }
 
-    /// A replica that diverges again and again has a cause that a resynchronisation does not remove.
+    /// Rate-limits resynchronisation: repeated divergence has a cause that it does not remove.
     pub fn may_resync(&self, partition: PartitionId) -> bool {
         self.resynced.lock().get(&partition).is_none_or(|at| at.elapsed() >= RESYNC_PAUSE)
     }

@@ -1,8 +1,8 @@
 //! Finds replicas whose state has diverged (ADR 22).
 //!
-//! The leader of a partition names a committed entry, and every replica computes the digest of its state as of that entry
-//! (`digest`), when `schedule` says so. Each replica then gets all digests and judges itself (`verdict`). The requests
-//! between nodes and the repair are in `skep-node` (`state_check`, `resync`).
+//! The leader picks a committed entry (`schedule`), and every replica computes the digest of its state as of that entry
+//! (`digest`). Each replica then receives all digests and compares its own with the majority's (`verdict`). The RPCs
+//! and the repair are in `skep-node` (`state_check`, `resync`).
 
 mod digest;
 mod findings;

@@ -7,10 +7,10 @@ use tokio::time::Instant;
 
 use crate::limits::STATE_CHECK_DELAY;
 
-/// Longer intervals are cut to a year, which an [`Instant`] can hold.
+/// Longer intervals are capped at a year, so that an [`Instant`] cannot overflow.
 const INTERVAL_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
-/// A leader's term, and the incarnation of each other replica's process that it is connected to.
+/// A leader's term and its connected replicas. A change of either restarts the schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
     /// The leader's term.
@@ -19,16 +19,17 @@ pub struct Group {
     pub incarnations: BTreeMap<u32, u64>,
 }
 
-/// Due soon after an election or a restart, which is when a damaged state comes into use; otherwise at the interval.
+/// A comparison is due soon after an election or a restart, when a damaged state would come into use, and otherwise at
+/// the configured interval.
 #[derive(Debug)]
 pub struct Schedule {
     /// The group that the schedule was made for.
     pub group: Group,
     /// When the next comparison starts.
     pub due: Instant,
-    /// All connected replicas of this group have been compared once, or the retries are over.
+    /// All connected replicas have been compared once, or the retry backoff has reached the interval.
     pub is_routine: bool,
-    /// Pause after a comparison that a replica missed; it doubles, for replicas of a release that cannot take part.
+    /// Backoff after a comparison that a replica missed. It doubles, because older releases cannot take part at all.
     retry: Duration,
 }
 
@@ -43,7 +44,7 @@ impl Schedule {
         }
     }
 
-    /// A comparison has ended, with a digest of every connected replica or not.
+    /// Schedules the next comparison. `is_complete` says that every connected replica sent a digest for the last one.
     pub fn ended(&mut self, is_complete: bool, interval: Duration) {
         let interval = interval.min(INTERVAL_MAX);
         let pause = if is_complete { interval } else { self.retry.min(interval) };

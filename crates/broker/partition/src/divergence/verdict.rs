@@ -1,4 +1,4 @@
-//! Judges one replica by the digests of all.
+//! Compares one replica's digest with those of the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use skep_raft::quorum;
 
 use crate::divergence::digest::ReplicaDigest;
 
-/// The digests of a partition's replicas as of one entry. Replicas that gave none are absent.
+/// The digests of a partition's replicas as of one entry. Replicas that sent none are absent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Comparison {
     /// The committed entry that the digests refer to.
@@ -25,9 +25,9 @@ pub struct Comparison {
 pub enum Verdict {
     /// It has the state of a majority of the voters.
     Agreed,
-    /// A majority has another state; with the difference.
+    /// A majority has another state. Holds a description of the difference.
     Diverged(String),
-    /// It differs from another replica, and no state has a majority; with the difference.
+    /// It differs from another replica, and no state has a majority. Holds a description of the difference.
     Split(String),
     /// Too few replicas took part.
     Inconclusive,
@@ -75,7 +75,7 @@ impl Comparison {
         }
     }
 
-    /// Every voter has given a digest.
+    /// Whether every voter has sent a computed digest.
     pub fn is_complete(&self) -> bool {
         self.voters.iter().all(|voter| self.computed().any(|(node, _)| node == *voter))
     }

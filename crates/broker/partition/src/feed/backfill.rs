@@ -34,19 +34,19 @@ pub(super) struct Backfill {
     pub(super) store: Store,
 }
 
-/// Entries that no replica had when it was asked.
+/// Entries that no replica had when they were requested.
 ///
-/// That is no loss if the exporter has moved on and this replica has yet to apply its new position. So an entry is lost
-/// only if it is still needed when this replica has applied what the leader had at that time.
+/// This is not yet a loss: the exporter may have advanced, and this replica may not have applied its new position. An
+/// entry is lost only if it is still needed once this replica has applied the log that the leader had at that time.
 #[derive(Default)]
 struct MissingEntries {
-    /// The leader's last index, by entry.
+    /// For each missing entry, the leader's last index when it was found missing.
     suspected: BTreeMap<u64, u64>,
     confirmed: BTreeSet<u64>,
 }
 
 impl Backfill {
-    /// Runs until the replica has ended.
+    /// Runs until the replica stops.
     pub(super) async fn run(self) {
         tokio::select! {
             biased;
@@ -80,7 +80,7 @@ impl Backfill {
             }
             let pause_ms = match state {
                 BacklogState::Fetching => limits::BACKFILL_RETRY_MS,
-                // Only a snapshot can remove what the local log has.
+                // Only a snapshot installation can remove unexported entries from the local log.
                 BacklogState::Complete if self.copy.is_empty() => {
                     self.log.replaced().await;
                     continue;
@@ -92,9 +92,9 @@ impl Backfill {
         }
     }
 
-    /// Fetches what is missing, and removes what is exported.
+    /// Fetches missing entries, and removes exported ones from the copy.
     async fn round(&self, absent: &mut MissingEntries) -> io::Result<BacklogState> {
-        // Before the positions: the log is purged only behind positions that are committed by then.
+        // Read these before the positions: compaction only removes entries before positions that are already committed.
         let (log_start, applied) = (self.status.log_start(), self.log.head().borrow().end.next);
         let exporters = self.committed_positions().await;
         let needed = exporters.iter().map(|(place, _)| place.next).min();
@@ -117,7 +117,7 @@ impl Backfill {
                     RemoteLog::NotFound { unreachable } => {
                         let nodes = unreachable.into_iter().flat_map(u32::try_from);
                         state = BacklogState::Unreachable(nodes.collect());
-                        // A faster exporter's backlog may be within reach.
+                        // The backlog of a faster exporter may still be available.
                         break;
                     }
                 }
@@ -150,7 +150,8 @@ impl Backfill {
         self.copy.add(first, entries)
     }
 
-    /// Whether an entry that no replica has is lost. `applied` is the end of the log before this round's positions.
+    /// Whether an entry that no replica has is confirmed as lost. `applied` is the end of the log, read before this
+    /// round's exporter positions.
     async fn confirm(&self, absent: &mut MissingEntries, index: u64, applied: u64) -> bool {
         if absent.suspected.get(&index).is_some_and(|last| applied > *last) {
             absent.suspected.clear();
@@ -166,7 +167,7 @@ impl Backfill {
     }
 
     fn report_lost(&self, reader: &str, place: Place) {
-        // A new exporter begins where the log does.
+        // A new exporter starts at the beginning of the log, so it has lost nothing.
         if place.position > 0 {
             let lost = lost_records(&self.store, place);
             self.status.report_lost(reader, lost);
@@ -174,7 +175,7 @@ impl Backfill {
     }
 }
 
-/// The loss of the records after a place.
+/// Describes the loss of the records after a position.
 pub(super) fn lost_records(store: &Store, after: Place) -> LostRecords {
     let meta = store.stored_meta().ok().flatten();
     let restored = meta.and_then(|meta| RestorePoint::of_meta(&meta.engine));

@@ -1,4 +1,4 @@
-//! The log before a checkpoint that readers on leaders still need. Backups include it.
+//! The export backlog: the log before a checkpoint that leader-only readers still need. Backups include it.
 
 use std::sync::Arc;
 
@@ -14,12 +14,12 @@ pub struct Backlog {
     pub(super) begins: u64,
     pub(super) stream: StreamHandle,
     pub(super) place: Place,
-    /// The place of the checkpoint.
+    /// The position of the checkpoint.
     pub(super) stored: Place,
 }
 
 impl Backlog {
-    /// The next entries before this index; `None` at the end, and when no replica has them.
+    /// The next entries below `to_exclusive`; `None` at the end, or if no replica has them.
     pub async fn next(&mut self, to_exclusive: u64) -> Result<Option<Vec<Entry>>, ReadError> {
         // Entry 0 holds the first membership and no records.
         let from = self.place.next.max(1);
@@ -27,8 +27,8 @@ impl Backlog {
             return Ok(None);
         }
         let mut read = self.journal.read(from, to_exclusive, self.begins, true).await?;
-        // A checkpoint has an older position than the reader. The log there may have left with a replica, and the rest
-        // is still unsent.
+        // The checkpointed reader position lags the real one, so the log there may have gone with a removed replica.
+        // Resume at the start of the local log, which may still be unexported.
         if read.is_none()
             && let Some(start) =
                 log_start(&*self.journal, &self.stream, self.begins, self.place, self.stored)

@@ -28,11 +28,13 @@ use crate::handle::Inbox;
 use crate::limits;
 use crate::state::Store;
 
-/// The log behind the newest entries.
+/// Reads entries that are no longer in the in-memory cache.
 #[async_trait]
 pub(crate) trait OlderLog: Send + Sync {
-    /// Entries from this index up to another one. None when the log of this replica begins later, as it does at
-    /// least with `begins`, and none of the others is to be asked or has them.
+    /// Reads entries in `from..to_exclusive`. The local log is valid only from index `begins`.
+    ///
+    /// Returns `None` if the local log starts after `from`, unless `try_peers` is set and another replica has the
+    /// entries.
     async fn read(
         &self,
         from: u64,
@@ -62,14 +64,14 @@ impl<R: Replication> OlderLog for R {
             return Ok(None);
         }
         match self.log_elsewhere(from, to_exclusive, bytes).await {
-            // A new reader begins where the log does, and need not wait for a replica that is down.
+            // A new reader starts at the beginning of the log, and need not wait for a replica that is down.
             None if from > 1 => Err(ReadError::Unreachable),
             read => Ok(read.filter(|entries| !entries.is_empty())),
         }
     }
 }
 
-/// The log cannot be read for a reader, who ends; it goes on where it stands when the node is started again.
+/// A failed read of the log. It stops the reader, which resumes from its acknowledged position after a restart.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// The log cannot be read.
@@ -78,7 +80,7 @@ pub enum ReadError {
     /// An entry cannot be decoded.
     #[error(transparent)]
     Entry(#[from] DecodeError),
-    /// Readers wait for it instead of ending.
+    /// Transient: readers retry instead of stopping.
     #[error("a replica that may hold unexported log entries is unreachable")]
     Unreachable,
 }
@@ -98,18 +100,18 @@ pub(crate) struct Cursor {
     pub(super) outage: Outage,
     pub(super) stream: StreamHandle,
     pub(super) inbox: Arc<Inbox>,
-    /// The leadership that a reader on leaders was started for.
+    /// The value of [`Head::leadership`] for which a leader-only reader was started.
     pub(super) leadership: u64,
     pub(super) values: ReaderValues,
     pub(super) timelines: Timelines,
 }
 
-/// What a reader was given.
+/// What the cursor has delivered to its reader.
 #[derive(Default)]
 pub(super) struct Delivered {
-    /// It heard that it has to end.
+    /// The reader was told to stop.
     pub(super) is_over: AtomicBool,
-    /// The entry behind the last one that says more than how far readers have come.
+    /// The index after the last delivered entry that holds more than reader positions.
     pub(super) news_to: AtomicU64,
 }
 
@@ -125,9 +127,9 @@ impl Delivered {
     }
 }
 
-/// Whether an entry says more than how far readers have come.
+/// Whether an entry holds anything but reader positions.
 fn is_news(entry: &Entry) -> bool {
-    /// READER and its command take less, for a few readers.
+    /// An entry with only the READER commands and events of a few readers is smaller than this.
     const SMALL_BYTES: usize = 1_024;
     if entry.batch.len() > SMALL_BYTES {
         return true;
@@ -136,13 +138,13 @@ fn is_news(entry: &Entry) -> bool {
     records.iter().any(|record| !matches!(record.payload, Payload::Reader(..)))
 }
 
-/// The journal's entries after a place, without the batches that the partition did not accept.
+/// Decodes the journal entries after a position. Batches that the partition did not accept become empty.
 pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>, DecodeError> {
     let mut position = after.position;
     let entry = |(id, mut batch): (EntryId, Bytes)| {
         match codec::positions(&batch)? {
             Some((first, last)) if first == position + 1 => position = last,
-            // It was proposed behind one that was refused, and was not taken either.
+            // Its positions are not contiguous: it was proposed after a rejected batch, and was not applied either.
             Some(_) => batch = Bytes::new(),
             None => {}
         }
@@ -151,7 +153,7 @@ pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>,
     read.into_iter().map(entry).collect()
 }
 
-/// The beginning of this replica's log, when it lies between these places.
+/// The position at which this replica's log starts, if it lies between `after` and the checkpoint at `stored`.
 pub(super) async fn log_start(
     journal: &dyn OlderLog,
     stream: &StreamHandle,
@@ -173,18 +175,18 @@ pub(super) async fn log_start(
         let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
         reached = last.end();
     }
-    // A first batch that the partition did not accept would not lead to the checkpoint.
+    // If the first batch was not accepted by the partition, the positions do not lead to the checkpoint.
     let start = start.filter(|position| reached == stored && *position >= after.position);
     Ok(start.map(|position| Place { next: first, position }))
 }
 
 impl Cursor {
-    /// What comes after a place that is before `end`; nothing while a state is being taken over.
+    /// Reads from `after` towards `end`; `None` while a snapshot is being installed.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
         if let Some(entries) = self.log.newest(after.next) {
             return Ok(Some(News::Entries(entries)));
         }
-        // What a reader on leaders has not read is kept everywhere, but for a replica that came later.
+        // Every replica retains the unread log of leader-only readers, but one that joined later may lack it.
         let asks_others = self.runs_on == RunsOn::Leaders;
         let (begins, to) = (self.log.begins(), end.next);
         let mut read = self.journal.read(after.next, to, begins, asks_others).await?;
@@ -203,7 +205,7 @@ impl Cursor {
             if stored <= after {
                 return Ok(None);
             }
-            // A new reader begins at the checkpoint, and one on replicas reads the state there.
+            // A new exporter starts at the checkpoint, and a per-replica reader loads the state there.
             let resumes = asks_others && after.position > 0;
             let start = if resumes {
                 log_start(&*self.journal, &self.stream, begins, after, stored).await?
@@ -211,7 +213,7 @@ impl Cursor {
                 None
             };
             let start = start.unwrap_or(stored);
-            // After a reset an exporter reads what it has sent already.
+            // No loss if the exporter is only re-reading acknowledged records after a reset.
             if resumes && start.position > after.position && after >= self.acknowledged() {
                 self.status.report_lost(&self.name, lost_records(&self.store, after));
             }
@@ -224,7 +226,7 @@ impl Cursor {
         self.runs_on == RunsOn::Leaders && !(head.leads && head.leadership == self.leadership)
     }
 
-    /// Nothing when the reader has to end.
+    /// Waits for entries after a position; `None` when the reader has to stop.
     pub(super) async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
         loop {
             let head = *self.head.borrow_and_update();
@@ -232,7 +234,7 @@ impl Cursor {
                 return Ok(None);
             }
             if self.outage.is_on() && !head.has_ended {
-                // The end of an outage is told to nobody.
+                // Nothing signals the end of an outage, so poll.
                 let pause = Duration::from_millis(limits::FEED_OUTAGE_LOOK_MS);
                 if let Ok(Err(_)) = timeout(pause, self.head.changed()).await {
                     return Ok(None);

@@ -10,24 +10,25 @@ use tokio::sync::Notify;
 
 use crate::limits;
 
-/// What readers have to know before they look for entries.
+/// The end of the committed log and the replica's role, which readers watch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Head {
-    /// Everything before this place is committed.
+    /// Everything before this position is committed.
     pub(crate) end: Place,
     /// This replica leads.
     pub(crate) leads: bool,
-    /// Counts its leaderships. A reader on leaders runs within one: another leader may have written between two.
+    /// Counts how often it became leader. A leader-only reader runs for one value, because another leader may have
+    /// written in between.
     pub(crate) leadership: u64,
-    /// The replica has ended: there will be no more.
+    /// The replica has stopped: no more entries follow.
     pub(crate) has_ended: bool,
 }
 
-/// The newest committed entries of a replica. The partition adds to it and never waits for a reader.
+/// The newest committed entries of a replica. The partition appends, and never waits for a reader.
 pub(crate) struct CommittedLog {
     newest: Mutex<Newest>,
     head: watch::Sender<Head>,
-    /// Rare events, for the backfill: the head changes with every entry.
+    /// Wakes the backfill, which does not watch `head` because that changes with every entry.
     replaced: Notify,
     ended: Notify,
 }
@@ -36,10 +37,10 @@ pub(crate) struct CommittedLog {
 struct Newest {
     entries: VecDeque<Entry>,
     bytes: usize,
-    /// The last place of which the store has the state.
+    /// The position of the last checkpoint or installed snapshot.
     stored: Place,
-    /// Before this entry the journal is not to be read: a state was taken over, and what is there from before may
-    /// never have been committed.
+    /// The first index that may be read from the journal. Entries before an installed snapshot may never have been
+    /// committed.
     begins: u64,
 }
 
@@ -49,7 +50,7 @@ impl CommittedLog {
         Self { newest, head: watch::Sender::new(Head::default()), replaced, ended }
     }
 
-    /// The next entry is committed.
+    /// Appends a committed entry, and evicts the oldest ones beyond the size limit.
     pub(crate) fn push(&self, entry: Entry) {
         let end = entry.end();
         let mut newest = self.newest.lock();
@@ -64,13 +65,13 @@ impl CommittedLog {
         self.head.send_modify(|head| head.end = end);
     }
 
-    /// A replica begins with the state at this place, and the log before it.
+    /// Sets the position of the checkpoint that the replica starts from.
     pub(crate) fn begin(&self, place: Place) {
         self.newest.lock().stored = place;
         self.head.send_modify(|head| head.end = place);
     }
 
-    /// The store holds the state at this place: it is a checkpoint, or somebody else's state was taken over.
+    /// Records the position of a new checkpoint or an installed snapshot. A snapshot past the head clears the cache.
     pub(crate) fn stored(&self, place: Place) {
         let mut newest = self.newest.lock();
         newest.stored = place;
@@ -93,18 +94,18 @@ impl CommittedLog {
         });
     }
 
-    /// No entry follows.
+    /// Signals that the replica has stopped.
     pub(crate) fn end(&self) {
         self.head.send_modify(|head| head.has_ended = true);
         self.ended.notify_one();
     }
 
-    /// Resolves when a snapshot has replaced the log since the last call. For one task.
+    /// Resolves when a snapshot has replaced the log since the last call. Supports only one waiter.
     pub(super) async fn replaced(&self) {
         self.replaced.notified().await;
     }
 
-    /// Resolves when the replica has ended. For one task.
+    /// Resolves when the replica has stopped. Supports only one waiter.
     pub(super) async fn ended(&self) {
         self.ended.notified().await;
     }
@@ -113,7 +114,7 @@ impl CommittedLog {
         self.head.subscribe()
     }
 
-    /// Where somebody goes on who finds no log: the last place of which the store holds the state.
+    /// The position of the last checkpoint or snapshot, where a reader resumes if its log was compacted.
     pub(super) fn last_stored(&self) -> Place {
         self.newest.lock().stored
     }
@@ -123,7 +124,7 @@ impl CommittedLog {
         self.newest.lock().begins
     }
 
-    /// Some entries from this index on; None when they are only in the journal.
+    /// A size-limited batch of cached entries from index `next`; `None` if they are only in the journal.
     pub(super) fn newest(&self, next: u64) -> Option<Vec<Entry>> {
         let newest = self.newest.lock();
         let first = newest.entries.front()?.index;
@@ -138,7 +139,7 @@ impl CommittedLog {
     }
 }
 
-/// Bytes that an entry takes in the queue.
+/// The memory of a cached entry, in bytes.
 fn cost(entry: &Entry) -> usize {
     size_of::<Entry>() + entry.batch.len()
 }

@@ -1,8 +1,11 @@
 //! Log readers: the view and the exporters consume the committed log through this feed.
 //!
-//! A partition hands each committed entry to its `CommittedLog`, which keeps the newest ones; a reader that is
-//! behind them reads the journal. Readers run on threads of their own, so whatever they do costs the partition a
-//! push into a queue. The log is purged behind the place that the slowest reader has acknowledged.
+//! The partition appends each committed entry to its `CommittedLog`, which caches the newest ones; a reader that lags
+//! further reads the journal. Each reader has its own thread, so it costs the partition only that append. The log is
+//! compacted up to the position that the slowest reader has acknowledged.
+//!
+//! A *per-replica* reader, such as the view, runs on every replica. A *leader-only* reader, such as an exporter, runs
+//! on the current leader. A reader's position is a `Place`: the next entry index and the last record position.
 
 mod backfill;
 mod backlog;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_env::fault::{FaultKind, FaultPoints};
 use skep_feed::{Reader, RunsOn};
 
-/// What may cut one reader off; nothing on nodes that were not started for chaos.
+/// The fault that can disconnect one reader; `None` on nodes without fault injection.
 #[derive(Clone)]
 pub(super) struct Outage(Option<(Arc<FaultPoints>, FaultKind)>);
 
@@ -19,10 +19,10 @@ impl Outage {
     }
 }
 
-/// What the view is called among the readers of the log.
+/// The reader name of the view.
 const VIEW: &str = "view";
 
-/// The fault that cuts a reader off from the log.
+/// The kind of fault that disconnects this reader from the log.
 pub fn outage_of(reader: &dyn Reader) -> Option<FaultKind> {
     match reader.runs_on() {
         RunsOn::Leaders => reader.report().map(|_| FaultKind::ExporterOutage),

@@ -1,8 +1,8 @@
 //! The acknowledged positions of a replica's log readers.
 //!
-//! Readers that run on every replica have a place on each: it is kept in a file beside the state, written with
-//! each checkpoint, before the log behind it may go. The place of one that runs on leaders is state of the
-//! partition (READER), so that the next leader and whoever restores a backup know it.
+//! A per-replica reader has its own position on each replica. It is stored in a file next to the state, which is
+//! written with each checkpoint, before the log is compacted. The position of a leader-only reader is replicated state
+//! (READER records), so that it survives a failover and a restore.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::feed::run::FeedError;
 use crate::metrics::figure;
 use crate::state::{CheckpointedPositions, PLACES_NAME, Store};
 
-/// A place as the file has it.
+/// A position in the file's format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredPosition {
     /// Index of the entry to read next.
@@ -27,20 +27,20 @@ struct StoredPosition {
     position: u64,
 }
 
-/// What readers of one replica have acknowledged, by name.
+/// The acknowledged position of each reader of one replica, by name.
 pub(crate) struct ReaderPositions(Mutex<BTreeMap<String, Acknowledged>>);
 
 struct Acknowledged {
     runs_on: RunsOn,
     place: Place,
-    /// What the reader noted there; always empty for those on every replica.
+    /// Opaque data that the reader stored with the position; always empty for per-replica readers.
     note: Bytes,
-    /// Looked up once: a busy reader acknowledges thousands of times a second.
+    /// Cached, because a busy reader acknowledges thousands of times a second.
     position: Gauge,
 }
 
 impl ReaderPositions {
-    /// Those of these readers, as the file in this folder has them.
+    /// Loads the positions of these readers from the replica's file.
     pub(crate) fn open(
         partition: PartitionId,
         readers: &Readers,
@@ -79,8 +79,9 @@ impl ReaderPositions {
         self.0.lock().get(name).map_or_else(Bytes::new, |reader| reader.note.clone())
     }
 
-    /// Readers on leaders go on where the state of the partition says, unless they came further in an earlier
-    /// leadership here: those acknowledgements may still be queued, and the log is purged once they are committed.
+    /// On becoming leader, moves leader-only readers to their replicated positions. A reader that got further in an
+    /// earlier term on this node keeps its position: its acknowledgement may still be queued, and the log is compacted
+    /// once that is committed.
     pub(super) fn take_over(&self, on_leaders: &[ReaderRecord]) {
         for (name, reader) in &mut *self.0.lock() {
             if reader.runs_on == RunsOn::Leaders {
@@ -97,7 +98,7 @@ impl ReaderPositions {
         }
     }
 
-    /// Readers go on, never back.
+    /// Advances a reader's position; it never decreases.
     pub(super) fn acknowledge(&self, name: &str, place: Place, note: Option<Bytes>) {
         if let Some(reader) = self.0.lock().get_mut(name) {
             reader.place = place.max(reader.place);
@@ -108,7 +109,7 @@ impl ReaderPositions {
         }
     }
 
-    /// The readers on leaders in a state with these rows, the slowest first.
+    /// The positions of the leader-only readers according to these READER rows, the slowest first.
     pub(super) fn on_leaders(&self, rows: &[ReaderRecord]) -> Vec<(Place, String)> {
         let place = |(name, _): (&String, _)| {
             let known = rows.iter().find(|reader| reader.name == *name);
@@ -122,7 +123,7 @@ impl ReaderPositions {
         places
     }
 
-    /// The places to keep with a checkpoint whose state has these of readers on leaders.
+    /// The positions to store with a checkpoint whose state has these READER rows.
     pub(crate) fn keep(&self, on_leaders: &[ReaderRecord]) -> CheckpointedPositions {
         let readers = self.0.lock();
         let mut kept = BTreeMap::new();

@@ -30,17 +30,17 @@ use crate::handle::Inbox;
 use crate::limits;
 use crate::state::{CheckpointedPositions, Committed, Store};
 
-/// What the readers of one replica are started with.
+/// The dependencies of a replica's log readers.
 pub struct FeedParts<'a> {
     /// The partition.
     pub partition: PartitionId,
     /// The readers to start.
     pub readers: &'a Readers,
-    /// Beside it their places are kept.
+    /// The state store. The file of reader positions is next to it.
     pub store: &'a Store,
     /// The replica's log.
     pub raft: Arc<RaftReplication>,
-    /// `None` on a standalone broker, which has nobody to copy from.
+    /// The backfilled log; `None` on a standalone broker, which has no peers.
     pub copy: Option<Arc<LogCopy>>,
     /// Its stream in the journal.
     pub stream: StreamHandle,
@@ -56,36 +56,36 @@ pub struct FeedParts<'a> {
     pub epoch: Option<Epoch>,
 }
 
-/// The readers of a replica cannot begin, and without them it must not go on: the log that they need would be lost.
+/// The log readers cannot start. The replica must not run without them, or it would compact the log that they need.
 #[derive(Debug, thiserror::Error)]
 pub enum FeedError {
-    /// Nobody knows how far they had come.
+    /// The file of reader positions is unreadable.
     #[error("cannot read the log reader positions in {}: {reason}; remove the file to reset them", .path.display())]
     Places {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The cause.
         reason: String,
     },
-    /// The replica would not know which part of the export backlog it has.
+    /// The backfilled log cannot be opened, so the replica cannot tell which part of the export backlog it has.
     #[error("cannot open the copy of the unexported log in {}: {source}; check the disk", .path.display())]
     Copy {
         /// The folder of the replica.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The system has no room for another thread.
+    /// A thread cannot be spawned.
     #[error("cannot start {name}: {source}")]
     Thread {
         /// Its name.
         name: String,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
 }
 
-/// The readers of one replica, as its partition sees them.
+/// The partition's handle to the log readers of its replica.
 pub struct Feeds(Option<Running>);
 
 struct Running {
@@ -100,19 +100,19 @@ struct Running {
 }
 
 impl Drop for Running {
-    /// However the partition ends, its readers do not wait for more.
+    /// Stops the readers on every exit path of the partition.
     fn drop(&mut self) {
         self.log.end();
     }
 }
 
 impl Feeds {
-    /// Nobody reads.
+    /// No readers.
     pub(crate) fn none() -> Self {
         Self(None)
     }
 
-    /// Opens the unexported log that a replica has copied, and lets it serve that. Without exporters it is removed.
+    /// Opens the backfilled log and serves it to other replicas. Without exporters, it is emptied.
     pub fn open_copy(
         readers: &Readers,
         store: &Store,
@@ -130,7 +130,7 @@ impl Feeds {
     /// Starts each reader on a thread of its own.
     ///
     /// # Errors
-    /// When their places cannot be read, or there is no thread to be had.
+    /// When the reader positions cannot be read, or a thread cannot be spawned.
     pub fn start(parts: FeedParts<'_>) -> Result<Self, FeedError> {
         let FeedParts {
             partition, readers, store, raft, copy, stream, clock, inbox, tasks, ..
@@ -189,7 +189,7 @@ impl Feeds {
         self.0.as_ref().map(|running| running.status.clone())
     }
 
-    /// An entry is committed, and its last record is at this position.
+    /// Publishes a committed entry, whose last record is at `position`.
     pub(crate) fn committed(&self, entry: EntryId, batch: Bytes, position: Committed) {
         let position = position.get();
         if let Some(running) = &self.0 {
@@ -197,7 +197,7 @@ impl Feeds {
         }
     }
 
-    /// The replica begins with the state as of this entry and position.
+    /// Sets the checkpoint that the replica starts from.
     pub(crate) fn begin(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
@@ -205,7 +205,7 @@ impl Feeds {
         }
     }
 
-    /// The store holds the state as of this entry and position.
+    /// Records that the store holds the state as of this entry and position.
     pub(crate) fn stored(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
@@ -213,7 +213,7 @@ impl Feeds {
         }
     }
 
-    /// This replica leads, and its state has these places and these values.
+    /// Starts the leader-only readers. `state` returns their replicated positions and values.
     pub(crate) fn lead(&self, state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>)) {
         if let Some(running) = &self.0 {
             let (places, rows) = state();
@@ -225,14 +225,14 @@ impl Feeds {
         }
     }
 
-    /// It does not lead any more.
+    /// Stops the leader-only readers.
     pub(crate) fn follow(&self) {
         if let Some(running) = &self.0 {
             running.log.set_leading(false);
         }
     }
 
-    /// What to keep of the places with a checkpoint whose state has these of readers on leaders.
+    /// The reader positions to store with a checkpoint. `leader_rows` returns the READER rows of its state.
     pub(crate) fn keep(
         &self,
         on_leaders: impl FnOnce() -> Vec<ReaderRecord>,
@@ -241,7 +241,7 @@ impl Feeds {
         places.unwrap_or_else(CheckpointedPositions::none)
     }
 
-    /// The log that readers on leaders need when they are at these places.
+    /// The log that leader-only readers still need, according to these READER rows.
     pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
         let Running { log, places, journal, stream, .. } = self.0.as_ref()?;
         let place = places.on_leaders(on_leaders).first()?.0;
@@ -254,7 +254,7 @@ impl Feeds {
         })
     }
 
-    /// No entry follows: waits until readers have what there is, but not for one that stands still.
+    /// Ends the feed, and waits with a timeout for the readers to stop.
     pub(crate) async fn end(&mut self) {
         let Some(mut running) = self.0.take() else { return };
         running.log.end();
@@ -338,10 +338,12 @@ impl LogReaderHandle {
         }
     }
 
-    /// Waits until it is this reader's turn, and returns the leadership; `None` when the replica has ended.
+    /// Waits until this reader may run, and returns [`Head::leadership`](super::log::Head); `None` when the replica has
+    /// stopped.
     async fn may_read(&self) -> Option<u64> {
         let mut head = self.log.head();
-        // Another leader's retries and discards would not reach the file. It stays when the node stops.
+        // Remove the dead-letter file, which would miss another leader's retries and discards. A stopping node keeps
+        // it.
         if self.reader.runs_on() == RunsOn::Leaders && !head.borrow().has_ended {
             let (partition, reader) = (self.partition, self.reader.name());
             if let Err(reason) = dead_letter_file::replace(&self.store, reader, &[]) {
@@ -358,7 +360,7 @@ impl LogReaderHandle {
         }
     }
 
-    /// Makes the place of a reader on the leader known to the partition, now and then.
+    /// Periodically replicates the acknowledged position of a leader-only reader.
     async fn tell(&self, given: &Delivered) {
         if self.reader.runs_on() == RunsOn::Replicas {
             return std::future::pending().await;
@@ -368,9 +370,9 @@ impl LogReaderHandle {
         loop {
             tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
             let (place, note) = (self.places.of(name), self.places.note_of(name));
-            // What readers told is in the log, too: telling that they have read it would never end.
+            // Positions are log entries too. Replicating a position for having read only those would never end.
             let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;
-            // A reader that drops its backlog reads nothing, but notes the gap.
+            // A reader that drops its backlog reads nothing, but records the gap in its note.
             if place > told && (has_read_news || note != told_note) {
                 let value = ReaderRecord {
                     name: name.to_owned(),

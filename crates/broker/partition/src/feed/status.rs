@@ -11,7 +11,7 @@ use crate::feed::log::CommittedLog;
 /// Whether a replica holds the log after the committed positions of its exporters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BacklogState {
-    /// It has all of it that any replica has.
+    /// It has all of that log that any replica has.
     Complete,
     /// It is being checked or copied.
     Fetching,
@@ -24,7 +24,7 @@ pub enum BacklogState {
 /// Records that no replica has, and that an exporter had not sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LostRecords {
-    /// The log position before the first one.
+    /// The position before the first lost record.
     pub after: u64,
     /// The backup that this partition was restored from lacked them.
     pub is_before_restore: bool,

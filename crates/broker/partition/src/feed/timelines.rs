@@ -1,7 +1,8 @@
 //! Agreement on the timeline that follows a restore or a forced reconfiguration (ADR 24).
 //!
-//! Brokers are restored one by one and must end up with equal states, so a restore only marks its cut. The first leader
-//! chooses the offset and commits it before any reader on leaders starts.
+//! Brokers are restored one by one and must end up with equal states, so a restore only marks its *cut*, the last
+//! position that it kept. The first leader chooses the offset for the positions exported after the cut, and commits it
+//! before any leader-only reader starts.
 
 use bytes::Bytes;
 use prost::Message;
@@ -45,7 +46,7 @@ pub struct Epoch {
     pub may_be_superseded: bool,
 }
 
-/// The engine's meta bytes for a state that was just restored; `None` when they stay as they are.
+/// The engine metadata for a state that was just restored, with the cut marked; `None` if it needs no change.
 pub fn mark_restored(meta: &[u8], rows: Vec<ReaderRecord>) -> Option<Vec<u8>> {
     #[cfg(feature = "mutation")]
     if skep_engine::mutation::is("restore reuses record identities") {

@@ -1,4 +1,4 @@
-//! Replicated values of readers on leaders: timelines and dead letters.
+//! Replicated values of leader-only readers: timelines and dead letters.
 //!
 //! A value is a READER row with a reserved name: `note` holds its bytes and `next_entry` its version. The engine accepts
 //! only rising versions, so a delayed write cannot replace a later one. Every release replays such rows.
@@ -14,13 +14,13 @@ use skep_protocol::{Command, NO_KEY, Payload, ReaderIntent, ReaderRecord, ValueT
 use crate::feed::cursor::Cursor;
 use crate::limits;
 
-/// The values as of the beginning of a leadership.
+/// The values at the time when this replica became leader.
 #[derive(Clone, Default)]
 pub(super) struct ReaderValues {
-    /// The log from here on is not in `rows`.
+    /// `rows` reflects the log before this position.
     pub(super) as_of: Place,
     pub(super) rows: Vec<ReaderRecord>,
-    /// The highest position that a reader on leaders has stored.
+    /// The highest replicated position of any leader-only reader.
     pub(super) exported: u64,
 }
 
@@ -46,7 +46,7 @@ impl Cursor {
     /// Writes values of this reader, and waits until they are committed.
     pub(super) async fn store_values(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
         for values in values.chunks(limits::FEED_VALUES_IN_FLIGHT) {
-            // A committed row has at most the index of its own entry as its version.
+            // The next index is a fresh version: a committed row's version is at most the index of its own entry.
             let mut place = self.head.borrow().end;
             let rows = values.iter().map(|(key, it)| row(&self.name, *key, place.next, it.clone()));
             let mut pending: Vec<_> = rows.collect();
@@ -64,7 +64,7 @@ impl Cursor {
         self.inbox.command(Command::new(NO_KEY, Payload::Reader(ReaderIntent::Acknowledge, row)));
     }
 
-    /// Advances `place` through the committed log, up to a row that is wanted.
+    /// Advances `place` through the committed log until a row matches `is_wanted`.
     pub(super) async fn await_row(
         &mut self,
         place: &mut Place,

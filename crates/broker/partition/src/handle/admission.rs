@@ -5,22 +5,22 @@ use skep_protocol::{
     Payload, ProcessInstanceIntent, ResourceDeletionIntent, TimerIntent,
 };
 
-/// What is taken on. Each takes what those before it take.
+/// The commands that a partition accepts. Each level includes the ones before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AdmissionLevel {
-    /// Nothing: it could not be written.
+    /// No command, because nothing can be written.
     Nothing,
-    /// What frees space and needs next to none.
+    /// Commands that free space and need almost none.
     Freeing,
-    /// What brings instances to their end, too.
+    /// Also commands that help running instances to finish.
     Finishing,
-    /// Everything.
+    /// All commands.
     #[default]
     Everything,
 }
 
 impl AdmissionLevel {
-    /// Whether a command is taken.
+    /// Whether this level admits a command.
     pub(crate) fn takes(self, payload: &Payload) -> bool {
         let needed = match payload {
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
@@ -43,7 +43,7 @@ impl AdmissionLevel {
                 BatchOperationType::ResolveIncident | BatchOperationType::UpdateJob => Self::Finishing,
                 _ => Self::Everything,
             },
-            // What a worker found out is small beside what it ends.
+            // A job's result is small compared with the state that it helps to free.
             Payload::Job(
                 JobIntent::Complete
                 | JobIntent::Fail
@@ -58,11 +58,11 @@ impl AdmissionLevel {
             )
             | Payload::JobBatch(JobBatchIntent::Activate, _)
             | Payload::Incident(IncidentIntent::Resolve, _)
-            // To resolve an incident takes a corrected variable first.
+            // Resolving an incident often needs a corrected variable first.
             | Payload::VariableDocument(..)
             | Payload::Checkpoint(..)
             | Payload::Scale(..) => Self::Finishing,
-            // One that starts a process has no element instance.
+            // This excludes start event timers, which have no element instance.
             Payload::Timer(TimerIntent::Trigger, timer) if timer.element_instance_key != NO_KEY => {
                 Self::Finishing
             }

@@ -6,15 +6,15 @@ use skep_protocol::PartitionId;
 use skep_storage::StateError;
 use tokio::sync::oneshot;
 
-/// Who wants to know something of the state.
+/// A request to inspect the state, with its reply channel.
 pub enum Inspector {
-    /// All of it.
+    /// All rows.
     Rows(oneshot::Sender<Inspection>),
-    /// What can be said without holding it.
+    /// A summary, computed without collecting the rows.
     Summary(oneshot::Sender<StateSummary>),
 }
 
-/// How far the writing of a part has come.
+/// Progress of writing a partition's part of a backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PartStep {
     /// Its log is copied.
@@ -23,47 +23,47 @@ pub enum PartStep {
     Ended(BackupId),
 }
 
-/// A checkpoint is not in the store. What it held stays in memory and in the log, and is in the next one.
+/// A failed checkpoint. Its changes stay in memory and in the log, and go into the next one.
 #[derive(Debug, thiserror::Error)]
 pub enum CheckpointError {
-    /// The store did not take it.
+    /// The write to the state store failed.
     #[error(transparent)]
     Refused(#[from] StateError),
-    /// There is nobody who could write it: the node is stopping.
+    /// The writer thread has exited because the node is stopping.
     #[error("the checkpoint writer has stopped")]
     WriterEnded,
 }
 
-/// What the node asks of a partition.
+/// A control message to a partition.
 pub enum Control {
-    /// Answer with the number of things done so far, as soon as there is nothing to do.
+    /// Replies with the activity counter as soon as the partition is idle.
     Quiesce(oneshot::Sender<u64>),
-    /// Asks for the committed positions of the readers on leaders. It replaces an earlier request.
+    /// Requests the committed positions of the leader-only readers. It replaces an earlier request.
     CommittedReaders(oneshot::Sender<Vec<skep_protocol::ReaderRecord>>),
-    /// Show the state, as soon as no round is under way.
+    /// Inspects the state as soon as no round is in flight.
     Inspect(Inspector),
-    /// Answer a question about the state.
+    /// Runs a state query.
     Read(StateQuery, ReadReply),
-    /// Jobs of this type found no room in any stream; now there is some.
+    /// A stream of this job type has credit again, after jobs had to wait.
     StreamRoom(String),
-    /// The leader of another partition can be reached (again, or it is another one), or cannot.
+    /// The leader of another partition has changed, or has become reachable or unreachable.
     Reachable {
         /// The other partition.
         partition: PartitionId,
         /// Whether commands can be sent to it.
         reachable: bool,
     },
-    /// A checkpoint is in the store, or failed.
+    /// The result of writing a checkpoint.
     CheckpointDone(Result<(), CheckpointError>),
-    /// The stored state is not what was written: this replica must not go on.
+    /// The stored state is corrupt: the replica must stop.
     StateDamaged(StateError),
     /// The state differs from that of the majority: stop at once.
     Diverged(String),
-    /// The part of a backup is a step further.
+    /// Progress of a backup part.
     Backup(PartStep),
-    /// Finish what was accepted, write a checkpoint and end.
+    /// Drains the accepted commands, writes a checkpoint and stops.
     Stop,
 }
 
-/// Where the answer to a question goes.
+/// The reply channel of a state query.
 pub(crate) type ReadReply = oneshot::Sender<Result<StateResult, BrokerError>>;

@@ -11,11 +11,11 @@ use crate::handle::control::Control;
 use crate::jobs::ResultSender;
 use crate::limits;
 
-/// A command of a client.
+/// A client's command, with its reply channel.
 pub struct Request {
     pub(crate) command: Command,
     pub(crate) reply: ResultSender,
-    /// What the limiter counts it with.
+    /// Its size, as charged to the limiter.
     pub(crate) bytes: usize,
     /// When it was accepted, monotonic microseconds.
     pub(crate) accepted_us: u64,
@@ -40,7 +40,7 @@ impl Queues {
 /// The inbox of one partition.
 pub struct Inbox {
     queues: Mutex<Queues>,
-    /// Wakes the partition, for whatever reason. A signal that nobody waits for is kept.
+    /// Wakes the partition. A notification without a waiter is not lost.
     pub wake: Arc<Notify>,
 }
 
@@ -49,8 +49,7 @@ impl Inbox {
         Arc::new(Self { queues: Mutex::default(), wake: Arc::default() })
     }
 
-    /// Adds a command of a client; the limiter has accepted it. Gives it back when the partition
-    /// has ended.
+    /// Enqueues a request that the limiter has accepted. Returns it if the inbox is closed.
     pub(crate) fn request(&self, request: Box<Request>) -> Result<(), Box<Request>> {
         let mut queues = self.queues.lock();
         if queues.closed {
@@ -61,7 +60,7 @@ impl Inbox {
         Ok(())
     }
 
-    /// Adds a command of the node or of another partition; a full inbox drops it.
+    /// Enqueues an internal command, from this node or another partition. A full inbox drops it.
     pub fn command(&self, command: Command) {
         let mut queues = self.queues.lock();
         if queues.closed {
@@ -88,13 +87,14 @@ impl Inbox {
         self.queues.lock().wake_threshold = count;
     }
 
-    /// Asks something of the partition. What is asked after its end is dropped.
+    /// Sends a control message. A closed inbox drops it.
     pub fn control(&self, control: Control) {
         self.control_later(control);
         self.wake.notify_one();
     }
 
-    /// The same without waking the partition, which looks at least every [`crate::limits::DUE_SLEEP_MAX_MS`].
+    /// Like [`Self::control`], without waking the partition. It polls at least every
+    /// [`crate::limits::DUE_SLEEP_MAX_MS`].
     pub fn control_later(&self, control: Control) {
         let mut queues = self.queues.lock();
         if !queues.closed {
@@ -106,7 +106,7 @@ impl Inbox {
         self.queues.lock().controls.pop_front()
     }
 
-    /// Takes up to `max` of each kind.
+    /// Dequeues up to `max` requests and up to `max` internal commands.
     pub(crate) fn take(
         &self,
         max: usize,
@@ -120,17 +120,16 @@ impl Inbox {
         commands.extend(queues.commands.drain(..count));
     }
 
-    /// Takes all commands of clients.
     pub(crate) fn take_requests(&self) -> VecDeque<Box<Request>> {
         std::mem::take(&mut self.queues.lock().requests)
     }
 
-    /// Nothing but controls waits.
+    /// Whether no request or command is queued. Control messages do not count.
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// How many requests and commands wait.
+    /// The number of queued requests and commands.
     pub(crate) fn len(&self) -> usize {
         self.queues.lock().len()
     }
@@ -139,12 +138,12 @@ impl Inbox {
         !self.queues.lock().controls.is_empty()
     }
 
-    /// How many requests wait.
+    /// The number of queued requests.
     pub(crate) fn requests(&self) -> usize {
         self.queues.lock().requests.len()
     }
 
-    /// Refuses everything from now on; gives back the requests that wait.
+    /// Closes the inbox, and returns the queued requests.
     pub fn close(&self) -> VecDeque<Box<Request>> {
         let mut queues = self.queues.lock();
         queues.closed = true;

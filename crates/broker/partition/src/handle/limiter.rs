@@ -1,7 +1,7 @@
 //! Backpressure: how many requests a partition accepts before earlier ones are committed.
 //!
-//! The limit grows by one for every request that is committed in time while the limit is in use, and
-//! shrinks by a tenth, at most once per latency target, when one was late (AIMD).
+//! The limit is adaptive (AIMD). While at least half of it is used, it grows by one for every request that commits
+//! within the latency target. A late request shrinks it by a tenth, at most once per latency target.
 
 use parking_lot::Mutex;
 use skep_broker_api::BrokerError;
@@ -18,11 +18,11 @@ struct State {
     bytes: usize,
     limit: usize,
     shrunk_at_us: u64,
-    /// Requests that wait in lines of heavy commands and take no room from others.
+    /// Requests in the queues of heavy commands. They do not count towards `limit`.
     aside: usize,
-    /// What is still taken on, and what everybody else hears, while the disk is short of space.
+    /// While disk space is low: the admission level, and the error message for rejected commands.
     short: Option<(AdmissionLevel, String)>,
-    /// An operator has set the limit: it neither grows nor shrinks.
+    /// An operator has fixed the limit.
     fixed: bool,
 }
 
@@ -39,7 +39,7 @@ impl Limiter {
         }))
     }
 
-    /// Takes a request on.
+    /// Admits a request.
     ///
     /// # Errors
     /// Exhausted, with the reason.
@@ -71,7 +71,7 @@ impl Limiter {
         Ok(())
     }
 
-    /// A request is committed, or was dropped without being processed.
+    /// Releases a request that was committed or dropped. Only a request with a latency adjusts the limit.
     pub(crate) fn done(&self, bytes: usize, latency_us: Option<u64>, now_us: u64) {
         let mut state = self.0.lock();
         let in_use = state.requests * 2 >= state.limit;
@@ -88,15 +88,15 @@ impl Limiter {
         }
     }
 
-    /// While the disk is short of space only some commands are accepted, and the others hear this reason.
+    /// Restricts admission while disk space is low, with the error message for rejected commands; `None` lifts that.
     pub(crate) fn set_short(&self, short: Option<(AdmissionLevel, String)>) {
         self.0.lock().short = short;
     }
 
-    /// An accepted request waits in a line of heavy commands, which take `cost_us` each.
+    /// Moves an accepted request from the ordinary count to that of heavy requests, which take `cost_us` each.
     ///
     /// # Errors
-    /// Exhausted, when too many wait there.
+    /// Exhausted, when the queues of heavy commands are full.
     pub(crate) fn set_aside(&self, cost_us: u64) -> Result<(), BrokerError> {
         let mut state = self.0.lock();
         if state.aside >= limits::HEAVY_REQUESTS_MAX {
@@ -113,29 +113,29 @@ impl Limiter {
         Ok(())
     }
 
-    /// It waits there no longer, and counts as others do.
+    /// Moves a request from the heavy count back to the ordinary one.
     pub(crate) fn take_back(&self) {
         let mut state = self.0.lock();
         state.aside = state.aside.saturating_sub(1);
         state.requests += 1;
     }
 
-    /// Sets the limit, within what a partition can bear; None lets it find its own again.
+    /// Fixes the limit, clamped to the allowed range; `None` makes it adaptive again.
     pub fn set_limit(&self, limit: Option<usize>) {
         let mut state = self.0.lock();
         state.fixed = limit.is_some();
         state.limit = limit.unwrap_or(limits::REQUESTS_INITIAL).clamp(1, limits::REQUESTS_MAX);
     }
 
-    /// Requests under way, and how many may be.
+    /// The number of requests in flight, and their limit.
     pub fn usage(&self) -> (usize, usize) {
         let state = self.0.lock();
         (state.requests, state.limit)
     }
 }
 
-/// Commands that finish or undo work get through longer: refusing them would keep the load up.
-/// Commands of the node itself never come through here.
+/// Commands that finish or undo work have a higher limit, because rejecting them would keep the load up. Internal
+/// commands bypass the limiter.
 fn is_exempt(payload: &Payload) -> bool {
     matches!(
         payload,

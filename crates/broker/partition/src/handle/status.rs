@@ -14,13 +14,13 @@ use tokio::sync::Notify;
 use crate::handle::watchdog::Watchdog;
 use crate::state::Committed;
 
-/// Role, health and progress; written by the partition, read by everybody.
+/// Role, health and progress of a replica. The partition writes them, and any thread may read them.
 pub struct SharedStatus {
     id: PartitionId,
     leader: watch::Sender<bool>,
-    /// The term that it leads, or led last.
+    /// The current or last term in which it led.
     term: AtomicU64,
-    /// Told when role or health change.
+    /// Notified when the role or the health changes.
     changed: Arc<Notify>,
     position: AtomicU64,
     /// Id and position of the last committed CHECKPOINT, for backups.
@@ -29,18 +29,18 @@ pub struct SharedStatus {
     backup_started: AtomicU64,
     /// The id and cause of the last failed backup that could not be recorded in the store.
     backup_failure: Mutex<Option<(u64, String)>>,
-    /// What other partitions have not acknowledged.
+    /// The distributions that other partitions have not acknowledged.
     distributions: Mutex<Vec<DistributionStatus>>,
     health: Mutex<PartitionHealth>,
     pub(crate) watchdog: Watchdog,
     dead: AtomicBool,
-    /// The first entry that did not fit the state, and why.
+    /// The index of the first entry that could not be applied, and the reason.
     broken: Mutex<Option<(u64, String)>>,
-    /// Replaces the health while a diverged replica is being repaired.
+    /// Overrides the health while a diverged replica is being repaired.
     resyncing: Mutex<Option<String>>,
-    /// An operator wants nothing to be processed.
+    /// An operator has paused processing.
     paused: AtomicBool,
-    /// An operator wants a checkpoint now.
+    /// A checkpoint was requested.
     checkpoint_wanted: AtomicBool,
 }
 
@@ -66,7 +66,7 @@ impl SharedStatus {
         }
     }
 
-    /// Nothing is processed until this is taken back; what is replicated is applied all the same.
+    /// Pauses or resumes the processing of commands. Replicated entries are still applied.
     pub(crate) fn set_paused(&self, paused: bool) {
         self.paused.store(paused, Ordering::Release);
     }
@@ -76,7 +76,7 @@ impl SharedStatus {
         self.paused.load(Ordering::Acquire)
     }
 
-    /// Makes a checkpoint due, if there is anything new.
+    /// Requests a checkpoint, which is taken if the state has changed.
     pub fn want_checkpoint(&self) {
         self.checkpoint_wanted.store(true, Ordering::Release);
     }
@@ -85,12 +85,12 @@ impl SharedStatus {
         self.checkpoint_wanted.load(Ordering::Acquire)
     }
 
-    /// One has begun.
+    /// Clears the request for a checkpoint.
     pub(crate) fn checkpoint_begun(&self) {
         self.checkpoint_wanted.store(false, Ordering::Release);
     }
 
-    /// It leads a term, or does not lead any more.
+    /// Sets the term that this replica leads, or `None` on stepping down.
     pub(crate) fn set_leading(&self, term: Option<u64>) {
         if let Some(term) = term {
             self.term.store(term, Ordering::Release);
@@ -99,7 +99,7 @@ impl SharedStatus {
         self.changed.notify_one();
     }
 
-    /// The term that it leads, or led last.
+    /// The current or last term in which it led.
     pub fn term(&self) -> u64 {
         self.term.load(Ordering::Acquire)
     }
@@ -131,12 +131,12 @@ impl SharedStatus {
         self.backup_started.load(Ordering::Acquire)
     }
 
-    /// Keeps the cause of a failed part that the backup store did not take.
+    /// Records why a part failed, when the failure could not be written to the backup store.
     pub fn set_backup_failure(&self, id: u64, reason: String) {
         *self.backup_failure.lock() = Some((id, reason));
     }
 
-    /// That cause, if it is of this checkpoint.
+    /// The recorded failure, if it belongs to this backup checkpoint.
     pub fn backup_failure(&self, id: u64) -> Option<String> {
         self.backup_failure.lock().clone().filter(|it| it.0 == id).map(|it| it.1)
     }
@@ -145,12 +145,12 @@ impl SharedStatus {
         *self.distributions.lock() = distributions;
     }
 
-    /// What other partitions have not acknowledged; empty when all is well, and on followers.
+    /// The distributions that other partitions have not acknowledged; always empty on followers.
     pub fn distributions(&self) -> Vec<DistributionStatus> {
         self.distributions.lock().clone()
     }
 
-    /// Health changes, but a dead partition stays dead.
+    /// Sets the health. `Dead` is final.
     pub fn set_health(&self, health: PartitionHealth) {
         let mut current = self.health.lock();
         if matches!(*current, PartitionHealth::Dead { .. }) || *current == health {
@@ -164,7 +164,7 @@ impl SharedStatus {
         self.changed.notify_one();
     }
 
-    /// The replica cannot reach the state as of this entry, nor any later one.
+    /// Records that the entry at this index cannot be applied, so that no later state is reachable either.
     pub fn set_broken(&self, index: u64, reason: String) {
         self.broken.lock().get_or_insert((index, reason));
     }
@@ -184,7 +184,7 @@ impl SharedStatus {
         self.changed.notify_one();
     }
 
-    /// Why the partition has stopped, when it has.
+    /// Why the partition has stopped, if it has.
     pub fn death(&self) -> Option<String> {
         if !self.dead.load(Ordering::Acquire) {
             return None;
@@ -198,7 +198,7 @@ impl SharedStatus {
     /// Waits until the partition leads.
     ///
     /// # Errors
-    /// Internal, with the reason why it never will.
+    /// Internal, if the partition has stopped.
     pub async fn leading(&self) -> Result<(), BrokerError> {
         let mut leader = self.leader.subscribe();
         loop {

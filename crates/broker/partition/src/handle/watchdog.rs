@@ -1,4 +1,5 @@
-//! Detects a replica that makes no progress. Readers judge it, because a blocked thread cannot report anything.
+//! Detects a replica that makes no progress. The caller checks the deadline, because a blocked thread cannot report
+//! anything.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};

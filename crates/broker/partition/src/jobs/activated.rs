@@ -10,36 +10,36 @@ use skep_protocol::{Command, JobIntent, JobRecord, Payload, key};
 use crate::metrics::JOBS_YIELDED;
 use crate::transport::Transport;
 
-/// Activated jobs on their way to a worker. Dropped before [`ActivatedJobs::confirm`], they go back
-/// and are offered again at once.
+/// Activated jobs in transit to a worker. If dropped before [`ActivatedJobs::confirm`], they are yielded and become
+/// available again at once.
 pub struct ActivatedJobs {
     jobs: Vec<ActivatedJob>,
     truncated: bool,
     way_back: JobReturn,
-    /// Gives its credit back when the jobs have left, either way.
+    /// Stream credit, which is released when the jobs are confirmed or dropped.
     credit: Option<Credit>,
 }
 
-/// How jobs that no worker takes are given back.
+/// How undelivered jobs are returned.
 enum JobReturn {
-    /// By commands of this node.
+    /// This node sends YIELD commands.
     Yield(Arc<dyn Transport>),
-    /// By the node that sent them, which waits to hear what became of them.
+    /// The node that sent them yields them on a negative acknowledgement.
     Settle(Arc<dyn DeliveryAck>),
-    /// They are settled.
+    /// They are already confirmed or returned.
     None,
 }
 
-/// Tells the node that sent jobs what became of them.
+/// Acknowledges a delivery of jobs to the node that sent them.
 pub trait DeliveryAck: Send + Sync {
-    /// A worker has them, or they are for others.
+    /// Reports whether a worker has taken the jobs. If not, the sender yields them.
     fn settle(&self, taken: bool);
 
-    /// That node has given them to others already: whoever has them must not pass them on.
+    /// Whether the sender has already yielded the jobs, so that they must not be delivered.
     fn is_void(&self) -> bool;
 }
 
-/// Room of a job stream that these jobs take up.
+/// The flow-control credit that jobs hold in a stream. Calling the closure releases it.
 pub(crate) struct Credit(pub(crate) Box<dyn FnOnce() + Send>);
 
 impl ActivatedJobs {
@@ -57,12 +57,12 @@ impl ActivatedJobs {
         Self { jobs, truncated, way_back: JobReturn::Settle(settle), credit: None }
     }
 
-    /// The jobs have gone back already, because the node that sent them is not connected any more.
+    /// Whether the node that sent the jobs has disconnected, and so has yielded them.
     pub(crate) fn is_void(&self) -> bool {
         matches!(&self.way_back, JobReturn::Settle(settle) if settle.is_void())
     }
 
-    /// Forgets what only the worker needs: what is left can still go back.
+    /// Drops the variables and headers, which are not needed to yield the jobs.
     pub fn strip(&mut self) {
         for job in &mut self.jobs {
             job.variables = Bytes::new();
@@ -77,13 +77,13 @@ impl ActivatedJobs {
         &self.jobs
     }
 
-    /// More jobs were there than fit the answer.
+    /// Whether more jobs were available than fit the response.
     #[must_use]
     pub fn truncated(&self) -> bool {
         self.truncated
     }
 
-    /// The worker's transport has taken the jobs: they are the worker's until their deadline.
+    /// Confirms that the worker's transport has taken the jobs. The worker holds them until their deadline.
     pub fn confirm(mut self) -> Vec<ActivatedJob> {
         if let JobReturn::Settle(settle) = std::mem::replace(&mut self.way_back, JobReturn::None) {
             settle.settle(true);
@@ -98,7 +98,7 @@ impl ActivatedJobs {
             JobReturn::None => return,
         };
         for job in self.jobs.drain(..) {
-            // Worker and deadline say which activation is given back: a later one must stay.
+            // Worker and deadline identify the activation, so that a later activation is not yielded by mistake.
             let value = JobRecord {
                 worker: job.job.worker,
                 deadline_ms: job.job.deadline_ms,

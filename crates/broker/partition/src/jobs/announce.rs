@@ -1,7 +1,7 @@
 //! Long polls for jobs (`docs/adr/0036-fewer-thread-handovers.md`).
 //!
-//! A poll subscribes, asks the partitions, and parks if they have nothing. A partition of this node activates new jobs for
-//! a parked poll in the round that creates them. It announces those that are left, and so do other nodes.
+//! A poll subscribes, queries the partitions, and parks if they have no jobs. A local partition activates new jobs for
+//! a parked poll in the round that creates them. It announces the remaining ones, and so do other nodes.
 //!
 //! An announcement wakes one of the parked polls that can take the same jobs. That poll is their *relay*: unless it finds
 //! nothing and parks again, it wakes more of them.
@@ -23,12 +23,12 @@ use crate::jobs::activated::ActivatedJobs;
 use crate::jobs::result::{CommandResult, ResultReceiver, ResultSender};
 use crate::limits::{EMPTY_POLL_TRUSTED, INTERESTS_MAX, POLL_GROUPS_MAX, POLL_RELAY_FAN_OUT};
 
-/// Who waits for which job type. One path for all partitions.
+/// The long polls of all partitions of a node, by job type.
 #[derive(Default)]
 pub struct Announcements {
     waiting: Mutex<BTreeMap<String, Waiters>>,
     next_id: AtomicU64,
-    /// Other nodes where somebody waits: told once, and they ask again.
+    /// The subscriptions of other nodes, by job type. Each fires once; the node then subscribes again.
     nodes: Mutex<BTreeMap<String, Nodes>>,
 }
 
@@ -39,12 +39,12 @@ struct Waiters {
     polls: BTreeMap<u64, Waiter>,
     /// The first id after the last announcement. Earlier polls do not prove that there is no job.
     fresh_from: u64,
-    /// The activations of the woken polls that others rely on.
+    /// The requests of the woken polls that are responsible for waking others, by id.
     relays: BTreeMap<u64, Box<Parked>>,
 }
 
 impl Waiters {
-    /// Wakes the polls that are not parked, and the oldest of each group of the others.
+    /// Wakes all unparked polls, and the oldest in each group of equivalent parked polls.
     fn announce(&mut self, next_id: u64) {
         self.fresh_from = next_id;
         let mut relays: Vec<(u64, Box<Parked>)> = Vec::new();
@@ -71,7 +71,7 @@ impl Waiters {
 }
 
 struct Waiter {
-    /// Dropping it is the announcement.
+    /// Dropping the sender wakes the poll.
     reply: ResultSender,
     parked: Option<Box<Parked>>,
 }
@@ -91,21 +91,21 @@ impl Waiter {
 pub(crate) struct Parked {
     pub(crate) caller: Caller,
     pub(crate) request: JobBatchRecord,
-    /// When the partitions were asked.
+    /// When the partitions were last queried.
     asked: Instant,
 }
 
-/// Nodes that wait for one type.
+/// The nodes that are subscribed to one job type.
 type Nodes = BTreeMap<NodeName, Arc<dyn Announce>>;
 
-/// Another node that waits for jobs of a type.
+/// A remote subscriber to job announcements.
 pub trait Announce: Send + Sync {
-    /// There are some.
+    /// Notifies it that jobs of this type are available.
     fn announce(&self, job_type: &str);
 }
 
 impl Announcements {
-    /// Registers now, not when first polled: nothing that is announced after this call is missed.
+    /// Subscribes to a job type. This is eager, so the future misses no announcement after this call.
     pub fn wait(self: &Arc<Self>, job_type: &str) -> JobsAvailable {
         let (reply, receiver) = oneshot::channel();
         let mut waiting = self.waiting.lock();
@@ -118,7 +118,7 @@ impl Announcements {
         JobsAvailable { id, receiver, announcements: self.clone(), job_type: job_type.to_owned() }
     }
 
-    /// Changes the polls of a type, and forgets the type with its last poll.
+    /// Updates the polls of a type, and removes the type with its last poll.
     fn change<R>(&self, job_type: &str, change: impl FnOnce(&mut Waiters) -> R) -> Option<R> {
         let mut waiting = self.waiting.lock();
         let waiters = waiting.get_mut(job_type)?;
@@ -129,7 +129,7 @@ impl Announcements {
         Some(result)
     }
 
-    /// Takes the poll that has been parked longest. It hears no announcement any more.
+    /// Removes the oldest parked poll, which receives no further announcement.
     pub(crate) fn take_parked(&self, job_type: &str) -> Option<(Box<Parked>, ResultSender)> {
         let take = |it: &mut Waiters| it.polls.extract_if(.., |_, it| it.parked.is_some()).next();
         let (_, waiter) = self.change(job_type, take)??;
@@ -150,18 +150,18 @@ impl Announcements {
         self.change(job_type, |it| it.announce(self.next_id.load(Ordering::Relaxed)));
     }
 
-    /// Wakes everybody who waits on this node: something has changed about all job types.
+    /// Wakes all polls on this node, after a change that affects every job type.
     pub fn announce_all_here(&self) {
         let waiting = std::mem::take(&mut *self.waiting.lock());
         drop(waiting);
     }
 
-    /// The job types that somebody on this node waits for.
+    /// The job types with long polls on this node.
     pub fn awaited(&self) -> Vec<String> {
         self.waiting.lock().keys().cloned().collect()
     }
 
-    /// Another node waits for a type; registered when this returns.
+    /// Subscribes another node to a job type.
     pub fn wait_elsewhere(&self, job_type: String, node: NodeName, who: Arc<dyn Announce>) {
         let mut nodes = self.nodes.lock();
         if nodes.len() >= INTERESTS_MAX && !nodes.contains_key(&job_type) {
@@ -175,7 +175,7 @@ impl Announcements {
         nodes.entry(job_type).or_default().insert(node, who);
     }
 
-    /// A node is not connected any more.
+    /// Removes the subscriptions of a disconnected node.
     pub fn forget(&self, node: NodeName) {
         self.nodes.lock().retain(|_, waiting| {
             waiting.remove(&node);
@@ -184,8 +184,8 @@ impl Announcements {
     }
 }
 
-/// Resolves with `None` when jobs of a type are announced after the registration. That says "ask again", not "there is one
-/// for you": others may be faster. A parked poll may get jobs instead.
+/// Resolves with `None` when jobs of a type are announced after the subscription. The caller must then poll again, and
+/// may find that others were faster. A parked poll may resolve with jobs instead.
 ///
 /// Dropping it may wake other polls, so keep it until the next round has found jobs or has parked.
 pub struct JobsAvailable {
@@ -196,7 +196,7 @@ pub struct JobsAvailable {
 }
 
 impl JobsAvailable {
-    /// Lets a partition of this node run this activation. Every partition must have been asked since the registration.
+    /// Lets a local partition run this activation. Every partition must have been queried since the subscription.
     pub fn park(&self, caller: Caller, request: JobBatchRecord) {
         let mut waiting = self.announcements.waiting.lock();
         if let Some(own) = waiting.get_mut(&self.job_type).and_then(|it| it.polls.get_mut(&self.id))
@@ -205,7 +205,8 @@ impl JobsAvailable {
         }
     }
 
-    /// Parks without asking the partitions, if the last parked poll is the same worker's and so proves that they have nothing.
+    /// Parks without querying the partitions, if the last parked poll is recent and of the same worker, which proves
+    /// that they have no jobs. Returns whether it parked.
     #[must_use]
     pub fn park_behind(&self, caller: Caller, request: &JobBatchRecord) -> bool {
         let mut waiting = self.announcements.waiting.lock();
@@ -226,7 +227,7 @@ impl JobsAvailable {
         true
     }
 
-    /// Ends the registration. The future then resolves at once, unless a partition is activating jobs for it.
+    /// Unsubscribes. The future then resolves at once, unless a partition is activating jobs for it.
     pub fn withdraw(&self) {
         self.announcements.change(&self.job_type, |it| it.polls.remove(&self.id));
     }
@@ -238,7 +239,7 @@ impl Future for JobsAvailable {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         Pin::new(&mut self.receiver).poll(context).map(|answer| match answer {
             Ok(Ok(CommandResult::Jobs(jobs))) if !jobs.jobs().is_empty() => Some(jobs),
-            // Asking again shows a rejection or an error, if it lasts.
+            // If a rejection or an error persists, the next poll reports it.
             _ => None,
         })
     }

@@ -15,7 +15,7 @@ use crate::jobs::stream::{JobStream, JobStreamSpec, JobStreamStatus};
 use crate::limits;
 use crate::limits::BROKERS_MAX;
 
-/// Called with a job type when a stream of it has room again after jobs had to wait.
+/// Called with a job type when one of its streams has credit again after jobs had to wait.
 pub(crate) type RoomListener = Box<dyn Fn(&str) + Send + Sync>;
 
 /// Announcements and streams of all partitions of a node.
@@ -43,16 +43,16 @@ struct StreamsOfType {
     groups: Vec<Group>,
     /// The group that was served first in the last round.
     first: usize,
-    /// Jobs became available while no stream had room.
+    /// Jobs became available while no stream had credit.
     starving: bool,
 }
 
-/// Streams that may get the same jobs, and take turns. Without access control a job type has one group.
+/// Streams that may get the same jobs, served round-robin. Without access control a job type has one group.
 struct Group {
     /// The id of its first stream.
     id: u64,
     streams: Vec<Arc<StreamSlot>>,
-    /// Whose turn it is.
+    /// The index of the stream that was served last.
     turn: usize,
 }
 
@@ -72,7 +72,7 @@ impl StreamsOfType {
     }
 }
 
-/// Hears of the streams that clients open on this node, to tell other nodes.
+/// Observes the streams that clients open on this node, to register them on other nodes.
 pub trait StreamListener: Send + Sync {
     /// A stream was opened.
     fn opened(&self, stream: u64, spec: &JobStreamSpec);
@@ -94,15 +94,15 @@ pub(crate) struct StreamSlot {
     id: u64,
     pub(crate) spec: JobStreamSpec,
     sink: Sink,
-    /// Jobs that it may still take; changed only under the lock of the hub.
+    /// The number of jobs that it may still take; changed only under the hub's lock.
     credit: Mutex<u32>,
 }
 
 impl StreamSlot {
-    /// Passes jobs on; what a closed stream does not take goes back by being dropped.
+    /// Sends jobs to the stream. If it is closed, they are dropped and so yielded.
     pub(crate) fn push(&self, jobs: ActivatedJobs) {
         match &self.sink {
-            // The channel has room for every job that credit was given for, here and on other nodes.
+            // The channel's capacity covers all credit, on this node and on the others.
             Sink::Here(sender) => drop(sender.try_send(jobs)),
             Sink::There(send) => send(jobs),
         }
@@ -121,7 +121,7 @@ impl JobHub {
         })
     }
 
-    /// Who hears of the streams of this node; set once.
+    /// Sets the stream listener. Only the first call has an effect.
     pub fn listen(&self, listener: Arc<dyn StreamListener>) {
         let _ = self.listener.set(listener);
     }
@@ -169,13 +169,13 @@ impl JobHub {
         Ok(id)
     }
 
-    /// Jobs that another node has sent for a stream of this one; dropped, they go back. Says whether there is
-    /// such a stream.
+    /// Delivers jobs from another node to a local stream, and returns whether the stream exists. If not, the jobs are
+    /// dropped and so returned.
     pub fn deliver(&self, stream: u64, jobs: ActivatedJobs) -> bool {
         let state = self.state.lock();
         let of_type = state.type_of_stream.get(&stream).and_then(|it| state.types.get(it));
         let slot = of_type.and_then(|it| it.streams().find(|slot| slot.id == stream)).cloned();
-        // Outside of the lock: what is not taken goes back, which may reach this hub again.
+        // Unlock first: dropped jobs are yielded, which may re-enter this hub.
         drop(state);
         let is_open = slot.is_some();
         if let Some(slot) = slot {
@@ -233,7 +233,7 @@ impl JobHub {
         }
     }
 
-    /// The groups of streams of a type. Each call begins with another one, because their jobs may overlap.
+    /// The stream groups of a job type. The order rotates with each call, because their jobs may overlap.
     pub(crate) fn groups(&self, job_type: &str) -> Vec<u64> {
         if self.stream_count.load(Ordering::Acquire) == 0 {
             return Vec::new();
@@ -246,8 +246,8 @@ impl JobHub {
         ids
     }
 
-    /// The stream of a group whose turn it is, and how many jobs it may get now; they count as under way.
-    /// `None` when no stream of the group has room; the room listener hears when one has.
+    /// Picks the next stream of a group that has credit, and reserves credit for the returned number of jobs. Returns
+    /// `None` if no stream has any; the [`CreditListener`] is called when that changes.
     pub(crate) fn take_turn(&self, job_type: &str, group: u64) -> Option<(Arc<StreamSlot>, u32)> {
         let mut state = self.state.lock();
         let of_type = state.types.get_mut(job_type)?;
@@ -268,7 +268,7 @@ impl JobHub {
         None
     }
 
-    /// Jobs have left the stream, or it got fewer than it was granted.
+    /// Releases the credit of jobs that have left the stream, or that were granted and not used.
     pub(crate) fn give_back(&self, slot: &StreamSlot, jobs: u32) {
         if jobs == 0 {
             return;
@@ -286,7 +286,7 @@ impl JobHub {
         }
     }
 
-    /// What gives `jobs` back once they have left the stream.
+    /// Wraps the credit of `jobs` jobs, to be released when they leave the stream.
     pub(crate) fn credit(self: &Arc<Self>, slot: &Arc<StreamSlot>, jobs: u32) -> Credit {
         let (hub, slot) = (self.clone(), slot.clone());
         Credit(Box::new(move || hub.give_back(&slot, jobs)))

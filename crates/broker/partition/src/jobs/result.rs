@@ -1,4 +1,4 @@
-//! The result of a command, on its way to the caller.
+//! The result of a command.
 
 use skep_broker_api::BrokerError;
 use skep_engine::Response;
@@ -7,18 +7,16 @@ use tokio::sync::oneshot;
 
 use crate::jobs::activated::ActivatedJobs;
 
-/// An answer on its way to its caller. Jobs guard themselves: when the caller is gone they go back.
+/// The result of a command. If the caller is gone, dropping it yields its jobs.
 pub enum CommandResult {
     /// The engine's response.
     Response(Response),
     /// The jobs of an activation.
     Jobs(ActivatedJobs),
-    /// The command was not taken, because this replica does not lead (any more): it may go elsewhere.
+    /// The command was not processed, because this replica is not the leader or is stopping. It is safe to resend.
     Returned(Box<Command>),
 }
 
-/// Where an answer goes.
 pub(crate) type ResultSender = oneshot::Sender<Result<CommandResult, BrokerError>>;
 
-/// What resolves with the answer of a partition.
 pub(crate) type ResultReceiver = oneshot::Receiver<Result<CommandResult, BrokerError>>;

@@ -11,7 +11,7 @@ use crate::jobs::access::{is_authorized, restriction};
 use crate::jobs::activated::ActivatedJobs;
 use crate::jobs::hub::JobHub;
 
-/// What a stream wants.
+/// The parameters of a job stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JobStreamSpec {
     /// Type of the jobs.
@@ -22,11 +22,11 @@ pub struct JobStreamSpec {
     pub timeout_ms: i64,
     /// Names of the variables to hand out; empty means all.
     pub fetch_variables: Vec<String>,
-    /// Whether only who gets a job may answer for it.
+    /// Whether jobs are leased, so that only the holder of an activation may report a result.
     pub with_lease: bool,
-    /// The tenants whose jobs it gets, by their ids in the API. None means the default tenant.
+    /// The tenants whose jobs it gets, by their ids in the API. Empty means the default tenant.
     pub tenant_ids: Vec<String>,
-    /// Who opened it. Its rights restrict the jobs to some processes.
+    /// The caller that opened it. Its rights restrict the jobs to some processes.
     pub caller: Caller,
 }
 
@@ -54,7 +54,7 @@ impl JobStreamSpec {
 pub struct JobStreamStatus {
     /// Its number on this node.
     pub id: u64,
-    /// What it wants.
+    /// Its parameters.
     pub spec: JobStreamSpec,
     /// Jobs pushed to it that its transport has not taken yet.
     pub jobs_in_flight: u32,
@@ -62,11 +62,11 @@ pub struct JobStreamStatus {
     pub elsewhere: bool,
 }
 
-/// Jobs of one type from all partitions as they become available. Jobs that waited before the
-/// stream was opened are not pushed: polls find those.
+/// A stream of the jobs of one type, from all partitions, as they become available. Jobs that were available before it
+/// was opened are left to polls.
 ///
-/// At most [`crate::limits::STREAM_JOBS_MAX`] jobs are under way at a time: a delivery that is
-/// confirmed or dropped makes room. Dropping the stream gives back what it still holds.
+/// At most [`crate::limits::STREAM_JOBS_MAX`] jobs are in flight; confirming or dropping a delivery releases its
+/// credit. Dropping the stream yields the jobs that it still buffers.
 pub struct JobStream {
     receiver: mpsc::Receiver<ActivatedJobs>,
     hub: Arc<JobHub>,
@@ -87,7 +87,7 @@ impl JobStream {
     pub fn poll_recv(&mut self, context: &mut Context<'_>) -> Poll<Option<ActivatedJobs>> {
         loop {
             match self.receiver.poll_recv(context) {
-                // The node that sent them is away and has given them to others.
+                // The sending node has disconnected and yielded them.
                 Poll::Ready(Some(jobs)) if jobs.is_void() => drop(jobs),
                 other => return other,
             }
@@ -103,7 +103,7 @@ impl skep_broker_api::JobStream for JobStream {
 
 impl Drop for JobStream {
     fn drop(&mut self) {
-        // First out of the hub, so that what is given back is not pushed here again.
+        // Leave the hub first, so that the yielded jobs are not pushed to this stream again.
         self.hub.remove(self.id);
     }
 }

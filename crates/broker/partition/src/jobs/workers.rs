@@ -10,7 +10,7 @@ use crate::limits::{WORKER_GONE_AFTER, WORKERS_KNOWN_MAX};
 /// The workers that have polled recently.
 #[derive(Default)]
 pub struct Workers {
-    /// When each asked last, by job type and name.
+    /// The time of each worker's last poll, by job type and name.
     asked: Mutex<LastPolls>,
 }
 
@@ -21,7 +21,7 @@ struct LastPolls {
 }
 
 impl Workers {
-    /// A worker asks for jobs. Returns whether it was added.
+    /// Records a poll. Returns whether the worker was added.
     pub(crate) fn ask(&self, job_type: &str, worker: &str) -> bool {
         let now = Instant::now();
         let mut asked = self.asked.lock();
@@ -40,7 +40,7 @@ impl Workers {
         has_room
     }
 
-    /// Those that are there, by job type.
+    /// The names of the active workers, by job type.
     pub fn names(&self) -> BTreeMap<String, Vec<String>> {
         let mut asked = self.asked.lock();
         asked.forget(Instant::now());
@@ -52,7 +52,7 @@ impl Workers {
 }
 
 impl LastPolls {
-    /// Forgets those that are gone.
+    /// Removes the workers that have not polled recently.
     fn forget(&mut self, now: Instant) {
         let is_there = |last: &Instant| now.saturating_duration_since(*last) < WORKER_GONE_AFTER;
         self.types.retain(|_, workers| {

@@ -1,4 +1,4 @@
-//! Lets requests accumulate behind a round (`docs/adr/0036-fewer-thread-handovers.md`).
+//! Batching: lets requests accumulate behind a round (`docs/adr/0036-fewer-thread-handovers.md`).
 //!
 //! A round has a fixed cost of a dozen commands or more: a Raft entry, a flush, and the threads that it wakes. A partition
 //! that is faster than its clients would pay that for every few requests. A lone request is never delayed.
@@ -15,20 +15,20 @@ use crate::state::Processing;
 /// How the next round waits for more requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Batching {
-    /// It does not.
+    /// No delay.
     Off,
-    /// For the commit of the rounds in flight, at most until this time.
+    /// Until the rounds in flight are committed, with this deadline.
     BehindCommit(Instant),
-    /// Beyond that commit, until this time. With saturated CPUs, requests would only queue somewhere else.
+    /// Until this deadline, even after that commit. With saturated CPUs, requests would only queue somewhere else.
     Linger(Instant),
-    /// Due work waits for that commit, at most until this time; a request does not. See `pacing`.
+    /// Due work waits for that commit, with this deadline; a request does not. See `pacing`.
     Paced(Instant),
-    /// The same beyond the commit. With saturated CPUs, followers and views need the time.
+    /// Like `Paced`, but even after the commit. With saturated CPUs, followers and views need the time.
     Throttled(Instant),
 }
 
 impl Batching {
-    /// Waiting requests that end the delay.
+    /// The number of queued requests that ends the delay.
     pub(super) fn requests(self) -> usize {
         match self {
             Self::Off | Self::BehindCommit(_) => limits::BATCHING_REQUESTS,
@@ -42,7 +42,8 @@ impl Batching {
         matches!(self, Self::Paced(_) | Self::Throttled(_))
     }
 
-    /// The last round in flight is committed after this time. The linger scales with it, so a fast machine does not idle.
+    /// Called when the last round in flight commits. The linger scales with the commit latency, so a fast machine does
+    /// not idle.
     pub(super) fn committed(&mut self, latency: Duration) {
         *self = match *self {
             Self::Linger(until) if latency >= limits::LINGER_COMMIT_MIN => {
@@ -93,7 +94,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         };
     }
 
-    /// How long the next round waits at most, if it does.
+    /// The remaining delay of the next round, if any.
     pub(super) fn batching_delay(&self) -> Option<Duration> {
         if !(self.scheduler.is_empty() && self.commands.is_empty())
             || self.is_stopping()

@@ -1,8 +1,8 @@
 //! Captures a partition's part of a backup, and retains its log until it is copied.
 //!
-//! A part is the state of the last stored checkpoint and the log from there to CHECKPOINT CREATED.
-//! From the moment that CHECKPOINT CREATED is committed until that log is copied no checkpoint goes
-//! to the store and nothing is purged; the copying runs elsewhere, and so does everything else.
+//! A part is the state of the last stored checkpoint and the log from there to CHECKPOINT CREATED. From the commit of
+//! that record until the log is copied, no checkpoint is written and the log is not compacted. The copy runs on another
+//! thread, and processing continues.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -43,29 +43,29 @@ pub trait PartWriter: Send {
     );
 }
 
-/// A checkpoint of which a part is wanted.
+/// A request for a partition's part of a backup.
 #[derive(Clone, Copy, Debug)]
 pub struct PartRequest {
     /// The checkpoint id.
     pub id: BackupId,
     /// Position of CHECKPOINT CREATED.
     pub(crate) position: u64,
-    /// The checkpoint was made before, and somebody asks for it again.
+    /// The backup checkpoint already existed, and this is a retry.
     pub is_repeated: bool,
 }
 
-/// The parts that a partition writes.
+/// The backup parts that a partition is writing or has to write.
 #[derive(Default)]
 pub(super) struct Captures {
-    /// Each with the last entry to copy.
+    /// The pending requests, each with the last entry to copy.
     wanted: VecDeque<(PartRequest, EntryId)>,
-    /// The part whose log is copied, and since when, monotonic microseconds.
+    /// The part whose log is being copied, and the start of that in monotonic microseconds.
     copying: Option<(BackupId, u64)>,
     under_way: BTreeSet<BackupId>,
 }
 
 impl Captures {
-    /// Checkpoints wait, and the log stays.
+    /// Whether checkpoints and log compaction must wait.
     pub(super) fn hold(&self) -> bool {
         self.copying.is_some() || !self.wanted.is_empty()
     }
@@ -77,7 +77,7 @@ impl Captures {
         }
     }
 
-    /// The partition ends: what is not written stays unwritten.
+    /// Abandons the pending parts, because the partition is stopping.
     pub(super) fn forget(&mut self) {
         self.wanted.clear();
         self.copying = None;
@@ -85,19 +85,19 @@ impl Captures {
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// CHECKPOINT CREATED of this id is committed, or was before and is asked for again.
+    /// Queues a part after its CHECKPOINT CREATED is committed, or when the request is retried.
     pub(super) fn want_part(&mut self, wanted: PartRequest) {
         let is_wanted = self.parts.backup.as_ref().is_some_and(|it| it.is_wanted(wanted.id));
         let Some(up_to) = self.applied.entry.filter(|_| is_wanted) else { return };
         let full = self.captures.wanted.len() >= limits::BACKUP_CAPTURES_MAX;
-        // The driver asks again for what finds no room here.
+        // If the queue is full, the backup driver retries.
         if !full && self.captures.under_way.insert(wanted.id) {
             self.parts.status.set_backup_started(wanted.id);
             self.captures.wanted.push_back((wanted, up_to));
         }
     }
 
-    /// Begins to write the next part that is wanted, as soon as the store stands still.
+    /// Starts the next pending part, once no checkpoint is being written and no other part is copying its log.
     pub(super) fn advance_captures(&mut self, now_us: u64) {
         if self.is_stopping() {
             return self.captures.forget();
@@ -152,17 +152,17 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 }
 
-/// Reads committed entries: after, up to, bytes.
+/// Reads committed entries. The arguments are the exclusive start, the inclusive end and a limit in bytes.
 pub(crate) type ReadLog = Box<
     dyn Fn(Option<EntryId>, EntryId, usize) -> Result<Vec<(EntryId, Bytes)>, ReplicationError>
         + Send,
 >;
 
-/// What a part is made of, taken while nothing could change under it.
+/// The content of a part, captured while no checkpoint could change the store.
 pub struct CapturedPart {
     /// Position of CHECKPOINT CREATED.
     pub position: u64,
-    /// The entry as of which the view is.
+    /// The last entry that `view` reflects.
     pub after: Option<EntryId>,
     /// The last entry to copy.
     pub up_to: EntryId,
@@ -174,8 +174,8 @@ pub struct CapturedPart {
     pub backlog: Option<Backlog>,
 }
 
-/// A node cannot write its part: the backup fails, and another one may be taken. The node leaves the reason in the
-/// store, for the driver.
+/// A node cannot write its part, which fails the backup. The node records the reason in the backup store for the
+/// driver.
 #[derive(Debug, serde::Serialize, serde::Deserialize, thiserror::Error)]
 #[error("{reason}")]
 pub struct PartFailure {

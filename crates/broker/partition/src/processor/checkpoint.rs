@@ -13,17 +13,17 @@ use crate::metrics::seconds;
 use crate::processor::event_loop::{Partition, Step};
 use crate::state::{Checkpoint, CheckpointedPositions, Committed, Processing, StateChanges};
 
-/// When a checkpoint is due, and who writes it.
+/// The triggers of checkpoints, and the callbacks that write them.
 pub struct CheckpointSettings {
-    /// Bytes of log since the last one.
+    /// A checkpoint is due after this many bytes of log.
     pub log_bytes: u64,
-    /// Microseconds since the last one, while anything is new.
+    /// A checkpoint is due after this many microseconds, if the state has changed.
     pub interval_us: u64,
-    /// How often the state in the store was replaced by that of another node.
+    /// Returns the store's generation; see [`crate::state::Store::generation`].
     pub replaced: Box<dyn Fn() -> u64 + Send>,
-    /// Takes a job without waiting; [`crate::handle::Control::CheckpointDone`] tells of its end.
+    /// Enqueues a write without blocking. [`crate::handle::Control::CheckpointDone`] reports the result.
     pub write: Box<dyn Fn(CheckpointJob) + Send>,
-    /// Takes what was written, to give its memory back elsewhere: that of a million rows takes a second.
+    /// Drops written changes on another thread, because freeing a million rows takes a second.
     pub forget: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
 }
 
@@ -37,7 +37,7 @@ pub struct CheckpointJob {
 
 enum State {
     Idle,
-    /// Frozen; `at` is known when the last round in it is committed.
+    /// The changes are frozen. `at` is set when their last round is committed.
     Frozen {
         changes: Arc<dyn StateChanges>,
         at: Option<(EntryId, Committed)>,
@@ -48,12 +48,12 @@ enum State {
         changes: Arc<dyn StateChanges>,
         entry: EntryId,
         position: Committed,
-        /// The first entry of the log that a reader needs.
+        /// The first log entry that a reader still needs.
         needed: u64,
         log_bytes: u64,
         started_us: u64,
     },
-    /// The store refused it: there is another one after a while.
+    /// The write failed, and is retried after a pause.
     Failed {
         at_us: u64,
     },
@@ -62,24 +62,23 @@ enum State {
 /// The checkpoints of one partition.
 pub(super) struct Checkpoints {
     state: State,
-    /// The last one in the store.
+    /// The last entry of the last stored checkpoint.
     last: Option<EntryId>,
     last_us: u64,
-    /// Log since the last one was frozen.
+    /// Bytes of log since the last checkpoint was frozen.
     log_bytes: u64,
-    /// State in the last one that was frozen.
+    /// The size of the last frozen changes.
     frozen_bytes: usize,
-    /// The last attempt has failed.
+    /// The last write failed.
     is_late: bool,
-    /// The checkpoint and the first needed entry of the last purge that no new checkpoint caused.
+    /// The arguments of the last compaction between checkpoints: the checkpoint's entry and the first needed index.
     purged: Option<(EntryId, u64)>,
 }
 
 /// Pause after a checkpoint that failed, in microseconds.
 const RETRY_PAUSE_US: u64 = 1_000_000;
 
-/// Pause between two checkpoints while space is low, in microseconds: each may give some back, and each costs
-/// flushes.
+/// Pause between two checkpoints while disk space is low, in microseconds: each may free some, but costs flushes.
 const LOW_PAUSE_US: u64 = 200_000;
 
 impl Checkpoints {
@@ -95,7 +94,7 @@ impl Checkpoints {
         }
     }
 
-    /// A round or replayed entry is committed: the state as of `position` is safe in the log.
+    /// Records a committed entry. A frozen checkpoint becomes writable when the commit reaches its position.
     pub(super) fn committed(&mut self, committed: EntryId, position: Committed, bytes: usize) {
         self.log_bytes += bytes as u64;
         if let State::Frozen { changes, at: at @ None, .. } = &mut self.state
@@ -105,7 +104,7 @@ impl Checkpoints {
         }
     }
 
-    /// State that is on its way to the store, in bytes.
+    /// Bytes of frozen state that the store does not have yet.
     pub(super) fn unwritten_bytes(&self) -> usize {
         match self.state {
             State::Frozen { .. } | State::Writing { .. } => self.frozen_bytes,
@@ -121,12 +120,12 @@ impl Checkpoints {
         matches!(self.state, State::Writing { .. })
     }
 
-    /// The engine is made anew: what it froze is gone.
+    /// Discards the frozen changes, because the engine is being rebuilt.
     pub(super) fn forget_unwritten(&mut self) {
         self.state = State::Idle;
     }
 
-    /// The store holds the state of another node as of this entry.
+    /// Records that a snapshot as of this entry was installed.
     pub(super) fn replaced(&mut self, entry: EntryId) {
         self.state = State::Idle;
         self.last = Some(entry);
@@ -135,7 +134,7 @@ impl Checkpoints {
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Begins a checkpoint when one is due, and hands it over when its last round is committed.
+    /// Freezes a checkpoint when one is due, and passes it to the writer when its last round is committed.
     pub(super) async fn advance_checkpoint(&mut self) -> Step {
         if self.needs_rebuild {
             return Ok(());
@@ -163,8 +162,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// Purges the log that readers have acknowledged since the last checkpoint. While new work is rejected no
-    /// further checkpoint would do that, and the disk would stay full.
+    /// Compacts the log that readers have acknowledged since the last checkpoint. While new work is rejected no further
+    /// checkpoint would do that, and the disk would stay full.
     async fn purge_behind_readers(&mut self) -> Step {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
@@ -199,7 +198,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         };
         let position = Some(self.applied.position).filter(|it| it.is_at(changes.position()));
         let at = self.applied.entry.zip(position);
-        // The state has more than is committed; until it is written it has not.
+        // These positions may be uncommitted now, but the checkpoint is only written after their commit.
         let places = self.parts.feeds.keep(|| self.engine.readers());
         let log_bytes = std::mem::take(&mut self.checkpoints.log_bytes);
         self.checkpoints.state = State::Frozen { changes, at, places, log_bytes };
@@ -238,7 +237,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             State::Writing { changes, entry, position, needed, log_bytes, started_us: now_us };
     }
 
-    /// The store has the checkpoint, or has refused it.
+    /// Handles the result of a checkpoint write. On success, compacts the log.
     pub(super) async fn checkpoint_done(&mut self, result: Result<(), CheckpointError>) -> Step {
         let now_us = self.parts.clock.monotonic_us();
         let state = std::mem::replace(&mut self.checkpoints.state, State::Idle);
@@ -273,7 +272,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// The store holds everything, or cannot at the moment.
+    /// Whether the store has all committed state, or the last write failed and there is no point in waiting.
     pub(super) fn is_checkpointed(&self) -> bool {
         match self.checkpoints.state {
             State::Idle => self.applied.position <= Committed::stored(&self.engine),

@@ -20,7 +20,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.pending_readers = Some(PendingReaders { as_of, rows, reply });
     }
 
-    /// Drops the request if its state is about to be discarded; the caller asks again.
+    /// Replies once the positions are committed. If their state is about to be discarded, drops the request; the caller
+    /// retries.
     pub(super) fn answer_readers(&mut self) {
         let (is_stale, committed) = (self.needs_rebuild, self.applied.position);
         let due = self.pending_readers.take_if(|it| is_stale || committed.covers(it.as_of));

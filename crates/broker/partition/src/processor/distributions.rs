@@ -1,7 +1,7 @@
 //! Reports unacknowledged distributions.
 //!
-//! What other partitions have not acknowledged: looked at now and then, shown to operators as a
-//! status, as metrics and, when it takes too long, as a warning.
+//! The leader periodically samples the commands that other partitions have not acknowledged. It publishes them in its
+//! status and as metrics, and logs a warning when they are overdue.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::metrics::figure;
 use crate::processor::event_loop::Partition;
 use crate::state::Processing;
 
-/// What was shown last.
+/// The last sample.
 #[derive(Default)]
 pub(super) struct Distributions {
     looked_us: Option<u64>,
@@ -25,24 +25,24 @@ pub(super) struct Distributions {
     receivers: BTreeMap<PartitionId, ReceiverStatus>,
 }
 
-/// One receiver.
+/// The gauges of one receiving partition.
 struct ReceiverStatus {
     pending: Gauge,
     oldest_seconds: Gauge,
     late: Gauge,
-    /// When somebody was warned last, monotonic microseconds.
+    /// The time of the last warning, in monotonic microseconds.
     warned_us: Option<u64>,
 }
 
 impl Distributions {
-    /// Something is pending: how that goes on should be seen soon.
+    /// Whether the last sample had pending distributions, so that the next one should follow soon.
     pub(super) fn any(&self) -> bool {
         self.any
     }
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Looks at what is pending, unless that was done a moment ago.
+    /// Samples the pending distributions, at most once per interval.
     pub(super) fn show_distributions(&mut self) {
         let now_us = self.parts.clock.monotonic_us();
         let looked_us = self.distributions.looked_us;

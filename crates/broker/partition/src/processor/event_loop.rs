@@ -35,7 +35,7 @@ use crate::processor::space::{DiskBudget, PendingBytes};
 use crate::state::{Committed, EngineFactory, Processed, Processing, StoreError};
 use crate::transport::Transport;
 
-/// What a partition is made of.
+/// The dependencies of a stream processor.
 pub struct PartitionParts<E, R> {
     /// The partition.
     pub id: PartitionId,
@@ -59,15 +59,15 @@ pub struct PartitionParts<E, R> {
     pub checkpoints: CheckpointSettings,
     /// The replica's memory budget.
     pub memory: MemoryShare,
-    /// The entry as of which the store holds the state.
+    /// The last entry of the stored checkpoint.
     pub checkpoint: Option<EntryId>,
-    /// Where and how parts of backups are written, if anywhere.
+    /// Writes backup parts; `None` without a backup store.
     pub backup: Option<Box<dyn PartWriter>>,
     /// Bytes of records after which a round ends.
     pub round_bytes_max: usize,
-    /// Who reads what is committed.
+    /// The readers of the committed log.
     pub feeds: Feeds,
-    /// The level that commands are processed at.
+    /// Returns the feature level at which commands are processed.
     pub feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
     /// The floor above which a leader issues keys.
     pub keys: KeyPolicy,
@@ -75,19 +75,19 @@ pub struct PartitionParts<E, R> {
     pub first_command: Option<Command>,
     /// Called if the state shows that the cluster has run with authentication.
     pub on_protected_state: Box<dyn Fn() + Send>,
-    /// What the disk has room for.
+    /// Returns the disk budget, given the bytes that this replica has yet to write.
     pub room: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
 }
 
-/// Who waits for an answer.
+/// The recipient of a response.
 pub(super) enum PendingResponse {
-    /// A caller.
+    /// A client's request.
     Caller(ResultSender),
-    /// A job stream that was granted so many jobs.
+    /// A job stream, with the credit that was reserved for it.
     Push { stream: Arc<StreamSlot>, granted: u32 },
 }
 
-/// What was processed together, is proposed together and has effect together.
+/// A batch of commands. Their records are proposed as one entry, and their effects are released together.
 #[derive(Default)]
 pub(super) struct Round {
     pub(super) effects: Vec<Effect>,
@@ -95,12 +95,12 @@ pub(super) struct Round {
     pub(super) batch: Vec<u8>,
     /// Bytes of the values in its variable records.
     pub(super) value_bytes: usize,
-    /// Whether it has to wait for a commit of its own.
+    /// Whether it has a log entry. A round without records only waits for the rounds before it.
     pub(super) proposed: bool,
     pub(super) bytes: usize,
     pub(super) last_position: Processed,
     pub(super) proposed_us: u64,
-    /// When it began, and when the last of its commands was done, monotonic microseconds.
+    /// When it began, and when its last command finished, in monotonic microseconds.
     pub(super) began_us: u64,
     pub(super) at_us: u64,
     pub(super) requests: Vec<ProcessedRequest>,
@@ -116,23 +116,23 @@ pub(super) struct ProcessedRequest {
     pub(super) accepted_us: u64,
 }
 
-/// How far this replica has come.
+/// The last committed entry that this replica has applied, and its last position.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Applied {
     pub(super) entry: Option<EntryId>,
     pub(super) position: Committed,
 }
 
-/// A partition on its thread.
+/// The stream processor of one replica. It runs on one thread.
 pub struct Partition<E, R> {
     pub(super) parts: PartitionParts<E, R>,
     pub(super) engine: E,
-    /// How often the state in the store had been replaced when the engine was made.
+    /// The store's generation when the engine was built.
     pub(super) engine_replaced: u64,
     pub(super) metrics: PartitionMetrics,
     /// The term that this replica leads.
     pub(super) leading: Option<u64>,
-    /// The counter above which it issues keys in that term.
+    /// The key counter above which it issues keys in that term.
     pub(super) key_floor: u64,
     /// Precedes all other commands of that term.
     pub(super) first_command: Option<Command>,
@@ -143,7 +143,7 @@ pub struct Partition<E, R> {
     /// Rounds whose effects wait for their commit, in order.
     pub(super) in_flight: VecDeque<Round>,
     pub(super) in_flight_bytes: usize,
-    /// Requests that wait for their turn.
+    /// Client requests that wait for processing.
     pub(super) scheduler: FairScheduler,
     pub(super) commands: VecDeque<Command>,
     pub(super) due: DueQueue,
@@ -154,38 +154,37 @@ pub struct Partition<E, R> {
     pub(super) contention: CpuContention,
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
-    /// Job types whose streams have room again.
+    /// Job types whose streams have credit again.
     pub(super) stream_room: Vec<String>,
     pub(super) checkpoints: Checkpoints,
     pub(super) distributions: Distributions,
     pub(super) captures: Captures,
     pub(super) reads: Reads,
     pub(super) incident_log: IncidentLog,
-    /// The engine knows how many incidents there are.
+    /// The engine has finished counting the stored incidents.
     pub(super) incidents_counted: bool,
-    /// Why the log cannot be written, while it cannot.
+    /// Why the log cannot be written at present.
     pub(super) stalled: Option<String>,
-    /// Leadership is on its way to another node: nothing is processed until it is there.
+    /// A leadership transfer is in progress, and processing is paused.
     handing_over: bool,
     pub(super) room: DiskBudget,
-    /// Things done so far; two equal readings with idleness between mean that nothing happened.
+    /// The activity counter. Two equal readings of an idle partition mean that nothing happened in between.
     pub(super) activity: u64,
     quiesce: Vec<oneshot::Sender<u64>>,
-    /// Who wants to see the state.
     inspections: Vec<Inspector>,
     pub(super) pending_readers: Option<PendingReaders>,
     pub(super) needs_rebuild: bool,
-    /// The engine could not read its state: the partition must not go on.
+    /// The engine could not read its state, so the partition must stop.
     pub(super) failure: Option<BackingError>,
     stopping: bool,
     started_us: u64,
 }
 
-/// Why a partition ends.
+/// Why the event loop exits.
 pub(super) enum End {
-    /// It was asked to.
+    /// A graceful stop.
     Stopped,
-    /// It must not go on.
+    /// A fatal failure.
     Failed(ReplicaFailure),
 }
 
@@ -198,7 +197,7 @@ impl<E: Into<ReplicaFailure>> From<E> for End {
 pub(super) type Step = Result<(), End>;
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// A partition in the state that the store holds.
+    /// Builds the engine from the last checkpoint.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -207,7 +206,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let engine = (parts.factory)()?;
         let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
         engine.has_run_protected().then(&parts.on_protected_state);
-        // A replica that has nothing to replay is where its checkpoint is.
+        // A replica with nothing to replay would otherwise never publish its position.
         parts.status.set_position(applied.position);
         parts.status.watchdog.start(&parts.clock);
         parts.feeds.begin(applied.entry, applied.position);
@@ -256,7 +255,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         })
     }
 
-    /// Runs until it is stopped or must not go on.
+    /// Runs until a stop is requested or a fatal failure occurs.
     pub async fn run(mut self) {
         let end = loop {
             match self.step().await {
@@ -320,10 +319,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let delay = self.batching_delay();
         if self.has_work(delay.is_some()) {
-            // The replication runs on this thread too.
+            // Raft runs on this thread too.
             tokio::task::yield_now().await;
         } else {
-            // During a delay, requests and due work may be waiting.
+            // A partition in a batching delay is not idle: requests and due work may be waiting.
             if delay.is_none() {
                 self.answer_quiesce();
             }
@@ -394,7 +393,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// Asserts that the engine has the committed state: nothing more, and nothing less.
+    /// Asserts that the engine's state is exactly the committed state.
     pub(super) fn assert_at_committed(&self) {
         let (committed, processed) = (self.applied.position, self.engine.last_position());
         assert!(committed.is_at(processed), "the engine is at {processed:?}, not at {committed:?}");
@@ -433,8 +432,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
     }
 
-    /// Terms up to this one are not led any more: speculative state is worth nothing, and nobody
-    /// hears of it.
+    /// Steps down as leader of any term up to `term`. The uncommitted state is discarded and its effects are never
+    /// released.
     fn follow(&mut self, term: u64) {
         if self.leading.is_some_and(|leading| leading <= term) {
             self.leading = None;
@@ -452,7 +451,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Drops what was processed and not committed; callers hear that they have to look.
+    /// Drops all uncommitted work. Processed requests fail with an unknown outcome; unprocessed ones are returned.
     pub(super) fn abandon(&mut self, reason: &str) {
         let now_us = self.parts.clock.monotonic_us();
         for round in self.in_flight.drain(..) {
@@ -465,7 +464,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.reads.abandon(reason);
         self.incident_log.flush(self.parts.id);
         let mut slots: Vec<_> = self.slots.drain().collect();
-        // In the order of the requests: a simulation repeats itself.
+        // Sort by request id, to keep the simulation deterministic.
         slots.sort_unstable_by_key(|(request, _)| *request);
         for (_, slot) in slots {
             match slot {
@@ -484,8 +483,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.due.clear();
     }
 
-    /// What comes in while another node leads goes back to its callers, who know where to go on; and so does
-    /// heavy work when this node stops.
+    /// Returns requests to their callers for rerouting: all of them on a follower, and the heavy ones during a
+    /// shutdown.
     fn return_misrouted(&mut self) {
         if self.leading.is_none() {
             for request in self.parts.inbox.take_requests() {
@@ -493,21 +492,21 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         }
         if self.stopping {
-            // Another node, or the next life of this one, has more time for them.
+            // They would delay the shutdown. The next leader can process them.
             for request in self.scheduler.take_heavy() {
                 self.hand_back(request);
             }
         }
     }
 
-    /// Gives a request that was not processed back, command and all.
+    /// Returns an unprocessed request to its caller, with the command, so that it can be resent.
     fn hand_back(&self, request: Box<Request>) {
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
         let Request { command, reply, .. } = *request;
         let _ = reply.send(Ok(CommandResult::Returned(Box::new(command))));
     }
 
-    /// Answers a request that was not processed.
+    /// Rejects an unprocessed request.
     pub(super) fn refuse(&self, request: Box<Request>, error: BrokerError) {
         metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
@@ -533,7 +532,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || (!self.needs_rebuild && !self.parts.replication.events().is_empty())
             || (self.may_process()
                 && !is_batching
-                // A heavy command waits until everything before it has its answer.
+                // A heavy command waits until all earlier rounds are committed.
                 && (!self.scheduler.is_heavy_next() || self.in_flight.is_empty())
                 && (!self.scheduler.is_empty()
                     || self.first_command.is_some()
@@ -554,9 +553,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn has_drained(&mut self) -> bool {
         let is_queue_empty =
             self.scheduler.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
-        // A paused partition hands its queue back when it ends.
+        // A paused partition returns its queued requests when it stops.
         let idle = self.in_flight.is_empty() && (is_queue_empty || self.parts.status.is_paused());
-        // What a full disk holds up was never acknowledged.
+        // Rounds that a full disk blocks were never acknowledged, so they can be dropped.
         self.stalled.is_some() || self.leading.is_none() || (idle && self.is_checkpointed())
     }
 
@@ -613,7 +612,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             wait_ms = wait_ms.min(limits::DISTRIBUTION_LOOK_US / 1_000);
         }
         if self.is_space_low() || self.stalled.is_some() {
-            // Something may be due for which there is no room.
+            // Work may be due but not admitted, so poll at a fixed interval.
             wait_ms = DISK_FULL_PROBE_MS;
         }
         let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
@@ -640,5 +639,5 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 }
 
-/// Answers owed before the first look for callers that have gone.
+/// The number of pending responses at which those of departed callers are first swept.
 pub(super) const SLOTS_SWEEP_MIN: usize = 1_000;

@@ -6,11 +6,10 @@ use skep_raft::{OpenError, ReplicationError};
 use crate::feed::FeedError;
 use crate::state::StoreError;
 
-/// A replica must not go on, and nothing in this process can help. Its health shows the text, by which an operator
-/// acts; the other replicas of the partition go on without it.
+/// A fatal failure of one replica. Its health check shows the message; the other replicas continue without it.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicaFailure {
-    /// What the last checkpoint stored cannot be used.
+    /// The last checkpoint is unusable.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The engine could not read its state.
@@ -22,21 +21,21 @@ pub enum ReplicaFailure {
     /// The log cannot be read or written.
     #[error(transparent)]
     Replication(#[from] ReplicationError),
-    /// Who reads the log cannot begin.
+    /// The log readers cannot start.
     #[error(transparent)]
     Feeds(#[from] FeedError),
-    /// An entry does not fit the state, or cannot be read.
+    /// An entry cannot be decoded or applied.
     #[error("entry {index} of the log cannot be applied: {reason}; this replica must stop")]
     Entry {
         /// Its index.
         index: u64,
-        /// What does not fit.
+        /// The cause.
         reason: String,
     },
-    /// Entries that were committed are not there.
+    /// Committed entries are missing from the log.
     #[error("the log ends before entry {0}")]
     LogEnds(u64),
-    /// The replication has stopped for this reason.
+    /// Raft has stopped, or the replica has diverged, for this reason.
     #[error("{0}")]
     Stopped(String),
 }

@@ -1,7 +1,7 @@
 //! Rate-limited logging of incidents.
 //!
-//! Warnings of new incidents. Of those that are alike the first is told and the others are counted: a
-//! mistake in a model or a worker that is down raises thousands.
+//! Only the first incident of each kind in a period is logged, and the others are counted: a mistake in a model or a
+//! worker that is down raises thousands.
 
 use std::collections::BTreeMap;
 
@@ -9,21 +9,21 @@ use skep_protocol::{IncidentRecord, Key, PartitionId};
 
 use crate::limits::{INCIDENT_CAUSE_CHARS_MAX, INCIDENT_KINDS_MAX, INCIDENT_LOG_PERIOD_US};
 
-/// What incidents that are alike have in common: process, element, error type.
+/// The process id, element id and error type of an incident.
 type Kind = (String, String, i32);
 
-/// What was told since the period began.
+/// The incidents of the current period.
 #[derive(Default)]
 pub(super) struct IncidentLog {
     began_us: u64,
-    /// How many were not told of each kind that was.
+    /// The number of suppressed incidents of each kind that was logged.
     more: BTreeMap<Kind, u64>,
-    /// How many were not told of other kinds.
+    /// The number of suppressed incidents of kinds beyond the limit.
     others: u64,
 }
 
 impl IncidentLog {
-    /// An incident is committed.
+    /// Logs or counts a committed incident.
     pub(super) fn raised(
         &mut self,
         partition: PartitionId,
@@ -46,7 +46,7 @@ impl IncidentLog {
             self.began_us = now_us;
         }
         self.more.insert(kind, 0);
-        // Texts of users are values, never part of the message: whatever they hold stays in its place.
+        // User text goes into fields, never into the message, so that it cannot forge a log line.
         tracing::warn!(
             partition,
             incident = key,
@@ -59,14 +59,14 @@ impl IncidentLog {
         );
     }
 
-    /// Tells how many there were besides, when the period is over.
+    /// Flushes the counts if the period is over.
     pub(super) fn end_period(&mut self, partition: PartitionId, now_us: u64) {
         if !self.more.is_empty() && now_us.saturating_sub(self.began_us) >= INCIDENT_LOG_PERIOD_US {
             self.flush(partition);
         }
     }
 
-    /// Tells how many there were besides.
+    /// Logs and resets the counts of suppressed incidents.
     pub(super) fn flush(&mut self, partition: PartitionId) {
         for ((process, element, error_type), more) in std::mem::take(&mut self.more) {
             if more > 0 {
@@ -92,7 +92,7 @@ impl IncidentLog {
     }
 }
 
-/// The beginning of a cause: the whole text is in the incident.
+/// Truncates a cause for the log. The incident has the whole text.
 fn shortened(cause: &str) -> &str {
     let end = cause.char_indices().nth(INCIDENT_CAUSE_CHARS_MAX).map(|(end, _)| end);
     end.map_or(cause, |end| &cause[..end])

@@ -7,7 +7,7 @@ use skep_protocol::FeatureLevel;
 
 use crate::limits::{LEADER_KEY_GAP, LEADER_KEY_GAP_TERMS};
 
-/// What decides about the keys of a partition.
+/// The inputs to a leader's key floor.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct KeyPolicy {
     /// The floor of the cluster's incarnation.
@@ -27,7 +27,8 @@ impl KeyPolicy {
         base + LEADER_KEY_GAP * (1 + term % LEADER_KEY_GAP_TERMS)
     }
 
-    /// Whether a leader with so many uncommitted records may write more. Each new key takes a record.
+    /// Whether a leader with this many uncommitted records may write more. Each new key takes a record, so this keeps
+    /// its keys within the gap.
     pub(super) fn has_room(self, records_in_flight: u64) -> bool {
         !self.is_replicated || records_in_flight < LEADER_KEY_GAP / 2
     }

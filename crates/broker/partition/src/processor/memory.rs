@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::limits::{CHANGES_SHARE, MODEL_CACHE_SHARE};
 
-/// Bytes; clones share the value.
+/// A memory budget in bytes. Clones share the value.
 #[derive(Clone)]
 pub struct MemoryShare(Arc<AtomicUsize>);
 
@@ -21,7 +21,7 @@ impl MemoryShare {
         self.0.store(bytes, Relaxed);
     }
 
-    /// Changes from which a checkpoint is due.
+    /// The size of dirty state at which a checkpoint is due.
     pub(super) fn dirty_bytes(&self) -> usize {
         self.0.load(Relaxed) / CHANGES_SHARE
     }

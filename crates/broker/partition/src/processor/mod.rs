@@ -1,8 +1,7 @@
 //! The stream processor of a partition.
 //!
-//! Everything of a partition runs on one thread. [`Partition::run`] is the loop: it hears what the
-//! replication did, processes a round of commands, proposes its records, and releases the effects
-//! of rounds that are committed.
+//! A partition runs on one thread. [`Partition::run`] is the event loop: it handles Raft events, processes a round of
+//! commands, proposes its records, and releases the effects of committed rounds.
 
 mod batching;
 mod captures;

@@ -5,7 +5,7 @@
 
 use crate::limits::{CLIENTS_ACTIVE_US, PACED_BURST_US_MAX, ROUND_DUE_TIME_US};
 
-/// What a leader remembers of its clients and of the current burst. Times are monotonic microseconds.
+/// The times of the last request and of the current burst of due work, in monotonic microseconds.
 #[derive(Default)]
 pub(super) struct Pacing {
     pub(super) last_request_us: Option<u64>,
@@ -13,7 +13,7 @@ pub(super) struct Pacing {
     burst_us: Option<(u64, u64)>,
 }
 
-/// Whether a round with so many requests has run long enough to take no further due work.
+/// Whether a round with this many requests has used up its time for due work.
 pub(super) fn is_spent(round_us: u64, requests: usize) -> bool {
     round_us >= ROUND_DUE_TIME_US * requests.max(1) as u64
 }

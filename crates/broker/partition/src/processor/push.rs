@@ -15,7 +15,7 @@ use crate::processor::event_loop::{Partition, PendingResponse, Round};
 use crate::state::Processing;
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Pushes what the round made available, and what waited for room in a stream.
+    /// Pushes the jobs that the round made available, and those that waited for stream credit.
     pub(super) fn push_jobs(&mut self, now_ms: i64, round: &mut Round) {
         let mut types: BTreeSet<String> =
             std::mem::take(&mut self.stream_room).into_iter().collect();
@@ -39,7 +39,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Activates jobs for one parked poll after the other; true when no job of the type is left.
+    /// Activates jobs for the parked polls, oldest first. Returns true if no job of the type is left.
     fn serve_polls(&mut self, job_type: &str, now_ms: i64, round: &mut Round) -> bool {
         let mut outcome = Outcome::default();
         while self.failure.is_none()
@@ -73,7 +73,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         all_pushed
     }
 
-    /// Activates jobs for one stream of a group after the other; true when no job of the type is left.
+    /// Activates jobs for the streams of a group, round-robin. Returns true if no job of the type is left.
     fn push_group(&mut self, job_type: &str, group: u64, now_ms: i64, round: &mut Round) -> bool {
         let mut outcome = Outcome::default();
         while self.failure.is_none() && round.batch.len() < self.parts.round_bytes_max {
@@ -101,7 +101,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 break;
             }
         }
-        // The rest has its turn in the next round.
+        // Continue in the next round.
         self.stream_room.push(job_type.to_owned());
         false
     }
@@ -134,7 +134,7 @@ fn jobs_in(effect: &Effect) -> Option<(u32, bool)> {
     Some((u32::try_from(jobs.len()).unwrap_or(u32::MAX), *truncated))
 }
 
-/// How many jobs the answer to `id` holds, and whether there are more; an answer without jobs is taken out.
+/// The number of jobs in the response to `id`, and whether there are more. Removes an empty response from `effects`.
 fn jobs_for(id: RequestId, effects: &mut Vec<Effect>, from: usize) -> (u32, bool) {
     let is_answer =
         |effect: &Effect| matches!(effect, Effect::Respond { request, .. } if *request == id);

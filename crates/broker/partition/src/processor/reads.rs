@@ -1,7 +1,7 @@
 //! State queries.
 //!
-//! Questions about the state: worked out in slices between two rounds, and answered when everything that
-//! they saw is committed. Only the leader answers: it has all that was ever acknowledged.
+//! A query runs in slices between rounds. Its result is held back until all state that it read is committed. Only the
+//! leader serves queries, because it has every acknowledged write.
 
 use std::collections::VecDeque;
 
@@ -14,12 +14,12 @@ use crate::limits::{READ_SLICE_ROWS, READS_MAX};
 use crate::processor::event_loop::{Partition, Step};
 use crate::state::{Processed, Processing};
 
-/// The questions of one partition.
+/// The queries of one partition.
 #[derive(Default)]
 pub(super) struct Reads {
-    /// They take turns.
+    /// Running queries, served round-robin.
     under_way: VecDeque<(Reading, ReadReply)>,
-    /// Answers, and the position that has to be committed before they go out.
+    /// Results, each with the position that must be committed before it is sent.
     answered: VecDeque<(Processed, StateResult, ReadReply)>,
 }
 
@@ -28,7 +28,7 @@ impl Reads {
         !self.under_way.is_empty()
     }
 
-    /// What was seen may never be committed: whoever asked asks again.
+    /// Fails all queries, because the state that they read may never be committed. Callers retry.
     pub(super) fn abandon(&mut self, reason: &str) {
         let answered = self.answered.drain(..).map(|(_, _, reply)| reply);
         for reply in self.under_way.drain(..).map(|(_, reply)| reply).chain(answered) {
@@ -38,7 +38,7 @@ impl Reads {
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Takes a question; one for another node goes back.
+    /// Starts a query, or rejects it if this replica is not the leader or has too many.
     pub(super) fn ask(&mut self, question: StateQuery, reply: ReadReply) {
         let refused = if self.leading.is_none() || self.needs_rebuild {
             let reason = format!("this node is not the leader of partition {}", self.parts.id);
@@ -56,7 +56,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let _ = reply.send(Err(refused));
     }
 
-    /// Works on the question whose turn it is, and hands out answers.
+    /// Runs one slice of the next query, and sends the results whose state is committed.
     pub(super) fn advance_reads(&mut self) -> Step {
         if self.leading.is_none() || self.needs_rebuild {
             return Ok(());

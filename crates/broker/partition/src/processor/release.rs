@@ -13,7 +13,7 @@ use crate::processor::captures::PartRequest;
 use crate::processor::event_loop::{Partition, PendingResponse, ProcessedRequest, Round};
 use crate::state::{Committed, Processing};
 
-/// A command is about to leave for another partition.
+/// The crash points before a command is sent to another partition.
 fn pass_crash_points(command: &Command) {
     match command.payload {
         Payload::Deployment(..) | Payload::ResourceDeletion(..) => {
@@ -27,7 +27,8 @@ fn pass_crash_points(command: &Command) {
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// The oldest proposed round is committed; rounds behind it that changed nothing go with it.
+    /// Handles the commit of this leader's own entry: releases the oldest round, and the rounds without records that
+    /// follow it.
     pub(super) fn committed(&mut self, entry: EntryId, bytes: usize) {
         let now_us = self.parts.clock.monotonic_us();
         self.applied.entry = Some(entry);
@@ -66,7 +67,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.checkpoints.committed(entry, self.applied.position, bytes);
     }
 
-    /// Everything before this round is committed, and it too.
+    /// Releases the effects of a round. It and all earlier rounds must be committed.
     pub(super) fn release(&mut self, round: Round, now_us: u64) {
         let (committed, processed) = (self.applied.position, round.last_position);
         assert!(
@@ -104,7 +105,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     if attempts.is_power_of_two()
                         || attempts.is_multiple_of(limits::RETRIES_PER_WARNING) =>
                 {
-                    // The words that operators of Zeebe search their logs for.
+                    // Keep this wording: operators of Zeebe search their logs for it.
                     tracing::warn!(
                         partition = self.parts.id,
                         attempts,
@@ -131,7 +132,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             (Some(PendingResponse::Caller(reply)), Response::Jobs { jobs, truncated }) => {
                 let transport = self.parts.transport.clone();
                 let jobs = ActivatedJobs::new(jobs, truncated, transport, None);
-                // When the caller has gone, the jobs come back and go back.
+                // If the caller is gone, the jobs are dropped and so yielded.
                 let _ = reply.send(Ok(CommandResult::Jobs(jobs)));
             }
             (Some(PendingResponse::Caller(reply)), response) => {
@@ -151,7 +152,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.parts.hub.give_back(&stream, granted);
             }
             (None, Response::Jobs { jobs, truncated }) => {
-                // Nobody is there to take them: they go back.
+                // There is no recipient, so yield the jobs.
                 let transport = self.parts.transport.clone();
                 drop(ActivatedJobs::new(jobs, truncated, transport, None));
             }

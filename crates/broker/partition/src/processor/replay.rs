@@ -11,8 +11,8 @@ use crate::processor::failure::ReplicaFailure;
 use crate::state::{Committed, Processing};
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Applies a committed entry that this engine did not decide. On a leader these are Raft's own
-    /// entries, such as membership changes, and the engine may be ahead of them.
+    /// Applies a committed entry that this engine did not produce. On a leader these are Raft's own entries, such as
+    /// membership changes, and the engine may be ahead of them.
     pub(super) fn replay(&mut self, entry: EntryId, batch: Bytes) -> Step {
         let bytes = batch.len();
         if bytes > 0 {
@@ -59,8 +59,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// The engine as of the last committed entry, from store and log: what it decided since is not
-    /// in the log of the new leader. Waits while a checkpoint changes the store.
+    /// Rebuilds the engine from the last checkpoint and the committed log, which discards its uncommitted state. Does
+    /// nothing while a checkpoint is being written; the event loop retries.
     pub(super) fn rebuild(&mut self) -> Step {
         if self.checkpoints.is_writing() {
             return Ok(());
@@ -94,7 +94,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// The leader has sent its whole state, which is in the store now.
+    /// Handles the installation of a snapshot from the leader.
     pub(super) fn state_replaced(&mut self, entry: EntryId) {
         skep_env::simulation::probe("snapshot.installed", self.parts.id, entry.index);
         self.checkpoints.replaced(entry);

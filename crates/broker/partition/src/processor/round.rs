@@ -19,7 +19,7 @@ use crate::processor::scheduler::Refused;
 use crate::state::Processing;
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Processes what waits, up to the limits of a round, and proposes it.
+    /// Processes queued commands up to the limits of a round, and proposes their records.
     pub(super) async fn round(&mut self) -> Step {
         let Some(term) = self.leading else { return Ok(()) };
         let started_us = self.parts.clock.monotonic_us();
@@ -61,7 +61,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let effects_before = round.effects.len();
         let mut due = self.engine.due(now_ms, &mut round.effects);
-        // What is left out is due the next time, too.
+        // The engine lists the commands that are not admitted again next time.
         due.retain(|command| self.room.admits.takes(&command.payload));
         self.due.refill(due, &|command| self.engine.subject_of(command));
         if self.due.is_empty() && round.effects.len() == effects_before {
@@ -69,7 +69,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Takes what came in. Heavy commands wait apart and leave their place to others.
+    /// Moves requests and commands from the inbox to the scheduler. Heavy requests do not count towards the limit.
     fn fill(&mut self) {
         loop {
             let waiting = self.scheduler.ordinary().max(self.commands.len());
@@ -85,7 +85,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// A request waits for its turn.
+    /// Queues a request, or rejects it if the queues of heavy commands are full.
     pub(super) fn add_request(&mut self, request: Box<Request>) {
         let engine = &self.engine;
         if let Err(refused) = self.scheduler.add(request, &|command| engine.subject_of(command)) {
@@ -99,7 +99,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Takes turns between clients, other partitions and due work.
+    /// Interleaves client requests, commands of other partitions and due work.
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
         let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
@@ -155,7 +155,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Whether a round has enough, or has taken long enough.
+    /// Whether a round has reached its limit of commands, bytes or time.
     pub(super) fn is_full(&self, round: &Round) -> bool {
         round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
             || round.batch.len() >= self.parts.round_bytes_max
@@ -163,7 +163,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
     }
 
-    /// Processes the request whose turn it is; false when none waits.
+    /// Processes the next scheduled request. Returns false if there is none.
     fn process_next_request(
         &mut self,
         now_ms: i64,
@@ -172,7 +172,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     ) -> bool {
         let Some(request) = self.scheduler.next() else { return false };
         if request.reply.is_closed() {
-            // The caller gave up while it waited: nobody wants this done any more.
+            // The caller timed out or disconnected while the request was queued.
             self.parts.limiter.done(request.bytes, None, round.at_us);
             return true;
         }
@@ -201,7 +201,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         RequestId(id)
     }
 
-    /// Callers that gave up waiting for a result leave their slots behind.
+    /// Removes the pending responses of callers that are gone.
     fn sweep_slots(&mut self) {
         if self.slots.len() >= self.slots_sweep_at {
             self.slots.retain(|_, slot| match slot {
@@ -212,7 +212,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// One command into the round, behind the checkpoint that its sender made before it.
+    /// Processes a command. If it carries a newer backup checkpoint from its sender, that checkpoint is created first.
     pub(super) fn process(
         &mut self,
         command: Command,
@@ -239,7 +239,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     ) {
         self.metrics.command(&command.payload);
         if let Payload::Deployment(DeploymentIntent::Distribute, _) = &command.payload {
-            // The words that operators of Zeebe search their logs for.
+            // Keep this wording: operators of Zeebe search their logs for it.
             tracing::debug!(
                 "Deployment DISTRIBUTE command for deployment {} was written on partition {}",
                 command.key,
@@ -280,12 +280,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.effects.append(&mut outcome.effects);
     }
 
-    /// Notes how much work the last command was; whatever is like it waits apart when that was much.
+    /// Charges the last command's processing time to the schedulers. A heavy command gives its subject a queue of its
+    /// own.
     fn take_time(&mut self, outcome: &Outcome, round: &mut Round) {
         let now_us = self.parts.clock.monotonic_us();
         let mut spent_us = now_us.saturating_sub(round.at_us);
         if spent_us >= limits::HEAVY_COMMAND_US {
-            // On a busy machine others had the processor meanwhile, which makes no command heavy.
+            // Cap the elapsed time by the thread's CPU time: being preempted does not make a command heavy.
             let (thread_us, read_at_us) = self.thread_time;
             let worked_us = self.parts.clock.thread_us().saturating_sub(thread_us);
             let before_us = round.at_us.saturating_sub(read_at_us);
@@ -307,7 +308,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.last_position = self.engine.last_position();
         round.proposed_us = now_us;
         if round.batch.is_empty() {
-            // It changed nothing, but it may tell of what is not committed yet.
+            // The round wrote nothing, but its responses may reveal uncommitted state, so it waits for the earlier
+            // rounds.
             if self.in_flight.is_empty() {
                 self.release(round, now_us);
             } else {

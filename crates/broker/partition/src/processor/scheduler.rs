@@ -1,9 +1,9 @@
 //! Fair scheduler: expensive commands get one queue per process.
 //!
-//! First come, first served, until a command takes longer than a whole round should. What is about the same
-//! process (message, signal, decision) waits in a queue of its own from then on. The queues together get as much
-//! time as everybody else, and each as much as any other, so that heavy work is paid for by those who sent it.
-//! Commands about one process keep their order, except cancellations. A queue whose commands have become light ends.
+//! Requests are FIFO until a command is *heavy*: it takes longer than a whole round should. From then on, requests with
+//! the same *subject* (process, message, signal or decision) wait in a queue of their own. The heavy queues together
+//! get as much time as the ordinary queue, and share it equally, so that heavy work delays mainly its senders. Commands
+//! with one subject keep their order, except cancellations. A queue is removed when its commands become cheap.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use skep_protocol::{Command, Payload, ProcessInstanceIntent};
 use crate::handle::{Limiter, Request};
 use crate::limits;
 
-/// Says what a command is about.
+/// Returns the subject of a command.
 pub(super) type Subject<'a> = &'a dyn Fn(&Command) -> Option<String>;
 
-/// A request that cannot wait, and why.
+/// A rejected request, with its error.
 pub(super) type Refused = (Box<Request>, BrokerError);
 
 /// Requests that wait for processing.
@@ -25,27 +25,27 @@ pub(super) struct FairScheduler {
     limiter: Arc<Limiter>,
     ordinary: VecDeque<Box<Request>>,
     queues: BTreeMap<String, Queue>,
-    /// Requests in queues.
+    /// The number of requests in all heavy queues.
     queued: usize,
-    /// The queue of the request that has its turn.
+    /// The heavy queue of the request that is being processed.
     current: Option<String>,
-    /// Time that heavy commands have had and others have not had since, in microseconds.
+    /// The lead of heavy commands over ordinary ones in processing time, in microseconds.
     ahead_us: u64,
-    /// When the last heavy command was done.
+    /// When the last heavy command finished.
     heavy_at_us: u64,
     /// See [`FairScheduler::take_internal_slot`].
     has_internal_slot: bool,
 }
 
-/// Requests about something heavy.
+/// The requests of one heavy subject.
 #[derive(Default)]
 struct Queue {
     waiting: VecDeque<Box<Request>>,
-    /// What one of its commands takes, lately.
+    /// The moving average of its commands' processing time.
     cost_us: u64,
-    /// What all of them took, with a head start for the queues before it.
+    /// Its virtual time: the time that its commands have used, starting at the minimum of the other queues.
     used_us: u64,
-    /// When one of them was processed last.
+    /// When its last command was processed.
     seen_us: u64,
 }
 
@@ -63,7 +63,7 @@ impl FairScheduler {
         }
     }
 
-    /// Requests that wait and are not known to be heavy.
+    /// The length of the ordinary queue.
     pub(super) fn ordinary(&self) -> usize {
         self.ordinary.len()
     }
@@ -72,24 +72,24 @@ impl FairScheduler {
         self.ordinary.is_empty() && self.queued == 0
     }
 
-    /// The next turn is that of a heavy command. It should have a round of its own, and begin when everything
-    /// before it has its answer: nothing else happens in the partition meanwhile.
+    /// Whether a heavy command is next. It blocks the partition, so it gets a round of its own, after all earlier
+    /// rounds are committed.
     pub(super) fn is_heavy_next(&self) -> bool {
         self.queued > 0 && (self.ordinary.is_empty() || self.ahead_us == 0)
     }
 
-    /// Whether work of the node itself has its turn: it may be heavy, too.
+    /// Whether internal work may run. It may be heavy too, so it yields while ordinary requests are owed time.
     pub(super) fn is_even(&self) -> bool {
         self.ahead_us == 0 || self.ordinary.is_empty()
     }
 
-    /// Whether a request that was accepted then is or was beside heavy work: that it took long says nothing about
-    /// how many requests are answered in time.
+    /// Whether a heavy command has run since a request was accepted. If so, its latency must not adjust the
+    /// backpressure limit.
     pub(super) fn was_delayed(&self, accepted_us: u64) -> bool {
         accepted_us < self.heavy_at_us
     }
 
-    /// Adds a request behind those that it has to wait for.
+    /// Appends a request to the queue of its subject, or else to the ordinary queue.
     pub(super) fn add(
         &mut self,
         request: Box<Request>,
@@ -116,7 +116,7 @@ impl FairScheduler {
         Ok(())
     }
 
-    /// The request whose turn it is.
+    /// Dequeues the next request.
     pub(super) fn next(&mut self) -> Option<Box<Request>> {
         self.current = None;
         if !self.is_heavy_next() {
@@ -132,13 +132,13 @@ impl FairScheduler {
         Some(request)
     }
 
-    /// A command has taken so long; `subject` is what its records are about. Says whether there is a new queue,
-    /// into which some that wait belong ([`FairScheduler::sort`]).
+    /// Charges a command's processing time; `subject` is that of its records. Returns true if this created a heavy
+    /// queue, so that the caller must call [`FairScheduler::requeue`].
     pub(super) fn spent(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
         let current = self.current.take();
         if us < limits::HEAVY_COMMAND_US && current.is_none() {
             self.ahead_us = self.ahead_us.saturating_sub(us);
-            // Due work has its turn without a queue, and shows as well whether it is heavy.
+            // Due work bypasses the queues, but still updates the cost of its subject.
             if let Some(name) = subject {
                 self.learn(name, us, now_us);
             }
@@ -166,7 +166,7 @@ impl FairScheduler {
         is_new
     }
 
-    /// What a command of a queue took, if there is such a queue.
+    /// Updates the cost of a subject's queue, if it has one, and removes the queue if its commands have become cheap.
     fn learn(&mut self, name: &str, us: u64, now_us: u64) {
         let Some(queue) = self.queues.get_mut(name) else { return };
         queue.cost_us = (queue.cost_us * 3 + us) / 4;
@@ -177,7 +177,7 @@ impl FairScheduler {
         }
     }
 
-    /// Whether anything is known to be heavy.
+    /// Whether any heavy queue exists.
     pub(super) fn knows_heavy(&self) -> bool {
         !self.queues.is_empty()
     }
@@ -189,7 +189,7 @@ impl FairScheduler {
         self.ordinary.extend(queue.waiting);
     }
 
-    /// Lets everybody who waits wait in the right queue.
+    /// Moves ordinary requests to the heavy queues of their subjects, and returns those that do not fit.
     pub(super) fn sort(&mut self, subject: Subject<'_>) -> Vec<Refused> {
         let waiting = std::mem::take(&mut self.ordinary);
         waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
@@ -200,7 +200,7 @@ impl FairScheduler {
         std::mem::take(&mut self.has_internal_slot)
     }
 
-    /// Forgets queues that nobody came to for a while.
+    /// Removes the queues that have been idle for too long.
     pub(super) fn forget(&mut self, now_us: u64) {
         let is_used = |queue: &Queue| {
             !queue.waiting.is_empty()
@@ -209,14 +209,14 @@ impl FairScheduler {
         self.queues.retain(|_, queue| is_used(queue));
     }
 
-    /// Forgets the queue that nobody came to for longest; false when somebody waits in each.
+    /// Evicts the least recently used empty queue. Returns false if none is empty.
     fn forget_one(&mut self) -> bool {
         let unused = self.queues.iter().filter(|(_, queue)| queue.waiting.is_empty());
         let oldest = unused.min_by_key(|(_, queue)| queue.seen_us).map(|(name, _)| name.clone());
         oldest.is_some_and(|name| self.queues.remove(&name).is_some())
     }
 
-    /// Takes out everybody who waits for something heavy.
+    /// Drains the heavy queues.
     pub(super) fn take_heavy(&mut self) -> VecDeque<Box<Request>> {
         let queues = self.queues.values_mut();
         let heavy: VecDeque<_> =
@@ -226,7 +226,7 @@ impl FairScheduler {
         heavy
     }
 
-    /// Takes out everybody, in the order in which they came.
+    /// Drains all queues, in order of arrival.
     pub(super) fn take_all(&mut self) -> VecDeque<Box<Request>> {
         let names: Vec<String> = self.queues.keys().cloned().collect();
         names.iter().for_each(|name| self.remove_queue(name));

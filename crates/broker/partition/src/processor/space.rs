@@ -1,8 +1,8 @@
 //! Admission control while disk space is low.
 //!
-//! Log and state need room for everything new, and so does getting rid of something: cancelling an instance is
-//! written to the log, and frees nothing before the next checkpoint. So new work ends while there is still room
-//! for what finishes or frees some; the checkpoints of that give the space back, and new work goes on.
+//! Freeing space needs space too: a cancellation is written to the log, and frees nothing before the next checkpoint.
+//! So new work is rejected while there is still space for commands that finish or delete instances. Their checkpoints
+//! free space, and new work resumes.
 
 use skep_broker_api::{BrokerError, PartitionHealth};
 use skep_raft::Replication;
@@ -11,7 +11,7 @@ use crate::handle::AdmissionLevel;
 use crate::processor::event_loop::Partition;
 use crate::state::Processing;
 
-/// What a partition has taken on and neither its store nor the log on its disk holds yet, in bytes.
+/// The bytes that a partition has accepted and not yet written to its state store or its log.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PendingBytes {
     /// Changed rows that no checkpoint has.
@@ -20,17 +20,17 @@ pub struct PendingBytes {
     pub log_bytes: u64,
 }
 
-/// What the disk has room for.
+/// What the free disk space admits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiskBudget {
     /// The commands that are accepted.
     pub admits: AdmissionLevel,
-    /// What callers hear who are not taken on.
+    /// The error message for rejected commands.
     pub reason: String,
 }
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// The log cannot be written, for this reason, or can again.
+    /// Records why the log cannot be written; `None` when it can again.
     pub(super) fn set_stalled(&mut self, reason: Option<String>) {
         let text = |reason| {
             format!(

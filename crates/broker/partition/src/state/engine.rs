@@ -1,4 +1,4 @@
-//! What a partition needs of an engine, so that tests can put a small one in its place.
+//! The partition's interface to the engine, which tests implement with a small fake.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use skep_protocol::{Command, ErrorType, FeatureLevel, PartitionId, ReaderRecord,
 
 use crate::state::position::Processed;
 
-/// Makes the engine from what the store holds.
+/// Builds the engine from the last checkpoint.
 pub type EngineFactory<E> = Box<dyn Fn() -> Result<E, BackingError> + Send>;
 
 /// The state that changed since the last checkpoint, as of one position.
@@ -22,13 +22,13 @@ pub trait StateChanges: Send + Sync {
     fn meta(&self) -> &[u8];
     /// Visits each changed row: table, key, and the value unless it was deleted.
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>));
-    /// Why what was visited is incomplete.
+    /// The read error that made the last visit incomplete, if any.
     fn failure(&self) -> Option<BackingError> {
         None
     }
 }
 
-/// See [`Engine`], whose methods these are.
+/// The methods of [`Engine`] that a partition calls. The defaults are for test engines.
 pub trait Processing {
     /// Processes a command into records and effects, and applies its events.
     fn process(
@@ -38,7 +38,7 @@ pub trait Processing {
         now_ms: i64,
         outcome: &mut Outcome,
     );
-    /// Small engines of tests have no checkpoints, and no other partitions.
+    /// The backup checkpoint to create before this command, if its sender has a newer one.
     fn checkpoint_before(&self, _: &Command) -> Option<Command> {
         None
     }
@@ -46,7 +46,7 @@ pub trait Processing {
     fn last_checkpoint(&self) -> Option<(u64, u64)> {
         None
     }
-    /// How far readers of the log have come that run on leaders.
+    /// The replicated positions of the leader-only log readers.
     fn readers(&self) -> Vec<ReaderRecord> {
         Vec::new()
     }
@@ -54,7 +54,7 @@ pub trait Processing {
     fn reader_values(&self) -> Vec<ReaderRecord> {
         Vec::new()
     }
-    /// What a command is about; see [`skep_engine::subject`].
+    /// The subject of a command; see [`skep_engine::subject`].
     fn subject_of(&self, _: &Command) -> Option<String> {
         None
     }
@@ -82,7 +82,7 @@ pub trait Processing {
     fn take_failure(&self) -> Option<BackingError> {
         None
     }
-    /// Small engines of tests answer no questions.
+    /// Runs one slice of a query, and returns the result when it is complete.
     fn read(
         &mut self,
         _: &mut Reading,
@@ -98,7 +98,7 @@ pub trait Processing {
     fn incidents(&self) -> Option<Vec<(ErrorType, u64)>> {
         None
     }
-    /// Applies committed records; fails if they do not fit the state.
+    /// Applies committed records; fails if they are inconsistent with the state.
     fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError>;
     /// The commands that are due at this time.
     fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command>;

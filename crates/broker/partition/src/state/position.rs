@@ -56,7 +56,7 @@ impl Committed {
         self.0
     }
 
-    /// The conversion that must not exist, for the simulator to find.
+    /// The conversion that must not exist: a mutation for the simulator to detect.
     #[cfg(feature = "mutation")]
     pub(super) fn by_mistake(processed: Processed) -> Self {
         Self(processed.0)

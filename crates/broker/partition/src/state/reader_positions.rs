@@ -5,10 +5,10 @@ use std::path::Path;
 
 use skep_env::{Disk, replace_file};
 
-/// Name of the file of places, in the folder of the partition.
+/// The file of reader positions, in the replica's folder.
 pub(crate) const PLACES_NAME: &str = "readers.json";
 
-/// Places as of a checkpoint.
+/// The reader positions as of a checkpoint.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CheckpointedPositions {
     pub(crate) bytes: Option<Vec<u8>>,
@@ -17,7 +17,7 @@ pub(crate) struct CheckpointedPositions {
 }
 
 impl CheckpointedPositions {
-    /// No reader needs anything.
+    /// The value for a replica without readers.
     pub(crate) fn none() -> Self {
         Self { bytes: None, needed: u64::MAX }
     }

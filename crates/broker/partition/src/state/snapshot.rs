@@ -1,4 +1,4 @@
-//! The tables of a replica as of its last checkpoint, unchanged by later ones.
+//! A read snapshot of a replica's tables as of its last checkpoint.
 
 use std::ops::ControlFlow;
 
@@ -9,7 +9,7 @@ use skep_storage::StateView;
 use crate::state::store::{Store, unreadable};
 use crate::state::stored_meta::{StoreError, StoredMeta};
 
-/// For one thread. The store reuses no space while it is held.
+/// Meant for one thread. The store reuses no pages while it is held.
 pub(crate) struct CheckpointSnapshot {
     view: Mutex<Box<dyn StateView + Send>>,
     pub(crate) meta: StoredMeta,

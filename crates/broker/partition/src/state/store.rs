@@ -1,4 +1,4 @@
-//! The state store as the engine, the checkpoints and the replication see it.
+//! The state store, with its interfaces to the engine, to checkpoints and to Raft snapshots.
 
 use std::io;
 use std::io::Read;
@@ -24,13 +24,13 @@ use crate::state::stored_meta::{StoreError, StoredMeta};
 pub struct Store {
     /// The rows as of the last checkpoint.
     pub tables: Arc<dyn StateStore>,
-    /// Where snapshots are written and received.
+    /// The disk on which snapshots are exported and received.
     disk: Arc<dyn Disk>,
     snapshots: PathBuf,
-    /// How often the state was replaced. Held while it changes: a checkpoint of the state before must
-    /// not be written over the state after.
+    /// The generation. The lock is held during every write, so that a checkpoint of an older generation cannot
+    /// overwrite an installed snapshot.
     replaced: Arc<Mutex<u64>>,
-    /// Names of files that are being sent.
+    /// Numbers the exported snapshot files.
     exports: Arc<AtomicU64>,
 }
 
@@ -41,13 +41,13 @@ impl Store {
         Self { tables, disk, snapshots, replaced, exports }
     }
 
-    /// How often the state was replaced by that of another node.
+    /// The number of snapshot installations since the store was opened.
     pub fn replaced(&self) -> u64 {
         *self.replaced.lock()
     }
 
-    /// Ends what a crash has interrupted: a state that was being replaced is replaced again, files
-    /// that were being sent or received are removed. Call it before anything is read.
+    /// Crash recovery: repeats an interrupted snapshot installation, and removes leftover snapshot files. Call it
+    /// before any read.
     pub fn recover(&self) -> Result<(), StoreError> {
         let failed = |error: &dyn std::fmt::Display| StoreError::Snapshots {
             folder: self.snapshots.clone(),
@@ -58,7 +58,7 @@ impl Store {
             return self.install().map_err(|error| failed(&error));
         }
         if !is_complete {
-            // Tables without meta are the first part of a state that did not come to its end.
+            // Tables without metadata are the remains of an incomplete write.
             self.tables.clear().map_err(|error| failed(&error))?;
         }
         for name in self.names().map_err(|error| failed(&error))? {
@@ -81,16 +81,16 @@ impl Store {
         Ok(self.names()?.iter().any(|name| name == RECEIVED))
     }
 
-    /// What the last checkpoint stored.
+    /// The metadata of the last checkpoint.
     pub fn stored_meta(&self) -> Result<Option<StoredMeta>, StoreError> {
         self.tables.meta()?.map(|bytes| StoredMeta::decode(&bytes)).transpose()
     }
 
-    /// Writes a checkpoint; on the thread for that.
+    /// Writes a checkpoint. Blocks, so it runs on the checkpoint writer's thread.
     pub fn write(&self, checkpoint: &Checkpoint) -> Result<(), StateError> {
         let replaced = self.replaced.lock();
         if *replaced != checkpoint.replaced {
-            // Nobody waits for it any more; the state in the store is newer.
+            // A snapshot was installed since, so this checkpoint is obsolete.
             return Ok(());
         }
         let meta = StoredMeta {
@@ -105,12 +105,11 @@ impl Store {
         Ok(())
     }
 
-    /// The folder of the replica: where the places of its readers are kept.
+    /// The replica's folder, which also holds the reader positions.
     pub(crate) fn home(&self) -> &Path {
         self.snapshots.parent().unwrap_or(&self.snapshots)
     }
 
-    /// The disk that it is on.
     pub(crate) fn disk(&self) -> &dyn Disk {
         &*self.disk
     }
@@ -126,7 +125,7 @@ impl Store {
         written.map_err(|error| StateError::of_disk(self.home(), action, error))
     }
 
-    /// What a checkpoint changes.
+    /// The write batch of a checkpoint's changes.
     pub fn batch(&self, changes: &dyn StateChanges) -> Result<WriteBatch, StateError> {
         let mut batch = WriteBatch::new();
         changes.visit(&mut |table, key, value| match value {
@@ -167,11 +166,10 @@ impl Backing for Store {
     }
 }
 
-/// Beginning of the names of files that snapshots are written to before they are sent.
+/// The name prefix of snapshot files that are exported for sending.
 const EXPORTED: &str = "exported.";
 
-/// Name of the file that a snapshot is received in. It is there, complete and checked, until the
-/// state is replaced.
+/// The file of a received snapshot. Once complete and verified, it stays until the installation has finished.
 const RECEIVED: &str = "received.snapshot";
 
 impl SnapshotStore for Store {
@@ -216,7 +214,7 @@ impl SnapshotStore for Store {
     }
 }
 
-/// A file that was written to be sent, read from its beginning; removed when nobody reads it.
+/// A sequential reader of an exported snapshot, which removes the file when dropped.
 struct ExportedFile {
     disk: Arc<dyn Disk>,
     path: PathBuf,
@@ -243,13 +241,13 @@ impl Drop for ExportedFile {
 /// The content of a checkpoint.
 pub struct Checkpoint {
     pub(crate) changes: Arc<dyn StateChanges>,
-    /// The entry as of which it is.
+    /// The last entry that it reflects.
     pub(crate) entry: EntryId,
-    /// What the replication wants to have stored with it.
+    /// Raft's metadata as of that entry.
     pub(crate) replication_meta: Vec<u8>,
-    /// How often the state had been replaced when the engine that changed it was made.
+    /// The store's generation when the engine that made these changes was built.
     pub(crate) replaced: u64,
-    /// How far readers of the log have come.
+    /// The positions of the log readers.
     pub(crate) places: CheckpointedPositions,
 }
 

@@ -6,32 +6,32 @@ use bytes::{Buf, BufMut};
 use skep_protocol::EntryId;
 use skep_storage::StateError;
 
-/// What a replica has stored cannot be used: it does not start, and nothing was changed.
+/// A replica's stored state is unusable, so it does not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Only a backup helps.
+    /// The metadata is corrupt. Only a restore helps.
     #[error("the metadata of the checkpoint is damaged; restore a backup")]
     Damaged,
-    /// Another release can read it.
+    /// The metadata has a format version that this release does not read.
     #[error(
         "the checkpoint has version {0}, this release reads version {current}; start the release that wrote it",
         current = StoredMeta::VERSION
     )]
     Version(u8),
-    /// The tables cannot be read or written; the text says what to do.
+    /// The tables cannot be read or written; the message gives the remedy.
     #[error(transparent)]
     Tables(#[from] StateError),
-    /// The disk fails or is full.
+    /// The snapshot folder cannot be recovered, because the disk fails or is full.
     #[error("cannot clean up the snapshots in {}: {reason}", .folder.display())]
     Snapshots {
-        /// Where they are.
+        /// The snapshot folder.
         folder: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         reason: String,
     },
 }
 
-/// The entry as of which it is, what the replication wants to keep, and the engine's own.
+/// The metadata of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredMeta {
     /// The last entry in the checkpoint.
@@ -45,7 +45,7 @@ pub struct StoredMeta {
 impl StoredMeta {
     const VERSION: u8 = 1;
 
-    /// version u8, term u64, index u64, length u32 and bytes of the replication's, the engine's.
+    /// Layout, little-endian: version u8, term u64, index u64, u32 length and bytes of `replication`, then `engine`.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(21 + self.replication.len() + self.engine.len());
         out.put_u8(Self::VERSION);

@@ -113,7 +113,7 @@ impl Spread {
             && zones().map(|(count, quota)| quota.min.max(*count)).sum::<usize>() <= self.replicas
     }
 
-    /// A replica that has to go: from a zone above its maximum if there is one, and from the fullest broker.
+    /// A replica to remove: from a zone above its maximum if there is one, and from the most loaded broker.
     fn surplus(&self, draft: &Draft, partition: PartitionId) -> Option<u32> {
         let members = draft.placement.get(&partition).filter(|members| !self.fits(*members))?;
         let counts = self.counts(members);
@@ -141,7 +141,7 @@ impl Spread {
     ) -> Option<Vec<(PartitionId, u32, u32)>> {
         let mut by_load: Vec<u32> = draft.loads.keys().copied().collect();
         by_load.sort_by_key(|node| draft.load(*node));
-        // What a fuller broker has reached in vain is of no use to an emptier one.
+        // Brokers that a failed search from a more loaded broker has visited cannot help a less loaded one.
         let mut visited = BTreeSet::new();
         for &source in by_load.iter().rev() {
             if !visited.insert(source) {

@@ -13,7 +13,7 @@ pub(super) fn encode(command: &Command, out: &mut BytesMut) {
     out.put_slice(&bytes);
 }
 
-/// A command that takes the rest of the frame.
+/// Decodes the rest of the frame as a command.
 pub(super) fn decode(reader: &mut Reader) -> Result<Command, FrameError> {
     decode_command(reader.rest()).map_err(|error| FrameError::Unknown(error.to_string()))
 }

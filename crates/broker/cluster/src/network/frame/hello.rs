@@ -8,27 +8,27 @@ use crate::features::Levels;
 use crate::incarnation::Claim;
 use crate::network::frame::wire::{FrameError, Reader, put_text};
 
-/// Version of the frames that this code speaks.
+/// The current protocol version.
 pub(crate) const PROTOCOL_VERSION: u16 = 4;
 
-/// First version of the frames in which a stream can ask for leases.
+/// The first protocol version with leases on job streams.
 pub(crate) const PROTOCOL_VERSION_OF_LEASES: u16 = 2;
 
-/// First version of the frames in which commands and streams can be restricted by rights and tenants.
+/// The first protocol version in which commands and streams can be restricted by rights and tenants.
 pub(crate) const PROTOCOL_VERSION_OF_RIGHTS: u16 = 3;
 
-/// First version of the frames in which a hello has feature levels.
+/// The first protocol version with feature levels in the hello.
 const PROTOCOL_VERSION_OF_LEVELS: u16 = 4;
 
-/// Oldest version of the frames that this code still understands.
+/// The oldest supported protocol version.
 pub(crate) const PROTOCOL_VERSION_MIN: u16 = 1;
 
 /// What a connection is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// To stay.
+    /// A lasting link.
     Link,
-    /// To hear whether the other side refuses this node, and to be dialled by it.
+    /// Only a handshake, to learn whether the peer rejects this node and to make it dial back.
     Introduction,
 }
 
@@ -37,15 +37,15 @@ pub enum Purpose {
 pub struct Hello {
     pub(crate) protocol: u16,
     pub(crate) protocol_min: u16,
-    /// Version of Skep, for people.
+    /// The version of Skep, for display.
     pub version: String,
     pub(crate) cluster_id: String,
     /// The sender.
     pub name: NodeName,
-    /// Random number of this life of the node.
+    /// A random id of the node's process; not the cluster's incarnation, which is in `claim`.
     pub(crate) incarnation: u64,
     pub(crate) purpose: Purpose,
-    /// Where brokers are dialled; empty for gateways.
+    /// The address at which a broker is dialled; empty for gateways.
     pub address: String,
     /// Where clients reach this node.
     pub client_address: String,
@@ -55,11 +55,11 @@ pub struct Hello {
     pub config_version: u64,
     pub(crate) partition_count: u32,
     pub(crate) replication_factor: u32,
-    /// Tells sets of brokers apart.
+    /// A hash of the broker ids in that configuration.
     pub(crate) members: u64,
     /// The feature levels that it supports and uses.
     pub levels: Levels,
-    /// Whom the dialling side wants to reach. Earlier releases do not send it.
+    /// The node that the dialling side wants to reach. Earlier releases do not send it.
     pub(crate) destination: Option<Destination>,
     /// Its cluster's incarnation. Earlier releases do not send it, and skip it.
     pub claim: Option<Box<Claim>>,
@@ -76,7 +76,7 @@ pub(crate) struct Destination {
 }
 
 impl Destination {
-    /// Tells it from other optional fields at the end of a hello.
+    /// The tag of this optional field at the end of a hello.
     const TAG: u8 = b'D';
 
     fn encode(&self, out: &mut BytesMut) {
@@ -145,7 +145,7 @@ impl Hello {
         }
     }
 
-    /// Fields that a later version appends are for that version.
+    /// Ignores trailing fields, which later versions may add.
     pub(super) fn decode(reader: &mut Reader) -> Result<Self, FrameError> {
         let protocol = reader.u16()?;
         let protocol_min = reader.u16()?;
@@ -201,7 +201,7 @@ fn levels(reader: &mut Reader) -> Result<Levels, FrameError> {
     })
 }
 
-/// Tells the zone from other optional fields at the end of a hello.
+/// The tag of the optional zone.
 const ZONE_TAG: u8 = b'Z';
 
 fn zone(reader: &mut Reader) -> Result<Option<Zone>, FrameError> {
@@ -212,7 +212,7 @@ fn zone(reader: &mut Reader) -> Result<Option<Zone>, FrameError> {
     reader.text()?.parse().map(Some).map_err(|_| FrameError::Malformed("an invalid zone name"))
 }
 
-/// Tells the claim, which is JSON, from other optional fields at the end of a hello.
+/// The tag of the optional claim, which is JSON.
 const CLAIM_TAG: u8 = b'I';
 
 fn claim(reader: &mut Reader) -> Result<Option<Box<Claim>>, FrameError> {
@@ -224,7 +224,7 @@ fn claim(reader: &mut Reader) -> Result<Option<Box<Claim>>, FrameError> {
         .map_err(|_| FrameError::Malformed("an invalid incarnation"))
 }
 
-/// Tells the protection from other optional fields at the end of a hello.
+/// The tag of the optional protection.
 const PROTECTION_TAG: u8 = b'P';
 
 fn protection(reader: &mut Reader) -> Result<Protection, FrameError> {
@@ -235,12 +235,12 @@ fn protection(reader: &mut Reader) -> Result<Protection, FrameError> {
     reader.u8().map(Protection::from_number)
 }
 
-/// Why a node is not let in.
+/// The rejection of a handshake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct HandshakeRejection {
-    /// The operator has to act: trying again changes nothing.
+    /// A retry cannot succeed: an operator has to act.
     pub(crate) fatal: bool,
-    /// Why and what to do, for people.
+    /// The cause and the remedy.
     pub(crate) reason: String,
 }
 

@@ -1,7 +1,7 @@
 //! The frames that links carry: a kind (u8), little-endian fields, payload bytes.
 //!
-//! Both sides speak the version that their [`Hello`]s agree on. What cannot be read is an error,
-//! never a panic: the link is given up, and its requests fail as lost.
+//! Both sides use the version that their [`Hello`]s agree on. An undecodable frame is an error, never a panic: the link
+//! is closed, and its pending requests fail with an unknown outcome.
 
 mod command;
 mod hello;
@@ -31,41 +31,41 @@ pub use status::ReplicaState;
 /// One message between two nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Frame {
-    /// Who I am.
+    /// The handshake, which identifies the sender.
     Hello(Hello),
-    /// You may not come in.
+    /// The rejection of a handshake.
     Refused(HandshakeRejection),
-    /// I live.
+    /// Keeps an idle link alive, and confirms a handshake.
     Heartbeat,
-    /// What I do for my partitions.
+    /// The sender's roles in its partitions.
     Status(NodeStatus),
-    /// A message of the replication of a partition; partition 0 is the cluster's configuration.
+    /// A Raft message for a partition; partition 0 is the metadata group.
     RaftRequest { request: u64, partition: PartitionId, bytes: Bytes },
-    /// Its answer, or why there is none.
+    /// The response to a `RaftRequest`.
     RaftReply { request: u64, result: Result<Bytes, RpcError> },
-    /// A command for a partition that you lead, with the time that its caller waits.
+    /// A client's command for a partition that the receiver leads, with the caller's remaining timeout.
     Submit { request: u64, partition: PartitionId, timeout_ms: u64, command: Box<Command> },
-    /// What became of it.
+    /// The response to a `Submit`.
     Answer { request: u64, answer: Box<Result<RemoteResponse, BrokerError>> },
-    /// A command that nobody waits for.
+    /// An internal command, which has no response.
     Command { partition: PartitionId, command: Box<Command> },
-    /// Push jobs for this stream to me.
+    /// Registers a job stream of the sender, so that the receiver pushes jobs to it.
     StreamOpen { stream: u64, spec: JobStreamSpec },
-    /// Push no more.
+    /// Closes a job stream.
     StreamClose { stream: u64 },
-    /// Jobs for a stream of yours.
+    /// Jobs for a stream of the receiver.
     StreamJobs { stream: u64, jobs: RemoteJobs },
-    /// A worker has taken the jobs of a delivery, or they are for others.
+    /// Acknowledges a delivery of jobs: a worker has taken them, or they are to be yielded.
     Settled { delivery: u64, taken: bool },
-    /// Tell me, once, when there are jobs of this type.
+    /// Subscribes to one `Announce` for this job type.
     Interest { job_type: String },
-    /// There are.
+    /// Jobs of this type are available.
     Announce { job_type: String },
     /// The configuration of the cluster.
     Config { version: u64, document: Bytes },
-    /// A question of an operator.
+    /// A management request.
     Manage { request: u64, document: Bytes },
-    /// Its answer.
+    /// The response to a `Manage`.
     Managed { request: u64, result: Result<Bytes, RpcError> },
 }
 
@@ -170,7 +170,6 @@ impl Frame {
         }
     }
 
-    /// The bytes of the frame.
     pub(crate) fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
         out.put_u8(self.kind() as u8);
@@ -281,7 +280,7 @@ impl Frame {
     }
 }
 
-/// A SUBMIT frame, without taking the command: it may have to be sent again.
+/// Encodes a `Submit` frame from a borrowed command, which may have to be sent again.
 pub(crate) fn encode_submit(
     request: u64,
     partition: PartitionId,
@@ -297,7 +296,7 @@ pub(crate) fn encode_submit(
     out.freeze()
 }
 
-/// A message of the replication.
+/// Encodes a `RaftRequest` frame.
 pub(crate) fn encode_raft(request: u64, partition: PartitionId, bytes: &[u8]) -> Bytes {
     let mut out = BytesMut::with_capacity(16 + bytes.len());
     out.put_u8(FrameKind::RaftRequest as u8);
@@ -307,7 +306,7 @@ pub(crate) fn encode_raft(request: u64, partition: PartitionId, bytes: &[u8]) ->
     out.freeze()
 }
 
-/// An ANSWER frame with jobs, without taking them.
+/// Encodes an `Answer` frame from borrowed jobs.
 pub(crate) fn encode_answer_jobs(
     request: u64,
     delivery: u64,
@@ -322,7 +321,7 @@ pub(crate) fn encode_answer_jobs(
     out.freeze()
 }
 
-/// A STREAM_JOBS frame, without taking the jobs.
+/// Encodes a `StreamJobs` frame from borrowed jobs.
 pub(crate) fn encode_stream_jobs(
     stream: u64,
     delivery: u64,
@@ -361,7 +360,7 @@ fn put_spec(out: &mut BytesMut, spec: &JobStreamSpec) {
     for name in &spec.fetch_variables {
         put_text(out, name);
     }
-    // Left out where it says nothing: older nodes do not expect it.
+    // Omitted if it has its default and nothing follows: older nodes do not expect it.
     if spec.with_lease || spec.is_restricted() {
         out.put_u8(u8::from(spec.with_lease));
     }

@@ -9,16 +9,16 @@ use skep_protocol::{JobKind, JobRecord, Rejection, RejectionType, UserTaskRecord
 use crate::network::frame::command::{decode_payload, encode_payload};
 use crate::network::frame::wire::{FrameError, Reader, put_bytes, put_len, put_text};
 
-/// What a partition of another node answered.
+/// The response of a partition on another node.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum RemoteResponse {
-    /// An event or a refusal. The intent of a refusal is not sent: it is the command's.
+    /// An event or a rejection. A rejection's intent is not sent, because it is that of the command.
     Response(Response),
-    /// Jobs, to be settled under this number.
+    /// Activated jobs, whose delivery has to be acknowledged.
     Jobs(RemoteJobs),
 }
 
-/// Activated jobs on their way to another node.
+/// Activated jobs in transit to another node, with the id of their delivery.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct RemoteJobs {
     pub(crate) delivery: u64,
@@ -26,15 +26,14 @@ pub(crate) struct RemoteJobs {
     pub(crate) jobs: Vec<ActivatedJob>,
 }
 
-/// What goes with the record of a job, as fields of the same message: a node that does not know them passes
-/// over them.
+/// Extra fields that are appended to the protobuf message of a job record. Older nodes skip them.
 #[derive(Clone, PartialEq, Message)]
 struct JobMetadata {
     #[prost(message, optional, boxed, tag = "1000")]
     user_task: Option<Box<UserTaskRecord>>,
 }
 
-/// Bytes that a job takes at least.
+/// The minimum encoded size of a job.
 const JOB_BYTES_MIN: usize = 8 + 4 + 4;
 
 impl RemoteJobs {
@@ -53,7 +52,7 @@ impl RemoteJobs {
             let unreadable = |_| FrameError::Malformed("cannot decode a job");
             let job = JobRecord::decode(record.clone()).map_err(unreadable)?;
             let user_task = match job.kind() {
-                // Only their jobs have something beside them.
+                // Only task listener jobs have metadata.
                 JobKind::TaskListener => JobMetadata::decode(record).map_err(unreadable)?.user_task,
                 _ => None,
             };
@@ -76,7 +75,7 @@ pub(super) fn encode_delivery(
         out.put_u64_le(job.key);
         let beside = JobMetadata { user_task: job.user_task.clone() };
         put_len(out, job.job.encoded_len() + beside.encoded_len());
-        // A buffer in memory has room for everything.
+        // Writing to a growable buffer cannot fail.
         job.job.encode_raw(out);
         beside.encode_raw(out);
         put_bytes(out, &job.variables);
@@ -111,7 +110,7 @@ pub(super) fn encode(answer: &Result<RemoteResponse, BrokerError>, out: &mut Byt
             put_text(out, &rejection.reason);
         }
         Ok(RemoteResponse::Response(Response::Jobs { jobs, truncated })) => {
-            // Jobs that nobody has to settle: delivery 0.
+            // Delivery 0 needs no acknowledgement.
             out.put_u8(JOBS);
             encode_delivery(0, *truncated, jobs, out);
         }

@@ -11,9 +11,9 @@ use crate::network::frame::wire::{FrameError, Reader, put_len, put_text};
 /// The roles of a node at one time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeStatus {
-    /// The life of the node that tells it.
+    /// The random id of the sender's process.
     pub(crate) incarnation: u64,
-    /// Grows with every status of a life: links may reorder.
+    /// Increases with every status of that process, because frames may be reordered.
     pub(crate) sequence: u64,
     /// Its replicas, by partition.
     pub(crate) replicas: Vec<ReplicaState>,
@@ -26,18 +26,18 @@ pub(crate) struct NodeStatus {
 /// One replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaState {
-    /// The term that it leads; of no meaning for followers.
+    /// The term that it leads; meaningless for followers.
     pub term: u64,
     /// Its role, health and committed position.
     pub status: PartitionStatus,
-    /// What other partitions have not acknowledged; only leaders know.
+    /// The distributions that other partitions have not acknowledged; empty on followers.
     pub distributions: Vec<DistributionStatus>,
 }
 
-/// Bytes that a replica takes at least.
+/// The minimum encoded size of a replica.
 const REPLICA_BYTES_MIN: usize = 4 + 1 + 8 + 1 + 4 + 8 + 4;
 
-/// Bytes that a pending distribution takes at least.
+/// The minimum encoded size of a pending distribution.
 const DISTRIBUTION_BYTES_MIN: usize = 4 + 8 + 8 + 8 + 4 + 4 + 4 + 1;
 
 impl NodeStatus {

@@ -1,22 +1,21 @@
 //! Primitive encodings of frames.
 //!
-//! Numbers, texts and bytes in frames. All integers are little-endian; texts and byte strings begin
-//! with their length (u32).
+//! Integers are little-endian. Strings and byte strings have a u32 length prefix.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
-/// Why a frame cannot be read. The link that brought it is given up.
+/// Why a frame cannot be decoded. Its link is closed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum FrameError {
-    /// The bytes end early or contradict themselves.
+    /// The frame is truncated or inconsistent.
     #[error("malformed frame: {0}")]
     Malformed(&'static str),
-    /// The bytes mean something that this version does not know.
+    /// The frame has a value that this version does not know.
     #[error("frame of an unknown protocol version: {0}")]
     Unknown(String),
 }
 
-/// Takes a frame apart.
+/// Decodes the fields of a frame.
 pub(super) struct Reader(pub(super) Bytes);
 
 impl Reader {
@@ -57,7 +56,7 @@ impl Reader {
         }
     }
 
-    /// A byte string; it points into the frame.
+    /// A byte string, which shares the frame's buffer.
     pub(super) fn bytes(&mut self) -> Result<Bytes, FrameError> {
         let length = self.u32()? as usize;
         self.need(length, "truncated byte string")?;
@@ -69,7 +68,8 @@ impl Reader {
             .map_err(|_| FrameError::Malformed("a string is not UTF-8"))
     }
 
-    /// How many things follow, each of at least `least` bytes: a wrong count must not reserve memory.
+    /// The length of a list whose items take at least `least` bytes each. It is checked against the remaining bytes, so
+    /// that a corrupt length cannot cause a huge allocation.
     pub(super) fn count(&mut self, least: usize) -> Result<usize, FrameError> {
         let count = self.u32()? as usize;
         match count.checked_mul(least.max(1)) {
@@ -78,7 +78,7 @@ impl Reader {
         }
     }
 
-    /// Everything that is left.
+    /// The remaining bytes.
     pub(super) fn rest(&mut self) -> Bytes {
         self.0.split_to(self.0.len())
     }
@@ -87,7 +87,7 @@ impl Reader {
         !self.0.has_remaining()
     }
 
-    /// Nothing may be left.
+    /// Fails on trailing bytes.
     pub(super) fn end(self) -> Result<(), FrameError> {
         if self.0.has_remaining() {
             return Err(FrameError::Malformed("trailing bytes"));

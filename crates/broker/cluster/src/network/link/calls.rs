@@ -11,16 +11,15 @@ use tokio::sync::oneshot;
 use crate::limits::LINK_REQUESTS_MAX;
 use crate::network::link::outgoing::SendError;
 
-/// What answers a request.
+/// The response to a request.
 pub(crate) enum Reply {
-    /// Of a partition; jobs guard themselves from here on.
+    /// The result of a command. Dropping it returns its jobs.
     Answer(Box<Result<CommandResult, BrokerError>>),
-    /// Of a replica or the management: bytes, or why there are none.
+    /// The response to a Raft or management request.
     Bytes(Result<Bytes, RpcError>),
 }
 
-/// Who waits for which number. An ordered map: what a broken link drops is dropped in the order of
-/// the requests.
+/// The pending requests by id. The map is ordered, so that a closed link fails them in a deterministic order.
 #[derive(Default)]
 pub(crate) struct Calls(Mutex<State>);
 
@@ -32,8 +31,8 @@ struct State {
 }
 
 impl Calls {
-    /// A number for a request, and what resolves with its answer; an error there says that the link
-    /// broke before the answer came.
+    /// Registers a request, and returns its id and the receiver of its response. The receiver fails if the link closes
+    /// first.
     pub(crate) fn begin(&self) -> Result<(u64, oneshot::Receiver<Reply>), SendError> {
         let mut state = self.0.lock();
         if state.closed {
@@ -52,18 +51,18 @@ impl Calls {
         Ok((request, receiver))
     }
 
-    /// The request was not sent.
+    /// Removes a request that was not sent, or whose caller is gone.
     pub(crate) fn cancel(&self, request: u64) {
         self.0.lock().waiting.remove(&request);
     }
 
-    /// Brings an answer to its caller; false when nobody waits any more, and it is dropped.
+    /// Passes a response to its caller. Returns false, and drops it, if the caller is gone.
     pub(crate) fn finish(&self, request: u64, reply: Reply) -> bool {
         let caller = self.0.lock().waiting.remove(&request);
         caller.is_some_and(|caller| caller.send(reply).is_ok())
     }
 
-    /// Tells everybody who waits that no answer will come.
+    /// Fails all pending requests, and rejects new ones.
     pub(crate) fn close(&self) {
         let mut state = self.0.lock();
         state.closed = true;

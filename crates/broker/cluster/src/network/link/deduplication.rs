@@ -1,15 +1,14 @@
 //! Deduplicates received frames with a sliding window.
 //!
-//! A connection does not repeat frames, but what carries it may (a proxy that retries, a fault that was
-//! armed, the simulated network). A request that is served twice could be refused once and taken once, and its
-//! caller would hear only one of the two.
+//! TCP does not duplicate frames, but a retrying proxy, an injected fault or the simulated network may. A request that
+//! is served twice could be rejected once and accepted once, and its caller would see only one outcome.
 
 use parking_lot::Mutex;
 
 use crate::limits::SEEN_NUMBERS;
 use crate::network::frame::{Frame, RemoteResponse};
 
-/// What came on a link and must not be served again.
+/// The request and delivery ids that a link has received.
 #[derive(Default)]
 pub(crate) struct ReceivedIds {
     requests: DeduplicationWindow,
@@ -17,9 +16,9 @@ pub(crate) struct ReceivedIds {
 }
 
 impl ReceivedIds {
-    /// Whether this frame came before and would do harm a second time: requests of clients and of operators,
-    /// and jobs, whose second copy would go back although the first has found its worker. Everything else
-    /// may come twice: the replication and the commands between partitions are made for it.
+    /// Whether a frame is a duplicate that would do harm: a client or management request, or a delivery of jobs, whose
+    /// second copy would be yielded although a worker has the first. Raft messages, internal commands and the other
+    /// frames tolerate duplicates.
     pub(crate) fn is_repeated(&self, frame: &Frame) -> bool {
         match frame {
             Frame::Submit { request, .. } | Frame::Manage { request, .. } => {
@@ -39,13 +38,13 @@ const WORD_BITS: u64 = u64::BITS as u64;
 
 const WORDS: usize = (SEEN_NUMBERS / WORD_BITS) as usize;
 
-/// A window over numbers that grow by one each and may overtake each other.
+/// A sliding window over sequential ids that may arrive out of order.
 #[derive(Default)]
 struct DeduplicationWindow(Mutex<State>);
 
 struct State {
     highest: u64,
-    /// One bit for each of the last numbers, at its remainder.
+    /// A bitmap of the most recent ids, indexed by id modulo its size.
     window: Box<[u64; WORDS]>,
 }
 
@@ -56,8 +55,8 @@ impl Default for State {
 }
 
 impl DeduplicationWindow {
-    /// Whether this number comes for the first time. One that is older than the window counts as seen: its
-    /// frame is lost then, which its caller has to bear anyway.
+    /// Records an id, and returns whether it is new. An id before the window counts as a duplicate: its frame is then
+    /// lost, which senders have to tolerate anyway.
     fn is_first(&self, number: u64) -> bool {
         let mut state = self.0.lock();
         if number > state.highest {
@@ -73,7 +72,7 @@ impl DeduplicationWindow {
 }
 
 impl State {
-    /// Makes room for the numbers up to this one.
+    /// Slides the window forward to this id.
     fn advance(&mut self, number: u64) {
         if number - self.highest >= SEEN_NUMBERS {
             self.window.fill(0);

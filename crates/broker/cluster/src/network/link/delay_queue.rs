@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::limits::{HELD_BYTES_MAX, HELD_OVERHEAD_BYTES};
 
-/// What is held, by when it goes on. Beyond its limit it loses what comes, like a wire.
+/// Delayed messages, ordered by due time. A full queue drops new ones, as a congested network does.
 pub(super) struct DelayQueue<T> {
     state: Mutex<State<T>>,
     changed: Notify,
@@ -17,7 +17,7 @@ pub(super) struct DelayQueue<T> {
 
 struct State<T> {
     sequence: u64,
-    /// When the last one goes on of those that keep their order.
+    /// The due time of the last message that keeps its order.
     last: Option<Instant>,
     held: BTreeMap<(Instant, u64), (usize, T)>,
     bytes: usize,
@@ -31,7 +31,7 @@ impl<T> Default for DelayQueue<T> {
 }
 
 impl<T> DelayQueue<T> {
-    /// Holds a message of so many bytes; with `in_order` at least as long as those before it.
+    /// Delays a message of this size. With `in_order` it does not overtake earlier ones that have it too.
     pub(super) fn hold(&self, by: Duration, in_order: bool, bytes: usize, message: T) {
         let mut state = self.state.lock();
         let bytes = bytes + HELD_OVERHEAD_BYTES;
@@ -51,7 +51,7 @@ impl<T> DelayQueue<T> {
         self.changed.notify_one();
     }
 
-    /// The next message, when it is time for it.
+    /// Waits until the next message is due.
     pub(super) async fn next(&self) -> T {
         loop {
             let due = match self.take() {
@@ -69,7 +69,7 @@ impl<T> DelayQueue<T> {
         }
     }
 
-    /// What is due, or when to look again.
+    /// Pops a due message, or returns the next due time.
     fn take(&self) -> Result<T, Option<Instant>> {
         let mut state = self.state.lock();
         let due = state.held.first_key_value().map(|((due, _), _)| *due);

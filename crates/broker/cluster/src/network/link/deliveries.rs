@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use skep_partition::ActivatedJobs;
 
-/// Jobs by the number of their delivery. When the link breaks they go back.
+/// The unacknowledged jobs by delivery id. They are yielded when the link closes.
 #[derive(Default)]
 pub(crate) struct Deliveries(Mutex<State>);
 
@@ -17,14 +17,14 @@ struct State {
 }
 
 impl Deliveries {
-    /// A number for a delivery.
+    /// Allocates a delivery id.
     pub(crate) fn number(&self) -> u64 {
         let mut state = self.0.lock();
         state.last += 1;
         state.last
     }
 
-    /// Keeps the jobs until they are settled; gives them back when the link has broken.
+    /// Holds jobs until they are acknowledged. Returns them if the link is closed.
     pub(crate) fn keep(&self, delivery: u64, jobs: ActivatedJobs) -> Result<(), ActivatedJobs> {
         let mut state = self.0.lock();
         if state.closed {
@@ -34,17 +34,17 @@ impl Deliveries {
         Ok(())
     }
 
-    /// A worker has the jobs, or they go back.
+    /// Confirms a delivery if a worker has taken it, and yields its jobs otherwise.
     pub(crate) fn settle(&self, delivery: u64, taken: bool) {
         let jobs = self.0.lock().unsettled.remove(&delivery);
         match jobs {
             Some(jobs) if taken => drop(jobs.confirm()),
-            // Dropped outside of the lock: giving back reaches other links.
+            // Dropped outside the lock, because yielding may send on other links.
             other => drop(other),
         }
     }
 
-    /// Everything that is not settled goes back.
+    /// Yields all unacknowledged jobs, and rejects new ones.
     pub(crate) fn close(&self) {
         let mut state = self.0.lock();
         state.closed = true;

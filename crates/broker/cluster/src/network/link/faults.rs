@@ -15,29 +15,29 @@ use crate::network::link::outgoing::{Outgoing, SendError};
 /// The fault points of a node, seen from one of its links.
 pub(crate) struct LinkFaults {
     points: Arc<FaultPoints>,
-    /// Who is at the other side, as faults call it.
+    /// The peer's name in fault specifications.
     peer: String,
-    /// What leaves later.
+    /// Delayed outbound frames.
     pub(super) leaving: DelayQueue<(FrameKind, Bytes)>,
-    /// What is heard later.
+    /// Delayed inbound frames.
     pub(super) arriving: DelayQueue<Bytes>,
-    /// What leaves with this bit flipped.
+    /// Outbound frames to corrupt, each with the bit to flip.
     damaged: Mutex<Vec<(Bytes, u64)>>,
 }
 
-/// What is heard of a frame that has come.
+/// The effect of the faults on an inbound frame.
 pub(super) enum InboundFault {
-    /// It.
+    /// It is delivered.
     Once(Bytes),
-    /// It, two times.
+    /// It is delivered twice.
     Twice(Bytes),
-    /// Nothing, at least not now.
+    /// It is dropped or delayed.
     Nothing,
-    /// Its checksum is wrong.
+    /// It is treated as a checksum failure.
     Damaged,
 }
 
-/// How faults call a node.
+/// A node's name in fault specifications.
 pub fn name_of(node: NodeName) -> String {
     match node {
         NodeName::Broker(id) => format!("broker-{id}"),
@@ -67,7 +67,7 @@ impl LinkFaults {
         })
     }
 
-    /// Queues a frame, unless a fault wants otherwise.
+    /// Applies the faults to an outbound frame, and queues what remains.
     pub(super) fn push(
         &self,
         outgoing: &Outgoing,
@@ -96,12 +96,12 @@ impl LinkFaults {
         }
     }
 
-    /// Frames that leave damaged.
+    /// Takes the outbound frames to corrupt.
     pub(super) fn take_damaged(&self) -> Vec<(Bytes, u64)> {
         std::mem::take(&mut *self.damaged.lock())
     }
 
-    /// What is heard of a frame that has come.
+    /// Applies the faults to an inbound frame.
     pub(super) fn hear(&self, frame: Bytes) -> InboundFault {
         if !self.points.has_messages() {
             return InboundFault::Once(frame);

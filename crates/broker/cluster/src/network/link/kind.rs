@@ -1,7 +1,6 @@
 //! Classifies frames for fault injection.
 //!
-//! What a frame is for, as faults of messages name it. Read from its bytes, and only while such a fault is
-//! armed.
+//! The class is read from the encoded frame, and only while a message fault is armed.
 
 use skep_env::fault::MessageKind;
 use skep_protocol::{
@@ -29,7 +28,7 @@ const fn answer(value_type: ValueType, intent: u8, name: &'static str) -> Betwee
     BetweenPartitions { value_type, intent, name, kind: MessageKind::Acknowledgement }
 }
 
-/// All of them: what asks, and what acknowledges.
+/// All commands between partitions: requests and their acknowledgements.
 pub const BETWEEN_PARTITIONS: [BetweenPartitions; 11] = {
     use MessageSubscriptionIntent as MessageSide;
     use ProcessMessageSubscriptionIntent as InstanceSide;
@@ -69,7 +68,7 @@ pub const BETWEEN_PARTITIONS: [BetweenPartitions; 11] = {
     ]
 };
 
-/// What is known of a frame.
+/// The properties of a frame that a fault can select.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct FrameClass {
     pub(super) kind: MessageKind,
@@ -77,18 +76,18 @@ pub(super) struct FrameClass {
     pub(super) partition: Option<u32>,
 }
 
-/// Where a command begins in a frame that nobody answers, and in a request of a gateway.
+/// The offset of the command in a `Command` frame.
 const COMMAND_AT: usize = 5;
 
-/// Where a message of a replica begins.
+/// The offset of the message in a `RaftRequest` frame.
 const RAFT_AT: usize = 13;
 
-/// Where the reply of a replica begins, and the byte that says whether there is one.
+/// The offsets of the message and of the error flag in a `RaftReply` frame.
 const REPLY_AT: usize = 14;
 
 const REPLY_FAILED_AT: usize = 9;
 
-/// What a frame is for.
+/// Classifies an encoded frame.
 pub(super) fn of(kind: FrameKind, bytes: &[u8]) -> FrameClass {
     let plain = |kind| FrameClass { kind, name: None, partition: None };
     match kind {
@@ -120,7 +119,7 @@ pub(super) fn of(kind: FrameKind, bytes: &[u8]) -> FrameClass {
     }
 }
 
-/// A command from partition to partition: its partition, then version, value type and intent.
+/// Classifies a `Command` frame. After its kind come the partition, then the command's version, value type and intent.
 fn of_command(bytes: &[u8]) -> FrameClass {
     let numbers = bytes.get(COMMAND_AT + 1).zip(bytes.get(COMMAND_AT + 2));
     let found = numbers.and_then(|(value_type, intent)| {

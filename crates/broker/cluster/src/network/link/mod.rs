@@ -34,27 +34,27 @@ pub use kind::{BETWEEN_PARTITIONS, BetweenPartitions};
 pub(crate) use outgoing::SendError;
 pub(crate) use run::run;
 
-/// A living link, or one that has broken.
+/// A link to another node, open or closed.
 pub struct Link {
-    /// Who is at the other side.
+    /// The peer's hello.
     pub peer: Hello,
     outgoing: Outgoing,
     /// Present when this node has fault points.
     faults: Option<LinkFaults>,
     calls: Calls,
-    /// What came and must not be served again.
+    /// Detects duplicate frames.
     pub(crate) arrived: ReceivedIds,
-    /// Jobs that the other side has and has not settled.
+    /// The jobs that were sent to the peer and are not acknowledged.
     pub(crate) deliveries: Deliveries,
-    /// Streams that the other side has open here: its number, ours.
+    /// The peer's job streams on this node, as pairs of its id and the local id.
     pub(crate) streams: Mutex<Vec<(u64, u64)>>,
-    /// Job types that this node asked the other side to announce, and has not heard of since.
+    /// The job types that this node has subscribed to on the peer, until they are announced.
     asked: Mutex<BTreeSet<String>>,
-    /// Frames received so far: shows whether the other side lives.
+    /// The number of received frames, which shows that the peer is alive.
     heard: AtomicU64,
-    /// The newest version of the cluster configuration that the other side has shown.
+    /// The newest configuration version that the peer is known to have.
     config_version: AtomicU64,
-    /// Why it broke, once it has.
+    /// Why the link closed, once it has.
     broken: watch::Sender<Option<String>>,
 }
 
@@ -75,22 +75,22 @@ impl Link {
         })
     }
 
-    /// Who is at the other side.
+    /// The peer's name.
     pub fn name(&self) -> NodeName {
         self.peer.name
     }
 
-    /// The other side has at least this version of the cluster configuration.
+    /// The newest configuration version that the peer is known to have.
     pub(crate) fn config_version(&self) -> u64 {
         self.config_version.load(Ordering::Acquire)
     }
 
-    /// The other side has sent this version.
+    /// Records that the peer has this configuration version.
     pub(crate) fn note_config_version(&self, version: u64) {
         self.config_version.fetch_max(version, Ordering::AcqRel);
     }
 
-    /// Queues a frame: the one place where everything passes that leaves.
+    /// Queues a frame. All outbound frames pass through here, and so through fault injection.
     fn push(&self, kind: FrameKind, frame: Bytes) -> Result<(), SendError> {
         match &self.faults {
             None => self.outgoing.push(kind, frame),
@@ -98,8 +98,8 @@ impl Link {
         }
     }
 
-    /// Sends a frame that nobody answers. When the link is full it is dropped, unless the link
-    /// could not go on without it: then the link is given up.
+    /// Sends a one-way frame. If the queue is full, the frame is dropped; if the frame is required, the link is closed
+    /// too.
     pub(crate) fn send(&self, frame: &Frame) -> Result<(), SendError> {
         let sent = self.push(frame.kind(), frame.encode());
         if sent == Err(SendError::Full) && need(frame.kind()) == OverflowPolicy::Required {
@@ -108,13 +108,13 @@ impl Link {
         sent
     }
 
-    /// Sends jobs; when the link is full they are not sent, and go back.
+    /// Sends a frame with jobs. If the queue is full, the caller has to yield them.
     pub(crate) fn send_jobs(&self, frame: Bytes) -> Result<(), SendError> {
         self.push(FrameKind::StreamJobs, frame)
     }
 
-    /// Sends a request that `encode` makes for its number. What is returned resolves with the answer.
-    /// The request is in the queue when this returns: requests leave in the order of calls.
+    /// Sends the request that `encode` builds for a new id. It is queued before this returns, so requests leave in call
+    /// order.
     pub(crate) fn request(
         self: &Arc<Self>,
         kind: FrameKind,
@@ -128,14 +128,14 @@ impl Link {
         Ok(Call { link: self.clone(), request, answer, answered: false })
     }
 
-    /// Brings an answer to its caller. When nobody waits any more it is dropped: jobs go back.
+    /// Passes a response to its caller. If the caller is gone, it is dropped, which returns its jobs.
     pub(crate) fn finish(&self, request: u64, reply: Reply) {
         if !self.calls.finish(request, reply) {
             tracing::debug!(request, "dropped a response to a request that is no longer pending");
         }
     }
 
-    /// Asks the other side to tell when there are jobs of this type, unless it was asked already.
+    /// Subscribes to a job type on the peer, if that is a broker and there is no subscription yet.
     pub(crate) fn ask_for(&self, job_type: &str) {
         if self.peer.name.broker().is_none() || !self.asked.lock().insert(job_type.to_owned()) {
             return;
@@ -145,7 +145,7 @@ impl Link {
         }
     }
 
-    /// Asks again for everything that the other side has not told of.
+    /// Resends all open subscriptions.
     pub(crate) fn ask_again(&self) {
         let asked: Vec<_> = self.asked.lock().iter().cloned().collect();
         for job_type in asked {
@@ -153,18 +153,17 @@ impl Link {
         }
     }
 
-    /// The other side has told; the next wait asks again.
+    /// Ends a subscription after its announcement. The next long poll subscribes again.
     pub(crate) fn told_of(&self, job_type: &str) {
         self.asked.lock().remove(job_type);
     }
 
-    /// How many frames have come.
+    /// The number of received frames.
     pub(crate) fn heard(&self) -> u64 {
         self.heard.load(Ordering::Acquire)
     }
 
-    /// Breaks the link: whoever waits for an answer hears that none will come, and jobs that no
-    /// worker has taken go back.
+    /// Closes the link: fails its pending requests, and yields its unacknowledged jobs.
     pub(crate) fn give_up(&self, reason: &str) {
         let first = self.broken.send_if_modified(|broken| {
             let first = broken.is_none();
@@ -180,17 +179,16 @@ impl Link {
         }
     }
 
-    /// Whether it has broken.
     pub(crate) fn is_broken(&self) -> bool {
         self.broken.borrow().is_some()
     }
 
-    /// Why it broke; empty while it lives.
+    /// Why the link closed; empty while it is open.
     pub(crate) fn reason(&self) -> String {
         self.broken.borrow().clone().unwrap_or_default()
     }
 
-    /// Resolves with the reason when it has broken.
+    /// Resolves with the reason when the link closes.
     pub(crate) async fn broken(&self) -> String {
         let mut broken = self.broken.subscribe();
         match broken.wait_for(Option::is_some).await {
@@ -200,7 +198,7 @@ impl Link {
     }
 }
 
-/// A request under way. Dropped, nobody waits for its answer any more.
+/// A pending request. Dropping it discards the response.
 pub(crate) struct Call {
     link: Arc<Link>,
     request: u64,
@@ -209,7 +207,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// The answer; `None` when the link broke first, so that nobody knows whether the request was done.
+    /// The response; `None` if the link closed first, so that the outcome is unknown.
     pub(crate) async fn answer(mut self) -> Option<Reply> {
         let answer = (&mut self.answer).await;
         self.answered = true;

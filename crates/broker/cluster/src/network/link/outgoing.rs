@@ -9,16 +9,16 @@ use tokio::sync::Notify;
 use crate::limits::{LINK_ANSWERS_FACTOR, LINK_QUEUE_BYTES_MAX};
 use crate::network::frame::FrameKind;
 
-/// A frame was not taken.
+/// Why a frame was not queued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SendError {
-    /// The link is broken.
+    /// The link is closed.
     Broken,
-    /// The other side does not keep up.
+    /// The queue is full, because the peer is not keeping up.
     Full,
 }
 
-/// Frames in order, bounded in bytes.
+/// A FIFO queue of frames, bounded in bytes.
 #[derive(Default)]
 pub(crate) struct Outgoing {
     state: Mutex<State>,
@@ -33,14 +33,14 @@ struct State {
     closed: bool,
 }
 
-/// What a waiting frame costs besides its bytes.
+/// Memory of a queued frame in addition to its bytes.
 const FRAME_OVERHEAD_BYTES: usize = 64;
 
 impl Outgoing {
-    /// Adds a frame; nothing is copied.
+    /// Queues a frame without copying it.
     ///
     /// # Errors
-    /// When the link is broken or full. Then the frame was not and will not be sent.
+    /// When the link is closed or the queue is full. The frame is then never sent.
     pub(crate) fn push(&self, kind: FrameKind, frame: Bytes) -> Result<(), SendError> {
         let bytes = frame.len() + FRAME_OVERHEAD_BYTES;
         let mut state = self.state.lock();
@@ -62,12 +62,12 @@ impl Outgoing {
         Ok(())
     }
 
-    /// Wakes the writer although nothing was added.
+    /// Wakes the writer without queuing a frame.
     pub(crate) fn wake(&self) {
         self.ready.notify_one();
     }
 
-    /// Takes everything that waits; true when there was something.
+    /// Drains the queue into `frames`, and returns whether there is anything to send.
     pub(crate) fn take(&self, frames: &mut Vec<Bytes>) -> bool {
         let mut state = self.state.lock();
         state.bytes = 0;
@@ -80,7 +80,7 @@ impl Outgoing {
         self.ready.notified().await;
     }
 
-    /// Takes nothing any more and forgets what waits.
+    /// Discards the queued frames, and rejects new ones.
     pub(crate) fn close(&self) {
         let mut state = self.state.lock();
         state.closed = true;
@@ -89,18 +89,18 @@ impl Outgoing {
     }
 }
 
-/// What becomes of a frame that finds the queue full.
+/// What happens to a frame when the queue is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OverflowPolicy {
-    /// It is refused; whoever sent it knows what to do.
+    /// It is rejected, and its sender handles the error.
     Refusable,
-    /// It may be missing: the next one says the same, or it never waits in a queue.
+    /// It may be dropped: the next one has the same content, or it never waits in a queue.
     Missable,
-    /// Without it the two sides would not agree any more, or a caller would wait in vain.
+    /// The link is closed: without the frame the two sides would disagree, or a caller would wait in vain.
     Required,
 }
 
-/// How much the other side needs a frame of this kind.
+/// The overflow policy of a frame kind.
 pub(super) fn need(kind: FrameKind) -> OverflowPolicy {
     match kind {
         FrameKind::Submit
@@ -122,7 +122,7 @@ pub(super) fn need(kind: FrameKind) -> OverflowPolicy {
     }
 }
 
-/// Answers and what keeps the link alive may fill the queue further than what can be refused.
+/// Responses and control frames have a higher limit than frames that can be rejected.
 fn limit(kind: FrameKind) -> usize {
     match need(kind) {
         OverflowPolicy::Refusable => LINK_QUEUE_BYTES_MAX,

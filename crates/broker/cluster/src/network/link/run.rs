@@ -16,7 +16,7 @@ use crate::network::frame::{Frame, FrameKind};
 use crate::network::link::Link;
 use crate::network::link::faults::{InboundFault, LinkFaults};
 
-/// Nothing comes any more: the link is given up, and its node is dialled anew.
+/// Why the reader stopped. The link is closed, and its node is dialled again.
 #[derive(Debug, thiserror::Error)]
 enum LinkClosed {
     #[error("the peer closed the connection")]
@@ -27,8 +27,8 @@ enum LinkClosed {
     Silent(Duration),
 }
 
-/// Carries frames until the link breaks. `heard` is called for each frame in the order in which they
-/// came, and must not wait; `early` came with the handshake.
+/// Runs a link until it closes. `on_frame` is called for each frame in order of arrival, and must not block. `early`
+/// holds the frames that arrived with the handshake.
 pub(crate) async fn run(
     link: Arc<Link>,
     connection: Connection,
@@ -39,7 +39,7 @@ pub(crate) async fn run(
     let Connection { sender, receiver, .. } = connection;
     let heard = Arc::new(heard);
     let _writer = AbortOnDrop(task::spawn(write(link.clone(), sender)));
-    // Nothing is held back on a node without fault points.
+    // Only a node with fault points delays frames.
     let _later = link.faults.is_some().then(|| {
         let leaving = AbortOnDrop(task::spawn(leave_later(link.clone())));
         (leaving, AbortOnDrop(task::spawn(hear_later(link.clone(), heard.clone()))))
@@ -49,17 +49,17 @@ pub(crate) async fn run(
     }
 }
 
-/// Sends what a fault delays.
+/// Sends the outbound frames that a fault has delayed.
 async fn leave_later(link: Arc<Link>) {
     let Some(faults) = &link.faults else { return };
     loop {
         let (kind, frame) = faults.leaving.next().await;
-        // A full queue loses it, as it does everything else.
+        // A full queue drops it.
         let _ = link.outgoing.push(kind, frame);
     }
 }
 
-/// Hears what a fault delays.
+/// Dispatches the inbound frames that a fault has delayed.
 async fn hear_later(link: Arc<Link>, heard: Arc<impl Fn(Frame)>) {
     let Some(faults) = &link.faults else { return };
     loop {
@@ -70,7 +70,7 @@ async fn hear_later(link: Arc<Link>, heard: Arc<impl Fn(Frame)>) {
     }
 }
 
-/// A task that ends with whoever started it.
+/// Aborts a task when dropped.
 struct AbortOnDrop(JoinHandle<()>);
 
 impl Drop for AbortOnDrop {
@@ -79,7 +79,7 @@ impl Drop for AbortOnDrop {
     }
 }
 
-/// Hands frames on; false when one cannot be read.
+/// Dispatches received frames. Returns false if one is corrupt.
 fn hear(link: &Link, frames: impl IntoIterator<Item = Bytes>, heard: &impl Fn(Frame)) -> bool {
     for bytes in frames {
         let goes_on = match &link.faults {
@@ -93,7 +93,7 @@ fn hear(link: &Link, frames: impl IntoIterator<Item = Bytes>, heard: &impl Fn(Fr
     true
 }
 
-/// What a fault leaves of a frame.
+/// Dispatches what remains of a frame after fault injection.
 fn hear_faulty(link: &Link, what: InboundFault, heard: &impl Fn(Frame)) -> bool {
     match what {
         InboundFault::Once(frame) => hear_one(link, frame, heard),
@@ -108,7 +108,7 @@ fn hear_faulty(link: &Link, what: InboundFault, heard: &impl Fn(Frame)) -> bool 
     }
 }
 
-/// Hands a frame on; false when it cannot be read.
+/// Decodes and dispatches a frame. Closes the link and returns false if it cannot be decoded.
 fn hear_one(link: &Link, bytes: Bytes, heard: &impl Fn(Frame)) -> bool {
     link.heard.fetch_add(1, Ordering::AcqRel);
     match Frame::decode(bytes) {
@@ -140,7 +140,7 @@ async fn write(link: Arc<Link>, mut sender: Box<dyn FrameSender>) {
                 biased;
                 () = link.outgoing.ready() => {}
                 () = tokio::time::sleep(HEARTBEAT) => {
-                    // A full queue is no silence.
+                    // Ignore a full queue: its frames serve as heartbeats.
                     let _ = link.push(FrameKind::Heartbeat, heartbeat.clone());
                 }
                 _ = &mut broken => return,
@@ -160,7 +160,7 @@ async fn write(link: Arc<Link>, mut sender: Box<dyn FrameSender>) {
     }
 }
 
-/// Sends frames with a bit flipped, which the other side finds by their checksums.
+/// Sends frames with one bit flipped, which the peer detects by their checksums.
 async fn send_damaged(faults: &LinkFaults, sender: &mut dyn FrameSender) -> std::io::Result<()> {
     for (frame, bit) in faults.take_damaged() {
         sender.send_damaged(frame, bit).await?;
@@ -192,7 +192,8 @@ async fn read(
     }
 }
 
-/// What has arrived counts, even when this process was not looking for longer than the silence.
+/// Receives with the heartbeat timeout. Buffered data wins over the timeout, so a pause of this process does not close
+/// the link.
 async fn within_silence(
     silence: Duration,
     receive: impl Future<Output = std::io::Result<()>>,

@@ -7,7 +7,7 @@ use skep_cluster::{Cluster, MetadataGroup};
 
 use crate::limits::ADDRESS_UPDATE_POLL;
 
-/// Runs beside a replica of the metadata group, until the configuration has the addresses of this broker's `--peers`.
+/// Runs on each member of the metadata group, until the configuration has the addresses of this broker's `--peers`.
 pub(super) async fn run(group: MetadataGroup, cluster: Weak<Cluster>) {
     loop {
         let Some(cluster) = cluster.upgrade() else { return };

@@ -15,11 +15,11 @@ use crate::limits::{CLOCK_POLL_INTERVAL, CLOCK_POLL_TIMEOUT};
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// What this node knows of the brokers' clocks.
+/// The measured offsets of the brokers' clocks.
 #[derive(Default)]
 pub(super) struct PeerClocks {
     pub(super) filter: Mutex<ClockFilter>,
-    /// Brokers that have a series: it cannot be removed, so it is reset.
+    /// The brokers that have a metric series. A series cannot be removed, so it is reset to zero.
     published: Mutex<BTreeSet<u32>>,
 }
 

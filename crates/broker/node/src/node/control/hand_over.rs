@@ -1,7 +1,7 @@
 //! Leadership transfer at shutdown.
 //!
-//! A broker that is stopped on purpose lets others lead first: what it leads moves on without an
-//! election's timeout, and before its last checkpoint takes its time.
+//! On a graceful shutdown a broker transfers its leaderships first, so that its partitions wait neither for an election
+//! timeout nor for its last checkpoint.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use skep_raft::{RaftReplication, Replication};
 
 use crate::node::NodeState;
 
-/// Longest wait for others to lead: when all brokers are stopped at once nobody will. A replica that
-/// began without data, as most do in a cluster that has just been started, may vote after a second.
+/// Timeout of the transfers, which cannot succeed when all brokers stop at once. It covers the second after which a
+/// replica that started empty may vote, as most do in a new cluster.
 const HAND_OVER_MAX: Duration = Duration::from_millis(2_500);
 
 impl NodeState {
-    /// Hands every partition that this node leads to another broker that is connected and close.
+    /// Transfers the leadership of every partition that this node leads, and of the metadata group.
     pub(crate) async fn hand_over(&self) {
         let members = self.members.all();
         let replicas = members.iter().filter_map(|member| member.raft());
@@ -35,8 +35,9 @@ impl NodeState {
         }
     }
 
-    /// Who lacks the least of what this node leads, rather one that may vote by now. A broker whose clock disagrees
-    /// with the majority comes last: it would fire timers at the wrong time.
+    /// The target of a leadership transfer: the connected voter with the least lag, preferably one that may vote
+    /// already. A broker whose clock disagrees with the majority comes last, because it would fire timers at the wrong
+    /// time.
     async fn heir(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
         let cluster = self.cluster.as_ref()?;
         let status = raft.look();

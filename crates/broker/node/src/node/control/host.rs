@@ -17,16 +17,17 @@ use crate::node::first_partition::unexpected_response;
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// Longest wait for a leader's answer: a hand-over lets the other side catch up first.
+/// Timeout of a request to a leader. A leadership transfer first waits for its target to catch up.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Longest wait for a command of partition 1.
+/// Timeout of a command to partition 1.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Implements [`ReplicaHost`] with requests over the links.
 pub(super) struct ClusterHost {
     inner: Weak<NodeState>,
-    /// A configuration, and the position that views have to reach for it. Under load they would never reach a moving one.
+    /// A configuration version, and the position that views have to reach for it. It is fixed, because under load they
+    /// would never reach a moving one.
     history_target: Mutex<Option<(u64, u64)>>,
 }
 
@@ -49,7 +50,7 @@ impl ClusterHost {
         self.inner.upgrade().ok_or_else(|| HostError("this node is stopping".to_owned()))
     }
 
-    /// Asks the leader of a partition.
+    /// Sends a request to the leader of a partition.
     async fn ask(&self, partition: PartitionId, request: NodeRequest) -> Result<Bytes, HostError> {
         let inner = self.inner()?;
         let Some(cluster) = &inner.cluster else {
@@ -66,7 +67,7 @@ impl ClusterHost {
 }
 
 impl ClusterHost {
-    /// Asks partition 1, which decides about the number of partitions.
+    /// Submits a scaling command to partition 1, which owns the partition count.
     async fn command(
         &self,
         intent: ScaleIntent,
@@ -88,7 +89,7 @@ impl ReplicaHost for ClusterHost {
         if inner.shape.node_id == Some(node) {
             return Some(cluster.parts.address.clone());
         }
-        // A broker that this one has dialled has not introduced itself.
+        // A broker that this one has dialled has not introduced itself, so fall back to its hello.
         let link = cluster.link(NodeName::Broker(node))?;
         cluster.address_of(node).or_else(|| Some(link.peer.address.clone()))
     }
@@ -160,7 +161,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn next_purge_id(&self, is_binding: bool) -> Result<u64, HostError> {
-        // No purge has the number 0, so the command only logs the last one.
+        // No purge has the id 0, so the command only reads the last id through the log.
         let intent = if is_binding { PurgeIntent::Purge } else { PurgeIntent::Status };
         let broker = RunningNode(self.inner()?);
         Ok(broker.submit_purge(intent, 0, COMMAND_TIMEOUT).await?.purge_id + 1)

@@ -12,7 +12,7 @@ use skep_protocol::PartitionId;
 use crate::node::{NodeState, history};
 use crate::replica::InitialMembership;
 
-/// This node, following a configuration.
+/// Starts and removes this node's replicas for one configuration.
 pub(super) struct LocalHost<'a> {
     pub(super) inner: &'a NodeState,
     pub(super) config: &'a Arc<ClusterConfig>,
@@ -23,7 +23,7 @@ fn failed(error: impl std::fmt::Display) -> HostError {
 }
 
 impl NodeState {
-    /// Ends a replica by this control, and waits for its thread.
+    /// Stops a replica with this control message, and waits for its thread.
     pub(crate) async fn stop_replica(&self, member: &ReplicaHandle, control: Control) {
         member.inbox.control(control);
         let bodies: Vec<_> = {
@@ -67,7 +67,7 @@ impl LocalReplicas for LocalHost<'_> {
         let Some(member) = self.inner.members.get(partition) else { return Ok(()) };
         self.inner.stop_replica(&member, Control::Stop).await;
         self.inner.findings.clear(partition);
-        // Gone only now: until here it is still one that has to be removed.
+        // Unregister it only after it has stopped, so that an interrupted removal is repeated.
         self.inner.members.remove(partition);
         let replicas = self.inner.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };

@@ -1,7 +1,7 @@
 //! The control plane.
 //!
-//! This node's part in deciding about the cluster: its replica of the metadata group while it has one,
-//! the coordinator on top of it, and its own replicas made what the configuration says.
+//! It runs this node's replica of the metadata group and the coordinator on top of it, reconciles the local replicas
+//! with the cluster configuration, and serves the management requests of other nodes.
 
 mod addresses;
 mod clocks;
@@ -40,18 +40,18 @@ use crate::node::force::BrokerLogs;
 use crate::replica::{InitialMembership, Receiver, priorities};
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// Pause before what could not be done (a full disk) is tried again.
+/// Pause before a failed reconciliation is retried, for example on a full disk.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// The same while the survivors of a forced reconfiguration wait for each other.
+/// The retry pause while the survivors of a forced reconfiguration wait for each other.
 const TAKEOVER_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Longest wait for a coordinator to be found, and for its answer.
+/// How long a request waits for a coordinator to be elected, and then for its response.
 const COORDINATOR_PATIENCE: Duration = Duration::from_secs(5);
 
 const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// The replica of the metadata group and what works on it.
+/// The replica of the metadata group, with its coordinator and tasks.
 struct Running {
     group: MetadataGroup,
     coordinator: Coordinator,
@@ -59,23 +59,23 @@ struct Running {
     body: Dedicated,
 }
 
-/// What a node holds for it.
+/// The state of a node's control plane.
 #[derive(Default)]
 pub(super) struct ControlPlane {
     running: Mutex<Option<Running>>,
-    /// The newest configuration that asked for something, by partition.
+    /// The fencing token of each partition: the newest configuration version that a reconfiguration has seen.
     seen: Mutex<BTreeMap<PartitionId, u64>>,
     clocks: clocks::PeerClocks,
     /// Held while replicas of this node are started, removed or set aside.
     pub(super) replica_changes: tokio::sync::Mutex<()>,
-    /// An incarnation that was begun by force, and the logs of the replicas that have stopped for it.
+    /// The id of a forced incarnation, and the logs of the replicas that have stopped for it.
     pub(super) stopped_logs: Mutex<Option<(u64, BrokerLogs)>>,
-    /// Why the configuration could not be applied last time.
+    /// Why the last reconciliation failed.
     pub(super) last_error: Mutex<Option<String>>,
 }
 
 impl ControlPlane {
-    /// Ends the replica of the metadata group; waits for its end.
+    /// Stops the replica of the metadata group, and waits for its thread.
     pub(super) async fn stop(&self) {
         let running = self.running.lock().take();
         let Some(running) = running else { return };
@@ -97,7 +97,7 @@ impl ControlPlane {
     }
 }
 
-/// Begins to follow the configuration, and to answer other nodes.
+/// Starts to reconcile the replicas, and to serve other nodes' requests.
 pub(super) fn start(inner: &Arc<NodeState>) {
     let Some(cluster) = &inner.cluster else { return };
     let weak = Arc::downgrade(inner);
@@ -147,7 +147,7 @@ async fn follow_configs(inner: Weak<NodeState>) {
 }
 
 impl NodeState {
-    /// Makes the replicas of this node, and the priorities in them, those of the configuration.
+    /// Starts and removes local replicas, and sets their priorities, to match the configuration.
     pub(super) async fn follow_config(self: &Arc<Self>) -> Result<(), HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
         let (Some(node), Some(cluster)) = (self.shape.node_id, &self.cluster) else {
@@ -172,7 +172,7 @@ impl NodeState {
         metadata.and(replicas)
     }
 
-    /// Starts or ends this node's replica of the metadata group.
+    /// Starts or removes this node's replica of the metadata group.
     async fn follow_metadata(
         self: &Arc<Self>,
         config: &Arc<ClusterConfig>,
@@ -238,7 +238,7 @@ impl NodeState {
         Ok(())
     }
 
-    /// What the other nodes hear of this node's replica of the metadata group.
+    /// The status of this node's replica of the metadata group, for the status broadcast.
     fn metadata_state(&self) -> Option<ReplicaState> {
         let term = *self.control.group()?.leading().borrow();
         let role = if term.is_some() { PartitionRole::Leader } else { PartitionRole::Follower };
@@ -251,7 +251,7 @@ impl NodeState {
         Some(ReplicaState { term: term.unwrap_or(0), status, distributions: Vec::new() })
     }
 
-    /// Answers a question of another node.
+    /// Handles a request of another node.
     async fn answer(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, RpcError> {
         match request {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
@@ -358,7 +358,7 @@ impl NodeState {
         done.map_err(|error| RpcError::refused(error.to_string()))
     }
 
-    /// What follows from an older configuration than one that asked before is of the past.
+    /// Fences a reconfiguration that is based on an older configuration than this node has seen.
     fn check_newest(&self, as_of: u64, partition: PartitionId) -> Result<(), RpcError> {
         let known = self.cluster.as_ref().and_then(|cluster| cluster.config());
         let known = known.map_or(0, |config| config.version);
@@ -373,7 +373,7 @@ impl NodeState {
         Ok(())
     }
 
-    /// Brings an operator's request to the coordinator.
+    /// Routes a management request to the coordinator.
     pub(super) async fn manage(self: &Arc<Self>, request: ManageRequest) -> ManageResult {
         let Some(cluster) = &self.cluster else { return self.manage_alone(request) };
         let mut leaders = cluster.view.leaders();
@@ -398,7 +398,7 @@ impl NodeState {
         decode(&cluster.manage(leader, document, COORDINATOR_TIMEOUT).await?)?
     }
 
-    /// What is known without a coordinator.
+    /// Without a coordinator, only the last known configuration can be served.
     fn without_coordinator(&self, request: &ManageRequest) -> ManageResult {
         let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
         match (request, config) {
@@ -415,7 +415,7 @@ fn narrow(node: u64) -> u32 {
     u32::try_from(node).unwrap_or(u32::MAX)
 }
 
-/// Lets messages of the other members reach the replica as soon as it is open.
+/// Routes the metadata group's Raft messages to the replica as soon as it is open.
 async fn attach(group: MetadataGroup, cluster: Weak<Cluster>) {
     let mut opened = group.replica();
     let Ok(replica) = opened.wait_for(Option::is_some).await.map(|it| it.clone()) else { return };
@@ -424,7 +424,7 @@ async fn attach(group: MetadataGroup, cluster: Weak<Cluster>) {
     }
 }
 
-/// Lets the other nodes hear when this node begins or ends to coordinate.
+/// Triggers a status broadcast when this node becomes or stops being the coordinator.
 async fn tell_leading(group: MetadataGroup, members: Weak<ReplicaRegistry>) {
     let mut leading = group.leading();
     while leading.changed().await.is_ok() {

@@ -1,5 +1,5 @@
-//! A broker's work on zones: it remembers them across restarts, warns of a zone that holds a quorum, and spreads the
-//! replicas of a new cluster.
+//! Stores the brokers' zones across restarts, warns of a zone that holds a quorum, and spreads the replicas of a new
+//! cluster.
 //!
 //! A new or restored cluster starts round robin, because that is what every broker can compute from its flags, whatever
 //! its release. Once all have connected, the coordinator spreads the replicas by an ordinary cluster change. Two brokers
@@ -106,7 +106,7 @@ impl Watcher {
         zones: &Zones,
     ) {
         let ended = config.last.as_ref().map(|change| change.id);
-        // The change has moved priorities, but no leaderships.
+        // The change has only moved priorities, so move the leaders too.
         if self.change.take_if(|id| ended >= Some(*id)).is_some()
             && let Err(refusal) = inner.manage(ManageRequest::Rebalance).await
         {
@@ -124,7 +124,7 @@ impl Watcher {
         let wanted = TopologyChange::SAME_SHAPE;
         self.is_bootstrapping = Spread::new(zones, &nodes, 1).is_constraining()
             && plan(config, &wanted, zones).is_ok_and(|plan| !plan.operations.is_empty());
-        // Only the coordinator: a request that is passed on could reach a release that ignores zones.
+        // Only on the coordinator: a forwarded request could reach a release that ignores zones.
         let request = ManageRequest::Change { wanted, dry_run: false, force: false };
         if self.is_bootstrapping
             && let Ok(planned) = inner.coordinate(request).await
@@ -140,7 +140,7 @@ impl Watcher {
     fn report(&mut self, node: Option<u32>, config: &ClusterConfig, zones: &Zones) {
         let critical: BTreeSet<_> = zones.critical(config).into_values().flatten().collect();
         metrics::gauge!("skep_zone_critical_partitions").set(figure(critical.len() as u64));
-        // Only these know whether the cluster is about to spread itself.
+        // Only members of the metadata group know whether the replicas are about to be spread.
         let may_coordinate = node.is_some_and(|it| config.member(METADATA_PARTITION, it).is_some());
         if !may_coordinate || self.is_bootstrapping || config.pending.is_some() {
             return;

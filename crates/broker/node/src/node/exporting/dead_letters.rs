@@ -1,4 +1,4 @@
-//! Brings a dead-letter request to the leaders of all partitions, and merges their responses.
+//! Sends a dead-letter request to the leaders of all partitions, and merges their responses.
 
 use std::collections::BTreeMap;
 
@@ -64,7 +64,7 @@ impl NodeState {
     }
 }
 
-/// Partitions without a response are named: their dead letters must not look like none.
+/// Merges the responses, and lists the partitions without one, so that they do not seem to have no dead letters.
 fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32) -> ManageResult {
     let served: BTreeMap<_, _> = served.into_iter().map(|it| (it.partition_id, it)).collect();
     if served.is_empty() {

@@ -24,13 +24,14 @@ fn replicas<'a>(
     members.filter_map(move |it| Some((it.node, reports.get(&it.node)?.get(&partition)?)))
 }
 
-/// Whether a log has another entry where `other` has a committed one. A leader that was deposed can leave such a log.
+/// Whether a log has a conflicting entry at an index that `other` has committed. A deposed leader can leave such a log.
 fn contradicts(log: &LogTail, other: &LogTail) -> bool {
     let (Some(last), Some(committed)) = (log.last, other.committed) else { return false };
     last.term > committed.term && log.last_term_from.is_some_and(|from| from <= committed.index)
 }
 
-/// The most up-to-date log, as a Raft election would choose it; of equal ones that of their author, who knows what it has acknowledged.
+/// The most up-to-date log, as a Raft election would choose it. A tie goes to the leader that wrote it, which knows
+/// what it has acknowledged.
 fn source<'a>(
     replicas: impl Iterator<Item = (u32, &'a ReplicaLog)> + Clone,
 ) -> Option<(u32, &'a ReplicaLog)> {
@@ -40,7 +41,7 @@ fn source<'a>(
     candidates.min_by_key(|(_, log)| std::cmp::Reverse((log.tail.last, log.tail.keep.is_some())))
 }
 
-/// The voters of a partition that have all that they acknowledged, and the number of all voters.
+/// The number of surviving voters that still have all they acknowledged, and the number of all voters.
 fn intact(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> (usize, usize) {
     let members = config.members(partition);
     let is_intact = |node: u32| {
@@ -87,7 +88,7 @@ fn may_be_uncommitted(log: &LogTail, voters: usize) -> bool {
     }
 }
 
-/// What an operator is told about a partition. `config` is the one before the reconfiguration.
+/// The report on a partition for the operator. `config` is the one before the reconfiguration.
 pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> Value {
     let (intact, voters) = intact(config, reports, partition);
     let members = config.members(partition);
@@ -134,7 +135,7 @@ pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: Par
     })
 }
 
-/// How each partition of the new configuration continues. One without data stays as it is: without a leader.
+/// The takeover of each partition of the new configuration. One without data gets none, and stays without a leader.
 pub(super) fn plan(
     config: &ClusterConfig,
     reports: &Reports,

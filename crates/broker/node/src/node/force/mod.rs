@@ -19,7 +19,7 @@ use skep_protocol::{PartitionId, codec};
 use skep_raft::{LogTail, read_tail};
 use skep_storage::StreamHandle;
 
-/// What one replica has.
+/// A summary of one replica's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ReplicaLog {
     tail: LogTail,
@@ -27,7 +27,7 @@ pub(super) struct ReplicaLog {
     position: u64,
     /// Time of that record, epoch milliseconds, if the record is after the checkpoint.
     timestamp_ms: Option<i64>,
-    /// What it has yet to copy from other replicas. Only a running replica knows that.
+    /// The data that it has yet to copy from other replicas. Only a running replica knows that.
     #[serde(default)]
     lacks: Vec<LossKind>,
 }
@@ -35,7 +35,7 @@ pub(super) struct ReplicaLog {
 /// The replicas of one broker.
 pub(super) type BrokerLogs = BTreeMap<PartitionId, ReplicaLog>;
 
-/// How far a survivor is in a forced reconfiguration.
+/// A survivor's progress in a forced reconfiguration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Progress {
     /// Its replicas have stopped, with these logs.

@@ -26,7 +26,7 @@ use crate::rpc::{NodeRequest, decode, encode};
 pub(crate) type Forced = Result<Option<Value>, Refusal>;
 
 impl NodeState {
-    /// Passes the request to the lowest connected broker, so that concurrent requests meet there.
+    /// Forwards the request to the connected survivor with the lowest id, which serialises concurrent requests.
     pub(crate) async fn force(&self, wanted: &TopologyChange, dry_run: bool) -> Forced {
         let Some(cluster) = &self.cluster else { return Ok(None) };
         if let Some(reason) = cluster.waiting_for_formation() {
@@ -162,7 +162,7 @@ impl NodeState {
         cluster.switch(before, next).map_err(failed)?.then_some(()).ok_or_else(changed)
     }
 
-    /// The logs of the connected brokers, and why others of them have reported none.
+    /// The logs of the connected brokers, and the errors of those that did not report theirs.
     async fn collect_logs(
         &self,
         cluster: &Cluster,
@@ -206,7 +206,7 @@ impl NodeState {
         for member in self.members.all() {
             let stream = self.replicas.lock().as_ref().map(|it| it.parts.data.stream(member.id));
             let Some((stream, (_, store))) = stream.zip(member.parts()) else {
-                // One that has stopped for good is reported as empty.
+                // A dead replica is reported as empty.
                 if member.status.death().is_some() {
                     continue;
                 }
