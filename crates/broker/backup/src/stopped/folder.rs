@@ -123,12 +123,10 @@ impl Folders {
         }
     }
 
-    /// The number of replicas of a partition that is sure to intersect every quorum.
+    /// The number of replicas of a partition that is sure to intersect every quorum. All of them vote, because
+    /// [`Folders::open`] refuses a cluster with a pending change.
     pub(super) fn replicas_needed(&self, partition: PartitionId) -> usize {
-        let members = self.members(partition).len();
-        // During a change, one of them may not vote.
-        let is_changing = self.config.as_ref().is_some_and(|it| it.pending.is_some());
-        if is_changing { skep_raft::quorum(members) } else { members.div_ceil(2) }
+        self.members(partition).len().div_ceil(2)
     }
 }
 
