@@ -58,7 +58,7 @@ impl Committed {
 
     /// The conversion that must not exist: a mutation for the simulator to detect.
     #[cfg(feature = "mutation")]
-    pub(super) fn by_mistake(processed: Processed) -> Self {
+    pub(crate) fn by_mistake(processed: Processed) -> Self {
         Self(processed.0)
     }
 }
