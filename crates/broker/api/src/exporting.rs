@@ -50,23 +50,23 @@ impl DesiredExporterState {
     /// The desired state after a change.
     #[must_use]
     pub fn after(&self, change: &ExporterChange) -> Self {
-        let mut wish = self.clone();
+        let mut desired = self.clone();
         match change {
-            ExporterChange::Enable => wish.disabled = false,
-            ExporterChange::Disable => wish.disabled = true,
+            ExporterChange::Enable => desired.disabled = false,
+            ExporterChange::Disable => desired.disabled = true,
             ExporterChange::Pause { until_ms } => {
-                (wish.paused, wish.paused_until_ms) = (until_ms.is_none(), *until_ms);
+                (desired.paused, desired.paused_until_ms) = (until_ms.is_none(), *until_ms);
             }
-            ExporterChange::Resume => (wish.paused, wish.paused_until_ms) = (false, None),
+            ExporterChange::Resume => (desired.paused, desired.paused_until_ms) = (false, None),
             ExporterChange::Skip { to } => {
                 for (partition, position) in to {
-                    let known = wish.skip_to.entry(*partition).or_default();
+                    let known = desired.skip_to.entry(*partition).or_default();
                     *known = (*known).max(*position);
                 }
             }
-            ExporterChange::Reset => wish.resets += 1,
+            ExporterChange::Reset => desired.resets += 1,
         }
-        wish
+        desired
     }
 }
 
@@ -106,12 +106,12 @@ impl ExportingState {
 }
 
 /// An exporter's desired state, as the management API shows it.
-pub fn exporter_state_json(wish: Option<&DesiredExporterState>) -> Value {
-    let wish = wish.cloned().unwrap_or_default();
+pub fn exporter_state_json(desired: Option<&DesiredExporterState>) -> Value {
+    let desired = desired.cloned().unwrap_or_default();
     json!({
-        "status": if wish.disabled { "DISABLED" } else { "ENABLED" },
-        "paused": wish.paused,
-        "pausedUntil": wish.paused_until_ms,
+        "status": if desired.disabled { "DISABLED" } else { "ENABLED" },
+        "paused": desired.paused,
+        "pausedUntil": desired.paused_until_ms,
     })
 }
 
@@ -121,15 +121,17 @@ mod tests {
 
     #[test]
     fn wishes_add_up() {
-        let wish = |changes: &[ExporterChange]| {
-            changes.iter().fold(DesiredExporterState::default(), |wish, change| wish.after(change))
+        let desired = |changes: &[ExporterChange]| {
+            changes
+                .iter()
+                .fold(DesiredExporterState::default(), |desired, change| desired.after(change))
         };
         let skip = |position| ExporterChange::Skip { to: [(1, position)].into() };
-        assert_eq!(wish(&[skip(7), skip(5)]).skip_to, [(1, 7)].into());
+        assert_eq!(desired(&[skip(7), skip(5)]).skip_to, [(1, 7)].into());
         let pause = ExporterChange::Pause { until_ms: Some(9) };
-        assert_eq!(wish(std::slice::from_ref(&pause)).paused_until_ms, Some(9));
-        assert_eq!(wish(&[pause, ExporterChange::Resume]), DesiredExporterState::default());
-        let disabled = wish(&[ExporterChange::Disable, ExporterChange::Reset]);
+        assert_eq!(desired(std::slice::from_ref(&pause)).paused_until_ms, Some(9));
+        assert_eq!(desired(&[pause, ExporterChange::Resume]), DesiredExporterState::default());
+        let disabled = desired(&[ExporterChange::Disable, ExporterChange::Reset]);
         assert!(disabled.disabled && disabled.resets == 1);
         assert!(!disabled.after(&ExporterChange::Enable).disabled);
     }

@@ -53,17 +53,17 @@ pub use exporting::{
     DesiredExporterState, ExporterChange, Exporting, ExportingState, exporter_state_json,
 };
 pub use folder::{
-    CLUSTER_FOLDER, Identity, IdentityError, KNOWN_NAME, PARTITIONS_NAME, StoredNodeIdentity,
-    decode_config, keep_history_by_default, keeps_history_by_default, read_partitions,
-    stored_config, write_partitions,
+    CLUSTER_CONFIG_FILE, CLUSTER_FOLDER, Identity, IdentityError, PARTITIONS_NAME,
+    StoredNodeIdentity, decode_config, keep_history_by_default, keeps_history_by_default,
+    read_partitions, stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{Activation, BoxFuture, Delivery, JobStream, JobSubscription, OpenStream};
 pub use management::{
     BackupCall, BrokerSelection, ManageRequest, ManageResult, ReplicaControl, TopologyChange,
-    no_broker,
+    unknown_broker,
 };
-pub use protection::{FILE_NAME, Protection};
+pub use protection::{PROTECTION_FILE, Protection};
 pub use refusal::{Refusal, RefusalKind};
 pub use reports::{
     BrokerReport, DataLoss, DiskSpace, Divergence, LossKind, NodeVersion, ReplicaReport,

@@ -175,7 +175,7 @@ impl BrokerSelection {
             }
             Self::Other { add, remove } => {
                 if let Some(broker) = remove.iter().find(|it| !config.brokers.contains_key(it)) {
-                    return Err(no_broker(*broker));
+                    return Err(unknown_broker(*broker));
                 }
                 if let Some(broker) = add.intersection(remove).next() {
                     return Err(Refusal::invalid(format!(
@@ -189,7 +189,7 @@ impl BrokerSelection {
 }
 
 /// The error for a broker that is not in the cluster.
-pub fn no_broker(broker: u32) -> Refusal {
+pub fn unknown_broker(broker: u32) -> Refusal {
     Refusal::not_found(format!("broker {broker} is not part of the cluster"))
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use skep_env::{Disk, read_file, replace_file};
 
 /// The marker in a data folder. It has the name of a [`Protection`]; an open folder has none.
-pub const FILE_NAME: &str = "protection";
+pub const PROTECTION_FILE: &str = "protection";
 
 /// How much access control a cluster has run with. Each level includes the ones below it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -43,11 +43,14 @@ impl Protection {
     /// # Errors
     /// When the disk fails.
     pub fn of_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Self> {
-        Ok(match read_file(disk, &folder.join(FILE_NAME))?.as_deref().map(<[u8]>::trim_ascii) {
-            None => Self::Open,
-            Some(b"authentication") => Self::Authentication,
-            Some(_) => Self::MultiTenancy,
-        })
+        Ok(
+            match read_file(disk, &folder.join(PROTECTION_FILE))?.as_deref().map(<[u8]>::trim_ascii)
+            {
+                None => Self::Open,
+                Some(b"authentication") => Self::Authentication,
+                Some(_) => Self::MultiTenancy,
+            },
+        )
     }
 
     /// Writes the marker into a data folder, durably.
@@ -57,8 +60,10 @@ impl Protection {
     pub fn write(self, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
         match self {
             Self::Open => Ok(()),
-            Self::Authentication => replace_file(disk, folder, FILE_NAME, b"authentication\n"),
-            Self::MultiTenancy => replace_file(disk, folder, FILE_NAME, b"multi-tenancy\n"),
+            Self::Authentication => {
+                replace_file(disk, folder, PROTECTION_FILE, b"authentication\n")
+            }
+            Self::MultiTenancy => replace_file(disk, folder, PROTECTION_FILE, b"multi-tenancy\n"),
         }
     }
 }

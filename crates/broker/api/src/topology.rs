@@ -173,7 +173,7 @@ impl fmt::Display for NodeName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Broker(id) => write!(f, "node {id}"),
-            Self::Gateway(life) => write!(f, "gateway {life:016x}"),
+            Self::Gateway(process_id) => write!(f, "gateway {process_id:016x}"),
         }
     }
 }

@@ -18,7 +18,7 @@ pub struct OfflineStore<'a> {
 }
 
 impl OfflineStore<'_> {
-    fn asker(&self) -> Requester {
+    fn requester(&self) -> Requester {
         Requester::offline(self.now_ms)
     }
 
@@ -27,7 +27,7 @@ impl OfflineStore<'_> {
     /// # Errors
     /// When the store cannot be read.
     pub fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
-        list(self.store, &self.asker())
+        list(self.store, &self.requester())
     }
 
     /// The times to which each lineage can be restored.
@@ -43,7 +43,7 @@ impl OfflineStore<'_> {
     /// # Errors
     /// Not found; or the store cannot be read.
     pub fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        get(self.store, id, &self.asker())
+        get(self.store, id, &self.requester())
     }
 
     /// Deletes a backup.
@@ -51,22 +51,22 @@ impl OfflineStore<'_> {
     /// # Errors
     /// Not found; conflict while it is in progress or another builds on it; or the store cannot be written.
     pub fn delete(&self, id: BackupId) -> Result<(), BackupError> {
-        delete(self.store, id, &self.asker())
+        delete(self.store, id, &self.requester())
     }
 }
 
 pub(crate) fn delete(
     store: &dyn BackupStore,
     id: BackupId,
-    asker: &Requester,
+    requester: &Requester,
 ) -> Result<(), BackupError> {
-    let status = get(store, id, asker)?;
+    let status = get(store, id, requester)?;
     if status.state == BackupState::InProgress {
         let reason = format!("backup {id} is in progress; wait until it has finished");
         return Err(BackupError::Conflict { reason });
     }
     if status.is_base {
-        let mut dependents = list(store, asker)?;
+        let mut dependents = list(store, requester)?;
         dependents.retain(|it| {
             it.base_backup_id == Some(id)
                 && matches!(it.state, BackupState::Completed | BackupState::InProgress)
@@ -80,7 +80,7 @@ pub(crate) fn delete(
     }
     store.delete(id, MANIFEST).map_err(|error| BackupError::store(&error))?;
     let Some(owner) = Owner::of(&status).filter(|_| status.is_base) else { return Ok(()) };
-    prune(store, &owner, status.partitions.len(), asker).map_err(|error| BackupError::Store {
+    prune(store, &owner, status.partitions.len(), requester).map_err(|error| BackupError::Store {
         reason: format!("backup {id} is deleted, but its archived log is not: {error}"),
     })
 }

@@ -9,7 +9,8 @@ use skep_broker_api::{BackupId, BackupStore, MANIFEST, Part, StoredFile};
 use skep_env::task::MakeBody;
 use skep_env::{Clock, Tasks};
 use skep_partition::{
-    CapturedPart, Control, Inbox, PartFailure, PartRequest, PartStep, PartWriter, SharedStatus,
+    CapturedPart, ControlMessage, Inbox, PartFailure, PartRequest, PartStep, PartWriter,
+    SharedStatus,
 };
 use skep_protocol::{EntryId, FeatureLevel, PartitionId};
 use skep_raft::limits::BACKUP_READ_BYTES;
@@ -83,7 +84,7 @@ struct StepGuard {
 
 impl Drop for StepGuard {
     fn drop(&mut self) {
-        self.inbox.control(Control::Backup(self.step));
+        self.inbox.control(ControlMessage::Backup(self.step));
     }
 }
 
@@ -112,7 +113,7 @@ fn write_part(
     captured: Result<CapturedPart, PartFailure>,
 ) {
     let id = wanted.id;
-    let place = PartUpload {
+    let upload = PartUpload {
         store: settings.store.clone(),
         clock: settings.clock.clone(),
         id,
@@ -125,12 +126,12 @@ fn write_part(
         is_repeated: wanted.is_repeated,
     };
     // Created outside the thread, so that the steps are reported even if it cannot be spawned.
-    let tell = |step| StepGuard { inbox: inbox.clone(), step };
-    let (ended, copied) = (tell(PartStep::Ended(id)), tell(PartStep::LogCopied(id)));
+    let guard = |step| StepGuard { inbox: inbox.clone(), step };
+    let (ended, copied) = (guard(PartStep::Ended(id)), guard(PartStep::LogCopied(id)));
     let body: MakeBody = Box::new(move || {
         Box::pin(async move {
             skep_env::give_way();
-            place.write(captured, copied).await;
+            upload.write(captured, copied).await;
             drop(ended);
         })
     });

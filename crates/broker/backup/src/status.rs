@@ -65,14 +65,16 @@ pub(crate) fn located(status: BackupStatus, store: &dyn BackupStore) -> BackupSt
 pub(crate) fn read(
     store: &dyn BackupStore,
     only: Option<BackupId>,
-    asker: &Requester,
+    requester: &Requester,
 ) -> io::Result<Vec<BackupStatus>> {
     let listing = store.listing(only)?;
     let ids = listing.ids()?.into_iter().filter(|id| only.is_none_or(|only| only == *id));
     let status = |id| {
-        let status = status_of(&*listing, id, asker)?;
-        let is_own =
-            asker.owner.as_ref().map(|it| it.owns(status.cluster_id.as_deref(), status.lineage));
+        let status = status_of(&*listing, id, requester)?;
+        let is_own = requester
+            .owner
+            .as_ref()
+            .map(|it| it.owns(status.cluster_id.as_deref(), status.lineage));
         Ok(located(BackupStatus { is_own, ..status }, store))
     };
     ids.map(status).collect()
@@ -80,21 +82,21 @@ pub(crate) fn read(
 
 pub(crate) fn list(
     store: &dyn BackupStore,
-    asker: &Requester,
+    requester: &Requester,
 ) -> Result<Vec<BackupStatus>, BackupError> {
-    read(store, None, asker).map_err(|error| BackupError::store(&error))
+    read(store, None, requester).map_err(|error| BackupError::store(&error))
 }
 
 pub(crate) fn get(
     store: &dyn BackupStore,
     id: BackupId,
-    asker: &Requester,
+    requester: &Requester,
 ) -> Result<BackupStatus, BackupError> {
-    let mut found = read(store, Some(id), asker).map_err(|error| BackupError::store(&error))?;
+    let mut found = read(store, Some(id), requester).map_err(|error| BackupError::store(&error))?;
     found.pop().ok_or(BackupError::NotFound { id })
 }
 
-fn status_of(store: &dyn Listing, id: BackupId, asker: &Requester) -> io::Result<BackupStatus> {
+fn status_of(store: &dyn Listing, id: BackupId, requester: &Requester) -> io::Result<BackupStatus> {
     if let Some(bytes) = store.get(id, MANIFEST)? {
         let request = || -> io::Result<BackupRequest> {
             let bytes = store.get(id, REQUEST)?;
@@ -125,16 +127,16 @@ fn status_of(store: &dyn Listing, id: BackupId, asker: &Requester) -> io::Result
             ));
         }
     };
-    let is_own = asker
+    let is_own = requester
         .owner
         .as_ref()
         .is_some_and(|it| it.owns(request.cluster_id.as_deref(), request.lineage));
-    let alive = if is_own && Some(request.node_id) == asker.node_id {
-        request.incarnation == asker.incarnation && asker.running == Some(id)
+    let alive = if is_own && Some(request.node_id) == requester.node_id {
+        request.incarnation == requester.incarnation && requester.running == Some(id)
     } else {
         // Distrust a lease that was renewed in the future, or it would outlast its coordinator by the clock's error.
         let renewed_ms = request.alive_until_ms.saturating_sub(limits::BACKUP_DRIVER_LEASE_MS);
-        asker.now_ms <= request.alive_until_ms && !is_future(renewed_ms, asker.now_ms)
+        requester.now_ms <= request.alive_until_ms && !is_future(renewed_ms, requester.now_ms)
     };
     let (state, reason) = match (&request.failure_reason, alive) {
         (Some(reason), _) => (BackupState::Failed, Some(reason.clone())),

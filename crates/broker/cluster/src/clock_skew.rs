@@ -12,7 +12,7 @@ use crate::limits::CLOCK_SAMPLE_AGE_MAX_US;
 
 /// One request for a broker's time.
 #[derive(Clone, Copy, Debug)]
-pub struct Exchange {
+pub struct ClockExchange {
     /// This node's wall clock before the request.
     pub sent_ms: i64,
     /// This node's wall clock after the response.
@@ -23,7 +23,7 @@ pub struct Exchange {
     pub round_trip_us: u64,
 }
 
-impl Exchange {
+impl ClockExchange {
     /// The estimate of the broker's offset.
     pub fn offset(&self, node_id: u32) -> ClockOffset {
         // The two spans differ if this node's clock jumped meanwhile.
@@ -90,7 +90,7 @@ mod tests {
     /// A sample of a broker with this true offset, whose request and response take these times.
     fn sample(node: u32, offset_ms: i64, request_ms: i64, response_ms: i64) -> ClockOffset {
         let (sent_ms, round_trip_ms) = (1_800_000_000_000, request_ms + response_ms);
-        let exchange = Exchange {
+        let exchange = ClockExchange {
             sent_ms,
             received_ms: sent_ms + round_trip_ms,
             peer_ms: sent_ms + request_ms + offset_ms,
@@ -118,7 +118,8 @@ mod tests {
     #[test]
     fn a_local_jump_during_an_exchange_proves_nothing() {
         for received_ms in [DAY_MS, -DAY_MS, i64::MAX, i64::MIN] {
-            let exchange = Exchange { sent_ms: 0, received_ms, peer_ms: 0, round_trip_us: 100 };
+            let exchange =
+                ClockExchange { sent_ms: 0, received_ms, peer_ms: 0, round_trip_us: 100 };
             assert!(!exchange.offset(1).is_skewed(), "{received_ms}");
         }
     }

@@ -28,22 +28,22 @@ mod network;
 mod protection;
 mod timeouts;
 
-pub use clock_skew::{ClockFilter, Exchange};
-pub use features::{ConnectedNode, Features, Levels, upgrade_status};
+pub use clock_skew::{ClockExchange, ClockFilter};
+pub use features::{ConnectedNode, FeatureLevels, Features, upgrade_status};
 pub use incarnation::{
     BackupRef, Claim, ClaimStatus, FENCE_NAME, FolderId, Incarnation, LocalIncarnation,
     PossibleLoss, StoredIncarnation, Takeover, TakeoverPlan, mark_restored,
 };
 pub use metadata::{
-    BacklogReport, Coordinator, GroupStatus, HostError, KnownConfig, LocalReplicas, MetadataGroup,
-    MetadataSettings, MetadataStore, Obstacle, Plan, Reconfiguration, ReplicaHistory, ReplicaHost,
-    ReplicaStart, Spread, Zones, change_view, cluster_view, follow, forced_config, plan,
-    plan_purge, planned_view, replicas_of, start_of,
+    BacklogReport, ChangePlan, Coordinator, GroupStatus, HostError, KnownConfig, LocalReplicas,
+    MetadataGroup, MetadataSettings, MetadataStore, Reconfiguration, RemovalObstacle,
+    ReplicaHistory, ReplicaHost, ReplicaStart, ZoneSpread, Zones, change_view, cluster_view,
+    forced_config, plan, plan_purge, planned_view, reconcile_replicas, replica_start, replicas_of,
 };
 pub use network::{
-    BETWEEN_PARTITIONS, BetweenPartitions, Cluster, ClusterParts, ClusterTransport, ClusterView,
-    Hello, Leader, LeaderWaitTimeout, Link, LinkPeers, Purpose, ReplicaReceiver, ReplicaState,
-    bind, name_of, start_network,
+    Cluster, ClusterParts, ClusterTransport, ClusterView, ConnectionPurpose, Hello,
+    INTER_PARTITION_COMMANDS, InterPartitionCommand, Leader, LeaderWaitTimeout, Link, LinkPeers,
+    ReplicaReceiver, ReplicaState, bind, fault_name, start_network,
 };
 pub use protection::ProtectionRecord;
 pub use timeouts::raft_timeouts;

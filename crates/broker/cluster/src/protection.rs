@@ -83,7 +83,7 @@ mod tests {
     use skep_env::MemoryDisk;
 
     use super::*;
-    use skep_broker_api::FILE_NAME;
+    use skep_broker_api::PROTECTION_FILE;
     use skep_env::replace_file;
 
     #[test]
@@ -96,7 +96,7 @@ mod tests {
         assert!(open().learn(Protection::Authentication));
         assert!(!open().learn(Protection::Open));
         assert_eq!(open().announced(), Protection::Authentication);
-        replace_file(&*disk, folder, FILE_NAME, b"").unwrap();
+        replace_file(&*disk, folder, PROTECTION_FILE, b"").unwrap();
         assert_eq!(open().current(), Protection::MultiTenancy);
     }
 

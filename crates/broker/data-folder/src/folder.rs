@@ -135,8 +135,8 @@ impl DataFolder {
     pub fn store(&self, partition: PartitionId) -> Result<Store, BrokerError> {
         let config = &self.config;
         let slot = self.slots.slot(partition);
-        let life = self.slots.folder(slot);
-        let (state, snapshots) = match &life {
+        let slot_folder = self.slots.folder(slot);
+        let (state, snapshots) = match &slot_folder {
             Some(folder) => (folder.join("state"), folder.join("snapshots")),
             None => (self.dir.state(partition), self.dir.snapshots(partition)),
         };
@@ -182,7 +182,7 @@ impl DataFolder {
     fn retire(&self, partition: PartitionId) -> std::io::Result<PathBuf> {
         let slot = self.slots.slot(partition);
         let stream = self.journal.stream(slot);
-        self.slots.end_life(partition)?;
+        self.slots.next_generation(partition)?;
         // The data is unreachable from here on, so a crash only leaks its space.
         if let Some(last) = stream.last_index() {
             stream.purge_to(last);

@@ -16,46 +16,48 @@ use skep_protocol::PartitionId;
 const SLOTS_NAME: &str = "replicas.json";
 
 /// The generation is in the bits above the partition id, which is below 2^13.
-const LIFE_SHIFT: u32 = 16;
+const GENERATION_SHIFT: u32 = 16;
 
 /// The slots of a node's replicas.
 pub(crate) struct Slots {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
-    lives: Mutex<BTreeMap<PartitionId, u32>>,
+    generations: Mutex<BTreeMap<PartitionId, u32>>,
 }
 
 impl Slots {
     /// Loads the generations from the data folder.
     pub(crate) fn open(disk: Arc<dyn Disk>, folder: PathBuf) -> io::Result<Self> {
-        let lives = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
+        let generations = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
             Some(bytes) => serde_json::from_slice(&bytes)?,
             None => BTreeMap::new(),
         };
-        Ok(Self { disk, folder, lives: Mutex::new(lives) })
+        Ok(Self { disk, folder, generations: Mutex::new(generations) })
     }
 
     /// The slot of a replica.
     pub(crate) fn slot(&self, partition: PartitionId) -> u32 {
-        let life = self.lives.lock().get(&partition).copied().unwrap_or(0);
-        partition | life << LIFE_SHIFT
+        let generation = self.generations.lock().get(&partition).copied().unwrap_or(0);
+        partition | generation << GENERATION_SHIFT
     }
 
     /// The folder of a slot's state and snapshots; `None` for a first generation, which uses the partition's default
     /// folder.
     pub(crate) fn folder(&self, slot: u32) -> Option<PathBuf> {
-        let (partition, life) = (slot & ((1 << LIFE_SHIFT) - 1), slot >> LIFE_SHIFT);
-        (life > 0).then(|| self.folder.join(format!("partition-{partition}-life-{life}")))
+        let (partition, generation) =
+            (slot & ((1 << GENERATION_SHIFT) - 1), slot >> GENERATION_SHIFT);
+        (generation > 0)
+            .then(|| self.folder.join(format!("partition-{partition}-life-{generation}")))
     }
 
     /// Durably starts the next generation of a replica, which has no data.
-    pub(crate) fn end_life(&self, partition: PartitionId) -> io::Result<()> {
-        let mut lives = self.lives.lock();
-        let mut next = lives.clone();
+    pub(crate) fn next_generation(&self, partition: PartitionId) -> io::Result<()> {
+        let mut generations = self.generations.lock();
+        let mut next = generations.clone();
         *next.entry(partition).or_default() += 1;
         let bytes = serde_json::to_vec(&next)?;
         replace_file(&*self.disk, &self.folder, SLOTS_NAME, &bytes)?;
-        *lives = next;
+        *generations = next;
         Ok(())
     }
 }
@@ -75,7 +77,7 @@ mod tests {
         let slots = open(&disk);
         assert_eq!(slots.slot(3), 3);
         assert_eq!(slots.folder(3), None);
-        slots.end_life(3).unwrap();
+        slots.next_generation(3).unwrap();
         let slots = open(&disk.crash(1));
         assert_eq!(slots.slot(3), 3 + (1 << 16));
         assert_eq!(slots.folder(slots.slot(3)), Some("/data/partition-3-life-1".into()));

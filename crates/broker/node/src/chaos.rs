@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_broker_api::{Environment, NodeClock, NodeName};
-use skep_cluster::{BETWEEN_PARTITIONS, name_of};
+use skep_cluster::{INTER_PARTITION_COMMANDS, fault_name};
 use skep_env::fault::{
     ChaosClock, ChaosDisk, CrashPoint, FaultKind, FaultParts, FaultPoints, Targets,
 };
@@ -59,14 +59,14 @@ pub fn with_faults(
         // A virtual clock is already under the test's control.
         NodeClock::Controlled(_) => None,
     };
-    let own = node.map_or_else(|| "gateway".to_owned(), |id| name_of(NodeName::Broker(id)));
+    let own = node.map_or_else(|| "gateway".to_owned(), |id| fault_name(NodeName::Broker(id)));
     let points = FaultPoints::new(FaultParts {
         own,
         clock: clock.clone(),
         time: base,
         has_disk,
         crash_points: if node.is_some() { crash_points() } else { Vec::new() },
-        commands: BETWEEN_PARTITIONS.iter().map(|command| command.name).collect(),
+        commands: INTER_PARTITION_COMMANDS.iter().map(|command| command.name).collect(),
         end,
     });
     Environment {
@@ -86,7 +86,7 @@ pub fn targets(
     readers: Vec<FaultKind>,
 ) -> Targets {
     let others = brokers.into_iter().filter(|id| own != Some(*id)).map(NodeName::Broker);
-    let mut nodes: Vec<String> = others.map(name_of).collect();
+    let mut nodes: Vec<String> = others.map(fault_name).collect();
     if own.is_some() && !nodes.is_empty() {
         nodes.push("gateway".to_owned());
     }

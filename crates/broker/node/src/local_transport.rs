@@ -11,7 +11,7 @@ pub(crate) struct LocalTransport(pub(crate) Arc<ReplicaRegistry>);
 impl Transport for LocalTransport {
     fn send(&self, partition: PartitionId, command: Command) {
         match self.0.get(partition) {
-            Some(member) => member.inbox.command(command),
+            Some(replica) => replica.inbox.command(command),
             None => tracing::warn!(partition, "dropped a command for an unknown partition"),
         }
     }

@@ -39,18 +39,18 @@ impl Others for RemoteViews {
     }
 
     fn is_leader(&self, partition: PartitionId) -> bool {
-        self.0.upgrade().is_some_and(|cluster| cluster.parts.members.leads(partition))
+        self.0.upgrade().is_some_and(|cluster| cluster.parts.registry.leads(partition))
     }
 
     async fn ask(
         &self,
         node: u32,
         partition: PartitionId,
-        asked: ViewRequest,
-        patience: Duration,
+        view_request: ViewRequest,
+        timeout: Duration,
     ) -> Option<ViewResponse> {
         let cluster = self.0.upgrade()?;
-        search_at(&cluster, node, partition, &asked, Instant::now() + patience).await.ok()
+        search_at(&cluster, node, partition, &view_request, Instant::now() + timeout).await.ok()
     }
 }
 
@@ -58,11 +58,11 @@ pub(crate) async fn search_at(
     cluster: &Cluster,
     node: u32,
     partition: PartitionId,
-    asked: &ViewRequest,
+    view_request: &ViewRequest,
     deadline: Instant,
 ) -> Result<ViewResponse, BrokerError> {
     let left = deadline.saturating_duration_since(Instant::now());
-    let request = NodeRequest::Search { partition, question: asked.encode_to_vec() };
+    let request = NodeRequest::Search { partition, question: view_request.encode_to_vec() };
     let document = encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
     let answer = cluster.manage(node, document, left).await;
     let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;

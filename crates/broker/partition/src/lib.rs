@@ -37,18 +37,21 @@ mod registry;
 mod state;
 mod transport;
 
-pub use divergence::{Comparison, Findings, Group, PinnedState, ReplicaDigest, Schedule, Verdict};
+pub use divergence::{
+    Comparison, ComparisonSchedule, ComparisonVerdict, DivergenceTracker, PinnedState,
+    ReplicaDigest, ReplicaGroup,
+};
 pub use feed::{
     Backlog, BacklogState, Epoch, FeedError, FeedParts, FeedStatus, Feeds, LostRecords, ReadError,
-    accepted, mark_restored, outage_of,
+    accepted_entries, mark_restored, outage_of,
 };
 pub use handle::{
-    AdmissionLevel, CheckpointError, Control, Inbox, Inspector, Limiter, PartStep, Request,
-    SharedStatus,
+    AdmissionLevel, CheckpointError, ClientRequest, ControlMessage, Inbox, Inspector, PartStep,
+    RequestLimiter, SharedStatus,
 };
 pub use jobs::{
-    ActivatedJobs, Announce, Announcements, CommandResult, DeliveryAck, JobHub, JobStream,
-    JobStreamSpec, JobStreamStatus, JobsAvailable, StreamListener, Workers,
+    ActivatedJobs, AnnouncementSink, Announcements, CommandResult, DeliveryAck, JobHub, JobStream,
+    JobStreamSpec, JobStreamStatus, JobsAvailable, RecentWorkers, StreamListener,
 };
 pub use processor::{
     CapturedPart, CheckpointJob, CheckpointSettings, DiskBudget, KeyPolicy, MemoryShare,
@@ -56,6 +59,6 @@ pub use processor::{
 };
 pub use registry::{CatchUp, ReplicaHandle, ReplicaRegistry};
 pub use state::{
-    Checkpoint, EngineFactory, Processed, Processing, StateChanges, Store, StoreError, StoredMeta,
+    Checkpoint, EngineFactory, Processed, StateChanges, StateMachine, Store, StoreError, StoredMeta,
 };
 pub use transport::Transport;

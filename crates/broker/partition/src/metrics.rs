@@ -114,7 +114,7 @@ impl PartitionMetrics {
         for (error_type, gauge) in &self.incidents {
             let count =
                 by_type.iter().find(|(of, _)| of == error_type).map_or(0, |(_, count)| *count);
-            gauge.set(figure(count));
+            gauge.set(metric_value(count));
         }
     }
 
@@ -170,6 +170,6 @@ pub fn seconds(us: u64) -> f64 {
 
 /// Converts a count to a metric value.
 #[expect(clippy::cast_precision_loss, reason = "figures for people")]
-pub fn figure(number: u64) -> f64 {
+pub fn metric_value(number: u64) -> f64 {
     number as f64
 }

@@ -12,8 +12,8 @@ use skep_raft::RaftReplication;
 use tokio::sync::{Notify, oneshot};
 
 use crate::feed::FeedStatus;
-use crate::handle::{Control, Inbox, Limiter, Request, SharedStatus};
-use crate::jobs::{ResultReceiver, Workers, is_authorized, warn_unauthorized};
+use crate::handle::{ClientRequest, ControlMessage, Inbox, RequestLimiter, SharedStatus};
+use crate::jobs::{RecentWorkers, ResultReceiver, is_authorized, warn_unauthorized};
 use crate::metrics::COMMANDS_REFUSED;
 use crate::state::Store;
 
@@ -24,7 +24,7 @@ pub struct ReplicaHandle {
     /// The replica's inbox.
     pub inbox: Arc<Inbox>,
     /// Backpressure for the replica's requests.
-    pub limiter: Arc<Limiter>,
+    pub limiter: Arc<RequestLimiter>,
     /// Its role, health and position.
     pub status: Arc<SharedStatus>,
     /// Its Raft replication and its store, while they are open.
@@ -41,7 +41,7 @@ pub struct ReplicaHandle {
 
 impl ReplicaHandle {
     /// Publishes its replication and its store, or withdraws them when it stops.
-    pub fn set_parts(&self, parts: Option<(Arc<RaftReplication>, Store)>) {
+    pub fn set_raft_and_store(&self, parts: Option<(Arc<RaftReplication>, Store)>) {
         *self.parts.lock() = parts;
     }
 
@@ -64,11 +64,11 @@ pub struct ReplicaRegistry {
     /// Processing is paused, also on replicas that are added. Changed under the lock of `map`.
     paused: AtomicBool,
     /// The workers that poll the partitions that this node leads.
-    pub workers: Workers,
+    pub workers: RecentWorkers,
     /// The replica of the metadata group has reached its leader since the start.
     pub has_joined_metadata_group: AtomicBool,
     /// Workers that poll without the right to get any job.
-    pub unauthorized_workers: Workers,
+    pub unauthorized_workers: RecentWorkers,
     /// Notified when a role or health changes, and when a replica is added or removed.
     changed: Arc<Notify>,
 }
@@ -83,31 +83,31 @@ const PAUSED: &str = "processing is paused on this node by an operator (resume i
 impl ReplicaRegistry {
     /// An empty registry. A jump of the clock wakes every replica.
     pub fn new(clock: Arc<dyn Clock>) -> Arc<Self> {
-        let members = Arc::new(Self {
+        let registry = Arc::new(Self {
             clock: clock.clone(),
             map: RwLock::default(),
             accepting: AtomicBool::new(true),
             paused: AtomicBool::new(false),
-            workers: Workers::default(),
+            workers: RecentWorkers::default(),
             has_joined_metadata_group: AtomicBool::new(false),
-            unauthorized_workers: Workers::default(),
+            unauthorized_workers: RecentWorkers::default(),
             changed: Arc::default(),
         });
-        let woken = Arc::downgrade(&members);
+        let woken = Arc::downgrade(&registry);
         clock.on_change(Box::new(move || {
-            if let Some(members) = woken.upgrade() {
-                members.each(|member| member.inbox.wake.notify_one());
+            if let Some(registry) = woken.upgrade() {
+                registry.each(|replica| replica.inbox.wake.notify_one());
             }
         }));
-        members
+        registry
     }
 
     /// Adds a replica that is about to start.
     pub fn add(&self, id: PartitionId) -> Arc<ReplicaHandle> {
-        let member = Arc::new(ReplicaHandle {
+        let replica = Arc::new(ReplicaHandle {
             id,
             inbox: Inbox::new(),
-            limiter: Arc::new(Limiter::new()),
+            limiter: Arc::new(RequestLimiter::new()),
             status: Arc::new(SharedStatus::new(id, self.changed.clone())),
             parts: Mutex::default(),
             digested: Mutex::default(),
@@ -116,24 +116,24 @@ impl ReplicaRegistry {
             catch_up: Mutex::default(),
         });
         let mut map = self.map.write();
-        member.status.set_paused(self.is_paused());
-        map.insert(id, member.clone());
+        replica.status.set_paused(self.is_paused());
+        map.insert(id, replica.clone());
         drop(map);
         if !self.is_accepting() {
             // The replica missed the node's stop signal, and the node waits for it to stop.
-            member.inbox.control(Control::Stop);
+            replica.inbox.control(ControlMessage::Stop);
         }
         self.changed.notify_one();
-        member
+        replica
     }
 
     /// Pauses or resumes processing on the present and future replicas.
     pub fn set_paused(&self, paused: bool) {
         let map = self.map.write();
         self.paused.store(paused, Ordering::Release);
-        for member in map.values() {
-            member.status.set_paused(paused);
-            member.inbox.wake.notify_one();
+        for replica in map.values() {
+            replica.status.set_paused(paused);
+            replica.inbox.wake.notify_one();
         }
     }
 
@@ -161,14 +161,14 @@ impl ReplicaRegistry {
 
     /// Calls `with` for each replica.
     pub fn each(&self, mut with: impl FnMut(&ReplicaHandle)) {
-        for member in self.map.read().values() {
-            with(member);
+        for replica in self.map.read().values() {
+            with(replica);
         }
     }
 
     /// Whether this node leads a partition.
     pub fn leads(&self, id: PartitionId) -> bool {
-        self.map.read().get(&id).is_some_and(|member| member.status.is_leader())
+        self.map.read().get(&id).is_some_and(|replica| replica.status.is_leader())
     }
 
     /// Resolves when a role or health has changed since the last call.
@@ -179,7 +179,7 @@ impl ReplicaRegistry {
     /// Rejects further requests, and stops every replica.
     pub fn stop(&self) {
         self.accepting.store(false, Ordering::Release);
-        self.each(|member| member.inbox.control(Control::Stop));
+        self.each(|replica| replica.inbox.control(ControlMessage::Stop));
     }
 
     /// Wakes the caller of [`Self::changed`].
@@ -201,44 +201,44 @@ impl ReplicaRegistry {
         partition: PartitionId,
         command: &mut Option<Command>,
     ) -> Result<ResultReceiver, BrokerError> {
-        let members = self.map.read();
-        let Some(member) = members.get(&partition) else {
+        let replicas = self.map.read();
+        let Some(replica) = replicas.get(&partition) else {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(refused("unavailable", BrokerError::unavailable(reason)));
         };
         if !self.is_accepting() {
             return Err(refused("unavailable", BrokerError::unavailable("the broker is stopping")));
         }
-        if let Some(reason) = member.status.death() {
+        if let Some(reason) = replica.status.death() {
             return Err(refused("unavailable", BrokerError::internal(reason)));
         }
-        if !member.status.is_leader() {
+        if !replica.status.is_leader() {
             let reason = format!("this node is not the leader of partition {partition}");
             return Err(refused("unavailable", BrokerError::unavailable(reason)));
         }
-        if member.status.is_paused() {
+        if replica.status.is_paused() {
             return Err(refused("paused", BrokerError::exhausted(PAUSED)));
         }
         let Some(taken) = command.take() else {
             return Err(BrokerError::internal("there is no command to submit"));
         };
-        if let Payload::JobBatch(JobBatchIntent::Activate, asked) = &taken.payload {
+        if let Payload::JobBatch(JobBatchIntent::Activate, request) = &taken.payload {
             if is_authorized(&taken.caller) {
-                self.workers.ask(&asked.job_type, &asked.worker);
-            } else if self.unauthorized_workers.ask(&asked.job_type, &asked.worker) {
-                warn_unauthorized(&taken.caller, &asked.job_type, &asked.worker);
+                self.workers.record_poll(&request.job_type, &request.worker);
+            } else if self.unauthorized_workers.record_poll(&request.job_type, &request.worker) {
+                warn_unauthorized(&taken.caller, &request.job_type, &request.worker);
             }
         }
         let bytes = taken.payload.encoded_len() + COMMAND_OVERHEAD_BYTES;
-        if let Err(error) = member.limiter.accept(&taken.payload, bytes) {
+        if let Err(error) = replica.limiter.accept(&taken.payload, bytes) {
             *command = Some(taken);
             return Err(refused("exhausted", error));
         }
         let (reply, receiver) = oneshot::channel();
         let accepted_us = self.clock.monotonic_us();
-        let request = Box::new(Request { command: taken, reply, bytes, accepted_us });
-        if let Err(request) = member.inbox.request(request) {
-            member.limiter.done(request.bytes, None, accepted_us);
+        let request = Box::new(ClientRequest { command: taken, reply, bytes, accepted_us });
+        if let Err(request) = replica.inbox.request(request) {
+            replica.limiter.done(request.bytes, None, accepted_us);
             *command = Some(request.command);
             let error = BrokerError::unavailable("the partition has stopped");
             return Err(refused("unavailable", error));
@@ -275,12 +275,12 @@ mod tests {
 
     #[test]
     fn a_replica_that_starts_during_a_pause_is_paused() {
-        let members = ReplicaRegistry::new(Arc::new(skep_env::SystemClock));
-        members.set_paused(true);
-        let added = members.add(1);
+        let registry = ReplicaRegistry::new(Arc::new(skep_env::SystemClock));
+        registry.set_paused(true);
+        let added = registry.add(1);
         assert!(added.status.is_paused());
-        members.set_paused(false);
-        assert!(!added.status.is_paused() && !members.add(2).status.is_paused());
+        registry.set_paused(false);
+        assert!(!added.status.is_paused() && !registry.add(2).status.is_paused());
     }
 
     #[test]

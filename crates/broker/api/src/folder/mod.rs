@@ -16,7 +16,7 @@ pub use identity::{Identity, IdentityError};
 pub use stored_node::StoredNodeIdentity;
 
 /// The file with the newest known cluster configuration.
-pub const KNOWN_NAME: &str = "cluster.json";
+pub const CLUSTER_CONFIG_FILE: &str = "cluster.json";
 
 /// Decodes a stored cluster configuration.
 ///
@@ -31,7 +31,9 @@ pub fn decode_config(bytes: &[u8]) -> io::Result<ClusterConfig> {
 /// # Errors
 /// When the disk fails, or this release cannot read the configuration.
 pub fn stored_config(disk: &dyn Disk, folder: &Path) -> io::Result<Option<ClusterConfig>> {
-    read_file(disk, &folder.join(KNOWN_NAME))?.map(|bytes| decode_config(&bytes)).transpose()
+    read_file(disk, &folder.join(CLUSTER_CONFIG_FILE))?
+        .map(|bytes| decode_config(&bytes))
+        .transpose()
 }
 
 /// The folder of the `MetadataStore`, inside the data folder.

@@ -16,7 +16,7 @@ pub(crate) fn prune(
     store: &dyn BackupStore,
     owner: &Owner,
     partition_count: usize,
-    asker: &Requester,
+    requester: &Requester,
 ) -> io::Result<()> {
     let archive = Archive::of(store, owner)?;
     // Files are listed before backups: a backup that starts in between needs none of them.
@@ -30,7 +30,7 @@ pub(crate) fn prune(
         }
         logs.push((partition, segments));
     }
-    let mut backups = read(store, None, asker)?;
+    let mut backups = read(store, None, requester)?;
     backups.retain(|it| it.is_base && owner.owns(it.cluster_id.as_deref(), it.lineage));
     let is_gone = |base: BackupId| backups.iter().all(|it| it.backup_id != base);
     let points = points.iter().filter(|it| PointName::parse(it).is_some_and(|it| is_gone(it.base)));

@@ -82,12 +82,12 @@ impl Catalog {
     pub(crate) fn refresh(
         &mut self,
         store: &dyn BackupStore,
-        asker: &Requester,
+        requester: &Requester,
     ) -> Result<(), BackupError> {
         let is_same =
             |(old, new): (&Owner, &Owner)| new.owns(Some(&old.cluster_id), Some(old.lineage));
-        if !self.owner.as_ref().zip(asker.owner.as_ref()).is_some_and(is_same) {
-            *self = Self { owner: asker.owner.clone(), ..Self::default() };
+        if !self.owner.as_ref().zip(requester.owner.as_ref()).is_some_and(is_same) {
+            *self = Self { owner: requester.owner.clone(), ..Self::default() };
         }
         // Evict running backups first: if the store fails now, the scheduler must not wait for them forever.
         self.known.retain(|_, it| it.0.state != BackupState::InProgress);
@@ -107,9 +107,9 @@ impl Catalog {
             }
         });
         let statuses = if ids.len() > limits::BACKUP_SINGLE_READS_MAX {
-            list(store, asker)?
+            list(store, requester)?
         } else {
-            let read = ids.iter().map(|id| get(store, *id, asker));
+            let read = ids.iter().map(|id| get(store, *id, requester));
             let read = read.filter(|it| !matches!(it, Err(BackupError::NotFound { .. })));
             read.collect::<Result<_, _>>()?
         };

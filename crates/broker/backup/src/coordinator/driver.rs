@@ -77,7 +77,7 @@ impl DriverSettings {
 /// Takes one backup at a time.
 pub struct Driver {
     settings: Arc<DriverSettings>,
-    asks: mpsc::Receiver<DriverRequest>,
+    requests: mpsc::Receiver<DriverRequest>,
     running: Option<RunningBackup>,
     failures: Failures,
     catalog: Catalog,
@@ -87,10 +87,10 @@ pub struct Driver {
 
 impl Driver {
     /// A driver that serves these requests.
-    pub fn new(settings: Arc<DriverSettings>, asks: mpsc::Receiver<DriverRequest>) -> Self {
+    pub fn new(settings: Arc<DriverSettings>, requests: mpsc::Receiver<DriverRequest>) -> Self {
         Self {
             settings,
-            asks,
+            requests,
             running: None,
             failures: Failures::default(),
             catalog: Catalog::default(),
@@ -101,11 +101,11 @@ impl Driver {
     /// Runs until the sender of `alive` is dropped, when the node stops.
     pub async fn run(mut self, mut alive: oneshot::Receiver<()>) {
         let poll_ms = self.settings.poll_ms();
-        let mut looks = tokio::time::interval(Duration::from_millis(poll_ms));
+        let mut polls = tokio::time::interval(Duration::from_millis(poll_ms));
         let mut refreshes = tokio::time::interval(limits::BACKUP_REFRESH_INTERVAL);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
-            let ask = match self.running.as_mut() {
+            let request = match self.running.as_mut() {
                 None => tokio::select! {
                     biased;
                     _ = &mut alive => return,
@@ -117,24 +117,24 @@ impl Driver {
                         }
                         continue;
                     }
-                    ask = self.asks.recv() => ask,
+                    request = self.requests.recv() => request,
                 },
                 Some(running) => tokio::select! {
                     biased;
                     _ = &mut alive => return,
                     // Polling has priority, so that requests cannot starve the backup.
-                    _ = looks.tick() => {
+                    _ = polls.tick() => {
                         self.advance().await;
                         // Otherwise a slow store would leave no time for requests.
-                        looks.reset();
+                        polls.reset();
                         continue;
                     }
-                    () = running.heard() => continue,
-                    ask = self.asks.recv() => ask,
+                    () = running.receive() => continue,
+                    request = self.requests.recv() => request,
                 },
             };
-            match ask {
-                Some(ask) => self.answer(ask).await,
+            match request {
+                Some(request) => self.handle(request).await,
                 None => return,
             }
         }
@@ -147,7 +147,7 @@ impl Driver {
     async fn advance(&mut self) {
         let Some(mut running) = self.running.take() else { return };
         match running.advance(&self.settings) {
-            Progress::Going => self.running = Some(running),
+            Progress::Running => self.running = Some(running),
             Progress::Completed(manifest) => self.complete(*manifest),
             Progress::Failed(reason) => self.fail_started(running.failed(reason)),
             Progress::NeedsFull(reason) => {
@@ -166,7 +166,7 @@ impl Driver {
             "the backup is complete"
         );
         if manifest.is_base
-            && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.asker())
+            && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.requester())
         {
             tracing::warn!(%error, "cannot delete the archived log before the oldest backup");
         }
@@ -195,11 +195,11 @@ impl Driver {
 
     /// Updates the catalog and the metrics from the store.
     fn refresh(&mut self) -> Result<(), BackupError> {
-        let (asker, store) = (self.asker(), &*self.settings.store);
-        let mut refreshed = self.catalog.refresh(store, &asker);
+        let (requester, store) = (self.requester(), &*self.settings.store);
+        let mut refreshed = self.catalog.refresh(store, &requester);
         if refreshed.is_ok() && self.failures.statuses().next().is_some() {
             self.failures.flush(store);
-            refreshed = self.catalog.refresh(store, &asker);
+            refreshed = self.catalog.refresh(store, &requester);
         }
         match (&refreshed, self.is_store_down) {
             (Err(error), false) => tracing::warn!(%error, "cannot list the backups"),
@@ -211,9 +211,9 @@ impl Driver {
         refreshed
     }
 
-    async fn answer(&mut self, ask: DriverRequest) {
+    async fn handle(&mut self, request: DriverRequest) {
         // A failed send only means that the caller is gone.
-        match ask {
+        match request {
             DriverRequest::Take(order, reply) => drop(reply.send(self.take(order).await)),
             DriverRequest::List(reply) => drop(reply.send(self.list())),
             DriverRequest::Ranges(reply) => {
@@ -405,7 +405,7 @@ impl Driver {
         self.start_full(id, request, cluster).await
     }
 
-    fn asker(&self) -> Requester {
+    fn requester(&self) -> Requester {
         Requester {
             owner: self.settings.cluster.facts().map(|it| it.owner),
             node_id: Some(self.settings.node_id),
@@ -416,14 +416,15 @@ impl Driver {
     }
 
     fn list(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
-        let mut statuses = status::list(&*self.settings.store, &self.asker()).map_err(|error| {
-            match (error, self.failures.statuses().next_back()) {
-                (BackupError::Store { reason }, Some(failed)) => BackupError::Store {
-                    reason: format!("{reason}. Backup {} is FAILED", failed.backup_id),
-                },
-                (error, _) => error,
-            }
-        })?;
+        let mut statuses =
+            status::list(&*self.settings.store, &self.requester()).map_err(|error| {
+                match (error, self.failures.statuses().next_back()) {
+                    (BackupError::Store { reason }, Some(failed)) => BackupError::Store {
+                        reason: format!("{reason}. Backup {} is FAILED", failed.backup_id),
+                    },
+                    (error, _) => error,
+                }
+            })?;
         self.failures.merge_into(&mut statuses);
         self.failures.flush(&*self.settings.store);
         statuses.iter().for_each(|status| self.catalog.note(status));
@@ -456,7 +457,7 @@ impl Driver {
                 return Ok(failure.status.clone());
             }
         }
-        let stored = status::get(store, id, &self.asker())?;
+        let stored = status::get(store, id, &self.requester())?;
         Ok(match self.failures.get(id) {
             Some(failure) if !supersedes(&stored) => failure.status.clone(),
             _ => stored,
@@ -464,7 +465,7 @@ impl Driver {
     }
 
     fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
-        match offline::delete(&*self.settings.store, id, &self.asker()) {
+        match offline::delete(&*self.settings.store, id, &self.requester()) {
             Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
             other => other?,
         }

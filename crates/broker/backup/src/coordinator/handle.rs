@@ -36,20 +36,23 @@ pub enum DriverRequest {
 /// The handle to a node's backup driver.
 #[derive(Clone, Debug)]
 pub struct Backups {
-    asks: mpsc::Sender<DriverRequest>,
+    requests: mpsc::Sender<DriverRequest>,
 }
 
 impl Backups {
     /// The handle, and the receiver to pass to the driver.
     pub fn new() -> (Self, mpsc::Receiver<DriverRequest>) {
-        let (asks, receiver) = mpsc::channel(limits::BACKUP_ASKS_MAX);
-        (Self { asks }, receiver)
+        let (requests, receiver) = mpsc::channel(limits::BACKUP_ASKS_MAX);
+        (Self { requests }, receiver)
     }
 
-    async fn ask<T>(&self, ask: impl FnOnce(Reply<T>) -> DriverRequest) -> Result<T, BackupError> {
+    async fn call<T>(
+        &self,
+        call: impl FnOnce(Reply<T>) -> DriverRequest,
+    ) -> Result<T, BackupError> {
         let (reply, answer) = oneshot::channel();
         let stopping = || BackupError::Unavailable { reason: "the broker is stopping".to_owned() };
-        self.asks.send(ask(reply)).await.map_err(|_| stopping())?;
+        self.requests.send(call(reply)).await.map_err(|_| stopping())?;
         answer.await.map_err(|_| stopping())?
     }
 
@@ -62,7 +65,7 @@ impl Backups {
     /// FAILED.
     pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
         let order = TakeRequest { id, is_automatic: false, is_full: false };
-        self.ask(|reply| DriverRequest::Take(order, reply)).await.map(drop)
+        self.call(|reply| DriverRequest::Take(order, reply)).await.map(drop)
     }
 
     /// Like [`Backups::take`], with the first usable id from `lowest` on, or from the current epoch millisecond if that
@@ -72,13 +75,13 @@ impl Backups {
     /// As [`Backups::take`], but never because of the id.
     pub async fn take_next(&self, lowest: BackupId) -> Result<BackupId, BackupError> {
         let order = TakeRequest { id: lowest, is_automatic: true, is_full: false };
-        self.ask(|reply| DriverRequest::Take(order, reply)).await
+        self.call(|reply| DriverRequest::Take(order, reply)).await
     }
 
     /// Like [`Backups::take_next`], but never incremental.
     pub(crate) async fn take_full(&self) -> Result<BackupId, BackupError> {
         let order = TakeRequest { id: 0, is_automatic: true, is_full: true };
-        self.ask(|reply| DriverRequest::Take(order, reply)).await
+        self.call(|reply| DriverRequest::Take(order, reply)).await
     }
 
     /// The times to which each lineage in the store can be restored.
@@ -86,7 +89,7 @@ impl Backups {
     /// # Errors
     /// When the store cannot be read.
     pub async fn ranges(&self) -> Result<Vec<RestoreRange>, BackupError> {
-        self.ask(DriverRequest::Ranges).await
+        self.call(DriverRequest::Ranges).await
     }
 
     /// All backups in the store, ascending.
@@ -94,12 +97,12 @@ impl Backups {
     /// # Errors
     /// When the store cannot be read.
     pub async fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
-        self.ask(DriverRequest::List).await
+        self.call(DriverRequest::List).await
     }
 
     /// The outcomes of this cluster's backups, oldest first; the last known ones if the store cannot be read.
     pub(crate) async fn summaries(&self) -> Result<Vec<Summary>, BackupError> {
-        self.ask(DriverRequest::Summaries).await
+        self.call(DriverRequest::Summaries).await
     }
 
     /// The status of a backup.
@@ -107,7 +110,7 @@ impl Backups {
     /// # Errors
     /// Not found; or the store cannot be read.
     pub async fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        self.ask(|reply| DriverRequest::Get(id, reply)).await
+        self.call(|reply| DriverRequest::Get(id, reply)).await
     }
 
     /// Deletes a backup.
@@ -115,6 +118,6 @@ impl Backups {
     /// # Errors
     /// Not found; conflict while it is in progress or another backup is based on it; or the store cannot be written.
     pub async fn delete(&self, id: BackupId) -> Result<(), BackupError> {
-        self.ask(|reply| DriverRequest::Delete(id, reply)).await
+        self.call(|reply| DriverRequest::Delete(id, reply)).await
     }
 }

@@ -27,7 +27,7 @@ use crate::status::{part_of, unfinished};
 
 /// The result of one step of a backup.
 pub(crate) enum Progress {
-    Going,
+    Running,
     Completed(Box<Manifest>),
     /// It cannot be incremental, for this reason.
     NeedsFull(String),
@@ -38,10 +38,10 @@ pub(crate) enum Progress {
 struct PartProgress {
     part: Option<Part>,
     /// When its checkpoint was last requested, in monotonic microseconds.
-    asked_us: Option<u64>,
+    requested_us: Option<u64>,
     waiting: bool,
     /// When its leader last responded, in monotonic microseconds.
-    answered_us: u64,
+    responded_us: u64,
     problem: String,
 }
 
@@ -74,8 +74,8 @@ pub(crate) struct RunningBackup {
     request: BackupRequest,
     cluster: ClusterFacts,
     partitions: BTreeMap<PartitionId, PartProgress>,
-    answers: FuturesUnordered<BoxFuture<'static, CheckpointResponse>>,
-    heard: Vec<CheckpointResponse>,
+    responses: FuturesUnordered<BoxFuture<'static, CheckpointResponse>>,
+    received: Vec<CheckpointResponse>,
     archive: Archive,
     /// The outcome of an incremental backup's thread.
     increment: Option<Box<Incremented>>,
@@ -97,7 +97,7 @@ impl RunningBackup {
         settings: &DriverSettings,
     ) -> Self {
         let mut running = Self::new(id, request, cluster, settings);
-        running.ask(settings, running.started_us);
+        running.request_checkpoints(settings, running.started_us);
         running
     }
 
@@ -112,7 +112,7 @@ impl RunningBackup {
         let built = start_increment(settings, cluster.clone(), previous);
         let running = Self::new(id, request, cluster, settings);
         running
-            .answers
+            .responses
             .push(Box::pin(async move { CheckpointResponse::Incremented(Box::new(built.await)) }));
         running
     }
@@ -124,21 +124,21 @@ impl RunningBackup {
         settings: &DriverSettings,
     ) -> Self {
         let now_us = settings.clock.monotonic_us();
-        let asked = |partition| PartProgress {
+        let progress = |partition| PartProgress {
             part: None,
-            asked_us: (partition == 1).then_some(now_us),
+            requested_us: (partition == 1).then_some(now_us),
             waiting: false,
-            answered_us: now_us,
+            responded_us: now_us,
             problem: "no response yet".to_owned(),
         };
-        let partitions = (1..=cluster.partition_count).map(|it| (it, asked(it))).collect();
+        let partitions = (1..=cluster.partition_count).map(|it| (it, progress(it))).collect();
         Self {
             id,
             request,
             cluster,
             partitions,
-            answers: FuturesUnordered::new(),
-            heard: Vec::new(),
+            responses: FuturesUnordered::new(),
+            received: Vec::new(),
             archive: settings.documents.clone().map_or(Archive::Done(Ok(None)), Archive::Due),
             increment: None,
             reported: Vec::new(),
@@ -177,14 +177,14 @@ impl RunningBackup {
 
     /// Its status as of the last step.
     pub(crate) fn status(&self, state: BackupState) -> BackupStatus {
-        let parts = self.partitions.values().map(|asked| asked.part.clone().map(Ok));
+        let parts = self.partitions.values().map(|progress| progress.part.clone().map(Ok));
         BackupStatus { is_own: Some(true), ..unfinished(self.id, &self.request, state, parts) }
     }
 
     /// Waits for the next response, and buffers it for [`RunningBackup::advance`].
-    pub(crate) async fn heard(&mut self) {
-        match self.answers.next().await {
-            Some(answer) => self.heard.push(answer),
+    pub(crate) async fn receive(&mut self) {
+        match self.responses.next().await {
+            Some(answer) => self.received.push(answer),
             None => std::future::pending().await,
         }
     }
@@ -193,7 +193,7 @@ impl RunningBackup {
     pub(crate) fn advance(&mut self, settings: &DriverSettings) -> Progress {
         let now_us = settings.clock.monotonic_us();
         let progress = self.try_advance(settings, now_us);
-        if matches!(progress, Ok(Progress::Going) | Err(_))
+        if matches!(progress, Ok(Progress::Running) | Err(_))
             && !self.is_incremental()
             && let Some(reason) = self.reported_failure(settings, now_us)
         {
@@ -209,7 +209,7 @@ impl RunningBackup {
                 let is_denied =
                     RemoteError::caused(&error) && error.kind() == io::ErrorKind::PermissionDenied;
                 if !is_denied && now_us.saturating_sub(since_us) < limits::BACKUP_SILENCE_US_MAX {
-                    return Progress::Going;
+                    return Progress::Running;
                 }
                 Progress::Failed(format!("the backup store cannot be used: {error}"))
             }
@@ -222,7 +222,7 @@ impl RunningBackup {
         if self.reported_us.take_if(|at_us| now_us.saturating_sub(*at_us) >= interval_us).is_some()
         {
             let failures = (settings.part_failures)(self.checkpoint());
-            self.answers
+            self.responses
                 .push(Box::pin(async move { CheckpointResponse::Failures(failures.await) }));
         }
         let is_open =
@@ -234,7 +234,7 @@ impl RunningBackup {
     /// Fails when the store cannot be used, which may be transient.
     fn try_advance(&mut self, settings: &DriverSettings, now_us: u64) -> io::Result<Progress> {
         let store = &*settings.store;
-        let overtaken = self.take_answers(settings, now_us);
+        let overtaken = self.handle_responses(settings, now_us);
         let listing = store.listing(Some(self.id))?;
         if let Some(reason) = self.lost_claim(store, &*listing)? {
             return Ok(Progress::Failed(reason.to_owned()));
@@ -242,19 +242,19 @@ impl RunningBackup {
         if self.is_incremental() {
             return self.advance_increment(settings, now_us);
         }
-        for (partition, asked) in &mut self.partitions {
-            if asked.part.is_some() {
+        for (partition, progress) in &mut self.partitions {
+            if progress.part.is_some() {
                 continue;
             }
             match part_of(&*listing, self.id, *partition)? {
-                Some(Ok(part)) => asked.part = Some(part),
+                Some(Ok(part)) => progress.part = Some(part),
                 Some(Err(failure)) => {
                     return Ok(Progress::Failed(format!("partition {partition}: {failure}")));
                 }
                 None => {}
             }
         }
-        if self.partitions.values().all(|asked| asked.part.is_some()) {
+        if self.partitions.values().all(|progress| progress.part.is_some()) {
             if let Some(progress) = self.complete(settings)? {
                 return Ok(progress);
             }
@@ -262,12 +262,12 @@ impl RunningBackup {
             let reason = "a later backup has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
-        if let Some(reason) = self.is_hopeless(&*settings.store, now_us) {
+        if let Some(reason) = self.timeout_or_silence(&*settings.store, now_us) {
             return Ok(Progress::Failed(reason));
         }
-        self.ask(settings, now_us);
+        self.request_checkpoints(settings, now_us);
         self.renew(store, settings.clock.now_ms(), now_us)?;
-        Ok(Progress::Going)
+        Ok(Progress::Running)
     }
 
     fn advance_increment(
@@ -281,7 +281,7 @@ impl RunningBackup {
             Some(Err(reason)) => return Ok(Progress::NeedsFull(reason.clone())),
             None => {
                 self.renew(store, settings.clock.now_ms(), now_us)?;
-                return Ok(self.timeout(store, now_us).map_or(Progress::Going, Progress::Failed));
+                return Ok(self.timeout(store, now_us).map_or(Progress::Running, Progress::Failed));
             }
         };
         let manifest = Manifest {
@@ -303,7 +303,7 @@ impl RunningBackup {
         let documents = match &self.archive {
             Archive::Due(documents) => {
                 let archived = documents::archive(settings, documents.clone(), self.id);
-                self.answers
+                self.responses
                     .push(Box::pin(async move { CheckpointResponse::Archived(archived.await) }));
                 self.archive = Archive::Writing;
                 return Ok(None);
@@ -358,11 +358,11 @@ impl RunningBackup {
 
     /// Handles the buffered responses. Returns whether a partition without a part is already at the checkpoint of a
     /// later backup. A later marker does not count: the leader then reports whether it is still writing.
-    fn take_answers(&mut self, settings: &DriverSettings, now_us: u64) -> bool {
+    fn handle_responses(&mut self, settings: &DriverSettings, now_us: u64) -> bool {
         let (checkpoint, has_markers) = (self.checkpoint(), settings.has_markers(&self.cluster));
         let is_later = |last: u64| is_after(last, checkpoint) && !(has_markers && is_marker(last));
         let mut refused = false;
-        for answer in self.heard.drain(..) {
+        for answer in self.received.drain(..) {
             let (partition, answer) = match answer {
                 CheckpointResponse::Checkpoint(partition, answer) => (partition, answer),
                 CheckpointResponse::Archived(archived) => {
@@ -378,15 +378,15 @@ impl RunningBackup {
                     continue;
                 }
             };
-            let Some(asked) = self.partitions.get_mut(&partition) else { continue };
-            asked.waiting = false;
+            let Some(progress) = self.partitions.get_mut(&partition) else { continue };
+            progress.waiting = false;
             match answer {
                 Ok(response) => {
-                    asked.answered_us = now_us;
+                    progress.responded_us = now_us;
                     refused |=
-                        asked.part.is_none() && last_checkpoint(&response).is_some_and(is_later);
+                        progress.part.is_none() && last_checkpoint(&response).is_some_and(is_later);
                 }
-                Err(error) => asked.problem = error.to_string(),
+                Err(error) => progress.problem = error.to_string(),
             }
         }
         refused
@@ -399,38 +399,39 @@ impl RunningBackup {
             .then(|| format!("timed out after {} s", timeout_us / 1_000_000))
     }
 
-    fn is_hopeless(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+    fn timeout_or_silence(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
         if let Some(reason) = self.timeout(store, now_us) {
             return Some(reason);
         }
-        let silent = |asked: &&PartProgress| {
-            asked.part.is_none()
-                && now_us.saturating_sub(asked.answered_us) > limits::BACKUP_SILENCE_US_MAX
+        let silent = |progress: &&PartProgress| {
+            progress.part.is_none()
+                && now_us.saturating_sub(progress.responded_us) > limits::BACKUP_SILENCE_US_MAX
         };
-        let (partition, asked) = self.partitions.iter().find(|(_, asked)| silent(asked))?;
+        let (partition, progress) =
+            self.partitions.iter().find(|(_, progress)| silent(progress))?;
         Some(format!(
             "partition {partition} has not responded for {} s: {}",
             limits::BACKUP_SILENCE_US_MAX / 1_000_000,
-            asked.problem
+            progress.problem
         ))
     }
 
     /// Requests the checkpoint again from each partition without a part, because a new leader does not know of the
     /// backup.
-    fn ask(&mut self, settings: &DriverSettings, now_us: u64) {
+    fn request_checkpoints(&mut self, settings: &DriverSettings, now_us: u64) {
         let checkpoint = self.checkpoint();
-        for (partition, asked) in &mut self.partitions {
-            let recent = asked.asked_us.is_some_and(|at_us| {
+        for (partition, progress) in &mut self.partitions {
+            let recent = progress.requested_us.is_some_and(|at_us| {
                 now_us.saturating_sub(at_us) < skep_env::knob!(limits::BACKUP_ASK_AGAIN_US)
             });
-            if asked.part.is_some() || asked.waiting || recent {
+            if progress.part.is_some() || progress.waiting || recent {
                 continue;
             }
-            asked.waiting = true;
-            asked.asked_us = Some(now_us);
+            progress.waiting = true;
+            progress.requested_us = Some(now_us);
             let partition = *partition;
             let answer = (settings.submit)(partition, create_command(checkpoint));
-            self.answers.push(Box::pin(async move {
+            self.responses.push(Box::pin(async move {
                 CheckpointResponse::Checkpoint(partition, answer.await)
             }));
         }

@@ -64,7 +64,7 @@ enum PeriodAction {
 }
 
 /// Decides whether a period still needs a backup. `backups` are the cluster's own, oldest first.
-fn need(period: &Period, backups: &[Summary], now_ms: i64) -> PeriodAction {
+fn period_action(period: &Period, backups: &[Summary], now_ms: i64) -> PeriodAction {
     // Ignore backups that a wrong clock has dated ahead: they precede one from before the period, or are still in the
     // future.
     let is_earlier = |it: &Summary| it.created_at_ms.is_some_and(|at| at < period.start);
@@ -121,7 +121,7 @@ impl Scheduler {
                 progress = Progress { now_ms, ..Progress::default() };
             }
             if let Some(schedule) = &self.schedule {
-                self.follow(schedule, &mut progress).await;
+                self.run_schedule(schedule, &mut progress).await;
             }
             if let Some(retention) = &self.retention
                 && self.clock.now_ms() >= progress.next_cleanup_ms
@@ -136,7 +136,7 @@ impl Scheduler {
         }
     }
 
-    async fn follow(&self, schedule: &Schedule, progress: &mut Progress) {
+    async fn run_schedule(&self, schedule: &Schedule, progress: &mut Progress) {
         let now_ms = self.clock.now_ms();
         if !progress.period.contains(&now_ms) {
             (progress.period, progress.next_check_ms) = (schedule.period(now_ms), now_ms);
@@ -145,7 +145,7 @@ impl Scheduler {
             return;
         }
         let Ok(backups) = self.backups.summaries().await else { return };
-        progress.next_check_ms = match need(&progress.period, &backups, now_ms) {
+        progress.next_check_ms = match period_action(&progress.period, &backups, now_ms) {
             PeriodAction::Nothing => {
                 progress.next_cleanup_ms = now_ms;
                 progress.period.end
@@ -205,7 +205,7 @@ mod tests {
             crate::coordinator::catalog::tests::summary(id, *state, DAY_MS + at_s * 1_000)
         };
         let backups: Vec<_> = (1..).zip(backups).map(summary).collect();
-        match need(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
+        match period_action(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
             PeriodAction::WaitUntil(at_ms) => PeriodAction::WaitUntil((at_ms - DAY_MS) / 1_000),
             other => other,
         }

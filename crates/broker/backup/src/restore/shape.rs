@@ -11,7 +11,7 @@ use crate::restore::RestoreSettings;
 /// The topology of the restored cluster.
 pub(super) enum Shape {
     /// A standalone broker.
-    Alone,
+    Standalone,
     /// A cluster, with the first version of its configuration.
     Cluster(Box<ClusterConfig>),
 }
@@ -20,7 +20,7 @@ impl Shape {
     /// The members of a partition.
     pub(super) fn members(&self, node_id: u32, partition: PartitionId) -> BTreeSet<u64> {
         match self {
-            Self::Alone => BTreeSet::from([u64::from(node_id)]),
+            Self::Standalone => BTreeSet::from([u64::from(node_id)]),
             Self::Cluster(config) => {
                 config.members(partition).iter().map(|member| u64::from(member.node)).collect()
             }
@@ -29,7 +29,7 @@ impl Shape {
 
     pub(super) fn replication_factor(&self) -> u32 {
         match self {
-            Self::Alone => 1,
+            Self::Standalone => 1,
             Self::Cluster(config) => config.replication_factor,
         }
     }
@@ -59,7 +59,7 @@ pub(super) fn shape_of(
     }
     let replication_factor = settings.replication_factor;
     if settings.brokers.is_empty() {
-        return alone(manifest, settings);
+        return standalone(manifest, settings);
     }
     if !settings.brokers.contains_key(&settings.node_id) {
         return refuse(format!(
@@ -78,7 +78,7 @@ pub(super) fn shape_of(
     Ok(Shape::Cluster(Box::new(ClusterConfig { message_partitions, ..config })))
 }
 
-fn alone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {
+fn standalone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {
     let refuse = |reason: String| Err(BackupError::Target { reason });
     let name = settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id);
     if name != CLUSTER_ID_DEFAULT && !settings.rename_cluster {
@@ -100,5 +100,5 @@ fn alone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, Backu
             manifest.backup_id
         ));
     }
-    Ok(Shape::Alone)
+    Ok(Shape::Standalone)
 }

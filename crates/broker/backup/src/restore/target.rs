@@ -89,7 +89,7 @@ impl Target<'_> {
     /// The cluster id and node id of the restored folder.
     fn identity(&self) -> Identity {
         let cluster_id = match &self.shape {
-            Shape::Alone => CLUSTER_ID_DEFAULT.to_owned(),
+            Shape::Standalone => CLUSTER_ID_DEFAULT.to_owned(),
             Shape::Cluster(config) => config.cluster_id.clone(),
         };
         Identity { cluster_id, node_id: self.settings.node_id }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use skep_broker_api::{BackupError, BackupId, BackupStore, Part};
 use skep_engine::{Engine, Settings};
 use skep_feed::{Entry, Place};
-use skep_partition::{Store, accepted};
+use skep_partition::{Store, accepted_entries};
 use skep_protocol::{
     Caller, CheckpointIntent, CheckpointRecord, EntryId, FeatureLevel, NO_KEY, PartitionId,
     Payload, Record, RecordType, codec,
@@ -43,7 +43,7 @@ fn walk(
     mut visit: impl FnMut(&Entry) -> io::Result<()>,
 ) -> io::Result<()> {
     loop {
-        let entries = accepted(place, log.read(place.next)?).map_err(io::Error::other)?;
+        let entries = accepted_entries(place, log.read(place.next)?).map_err(io::Error::other)?;
         let Some(last) = entries.last() else { return Ok(()) };
         place = last.end();
         entries.iter().try_for_each(&mut visit)?;

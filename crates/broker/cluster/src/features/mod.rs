@@ -19,7 +19,7 @@ pub use status::{ConnectedNode, upgrade_status};
 
 /// The feature levels that a node announces in its handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Levels {
+pub struct FeatureLevels {
     /// The highest level that its release supports.
     pub supported: FeatureLevel,
     /// The highest level that its settings let the cluster rise to.
@@ -28,7 +28,7 @@ pub struct Levels {
     pub(crate) current: Option<FeatureLevel>,
 }
 
-impl Levels {
+impl FeatureLevels {
     /// The levels of a release that predates feature levels.
     pub(crate) const LEGACY: Self = Self {
         supported: FeatureLevel::V1,
@@ -104,8 +104,12 @@ impl Features {
     }
 
     /// What this node announces in its handshake.
-    pub fn levels(&self) -> Levels {
-        Levels { supported: FeatureLevel::LATEST, allowed: self.allowed, current: self.current() }
+    pub fn levels(&self) -> FeatureLevels {
+        FeatureLevels {
+            supported: FeatureLevel::LATEST,
+            allowed: self.allowed,
+            current: self.current(),
+        }
     }
 
     /// Raises the level by this node's decision. It takes effect only once it is durable.

@@ -3,7 +3,7 @@
 use skep_broker_api::{NodeName, NodeVersion, UpgradeStatus};
 use skep_protocol::FeatureLevel;
 
-use crate::features::Levels;
+use crate::features::FeatureLevels;
 
 /// A connected node.
 #[derive(Clone, Debug)]
@@ -13,7 +13,7 @@ pub struct ConnectedNode {
     /// Its version.
     pub version: String,
     /// The feature levels that it supports and uses.
-    pub levels: Levels,
+    pub levels: FeatureLevels,
     /// Whether all its assigned replicas run and are healthy.
     pub is_healthy: bool,
 }
@@ -58,7 +58,11 @@ fn obstacle(next: FeatureLevel, name: NodeName, node: Option<&ConnectedNode>) ->
 mod tests {
     use super::*;
 
-    fn waiting_for(level: FeatureLevel, name: NodeName, node: Option<(Levels, bool)>) -> String {
+    fn waiting_for(
+        level: FeatureLevel,
+        name: NodeName,
+        node: Option<(FeatureLevels, bool)>,
+    ) -> String {
         let node = node.map(|(levels, is_healthy)| ConnectedNode {
             address: "host:1".to_owned(),
             version: "1".to_owned(),
@@ -71,14 +75,16 @@ mod tests {
     #[test]
     fn the_level_waits_for_every_node_that_is_down_old_held_or_unhealthy() {
         let (v1, v2, broker) = (FeatureLevel::V1, FeatureLevel::V2, NodeName::Broker(2));
-        let upgraded = Levels { supported: v2, allowed: v2, current: Some(v1) };
-        let held = Levels { allowed: v1, ..upgraded };
+        let upgraded = FeatureLevels { supported: v2, allowed: v2, current: Some(v1) };
+        let held = FeatureLevels { allowed: v1, ..upgraded };
         assert_eq!(waiting_for(v1, broker, Some((upgraded, true))), "");
         assert!(waiting_for(v1, broker, None).contains("node 2 is not connected"));
         assert!(waiting_for(v1, broker, Some((held, true))).contains("--max-feature-level 1"));
         assert!(waiting_for(v1, broker, Some((upgraded, false))).contains("not healthy"));
         for name in [broker, NodeName::Gateway(7)] {
-            assert!(waiting_for(v1, name, Some((Levels::LEGACY, true))).contains("upgrade it"));
+            assert!(
+                waiting_for(v1, name, Some((FeatureLevels::LEGACY, true))).contains("upgrade it")
+            );
         }
         assert_eq!(waiting_for(FeatureLevel::LATEST, broker, None), "");
     }

@@ -54,7 +54,7 @@ pub(crate) fn judge((node, mine): (u32, &Claim), (peer, theirs): (u32, &Claim)) 
             } else if own.rank() > other.rank() && (is_their_next || are_twins) {
                 FencingDecision::Wait
             } else {
-                between_strangers(own, peer, other)
+                judge_unrelated(own, peer, other)
             }
         }
     }
@@ -66,7 +66,7 @@ fn are_twins(own: &Incarnation, other: &Incarnation) -> bool {
         && own.founders.iter().any(|(node, folder)| other.founders.get(node) == Some(folder))
 }
 
-fn between_strangers(own: &Incarnation, peer: u32, other: &Incarnation) -> FencingDecision {
+fn judge_unrelated(own: &Incarnation, peer: u32, other: &Incarnation) -> FencingDecision {
     let facts = format!("node {peer} belongs to {other}, and this node to {own}");
     let supersedes = |newer: &Incarnation, older: &Incarnation| {
         if newer.lineage.id == older.lineage.id {

@@ -11,7 +11,8 @@ use skep_protocol::PartitionId;
 
 use crate::limits::LEARNER_LAG_MAX;
 use crate::metadata::host::{
-    GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart, follow,
+    GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart,
+    reconcile_replicas,
 };
 
 #[derive(Clone, Debug, Default)]
@@ -124,7 +125,7 @@ impl FakeCluster {
         };
         for node in nodes {
             if !self.goes_wrong() {
-                let _ = follow(config, node, &FakeNode(self, node, config)).await;
+                let _ = reconcile_replicas(config, node, &FakeNode(self, node, config)).await;
             }
         }
     }

@@ -134,7 +134,7 @@ struct MetadataReplica<R> {
     /// The version of the last applied configuration.
     applied_version: u64,
     /// The reply channels of this term's uncommitted proposals, in log order.
-    undecided: VecDeque<oneshot::Sender<Result<(), ProposeError>>>,
+    uncommitted: VecDeque<oneshot::Sender<Result<(), ProposeError>>>,
 }
 
 /// The replica's ends of the channels of a [`MetadataGroup`].
@@ -192,10 +192,10 @@ impl MetadataGroup {
     /// When the thread cannot be spawned.
     pub fn start(settings: MetadataSettings) -> std::io::Result<(Self, Dedicated)> {
         let tasks = settings.tasks.clone();
-        let (group, ends) = handle(settings.known.clone());
+        let (group, channels) = handle(settings.known.clone());
         let body: MakeBody = Box::new(move || {
             Box::pin(async move {
-                if let Err(ended) = open_and_run(settings, ends).await {
+                if let Err(ended) = open_and_run(settings, channels).await {
                     let reason = ended.to_string();
                     tracing::error!(
                         reason,
@@ -211,7 +211,7 @@ impl MetadataGroup {
 
 async fn open_and_run(
     settings: MetadataSettings,
-    ends: ReplicaChannels,
+    channels: ReplicaChannels,
 ) -> Result<(), ReplicaEnded> {
     let MetadataSettings { node_id, stream, store, known, .. } = settings;
     let checkpoint = store.checkpoint()?;
@@ -233,8 +233,8 @@ async fn open_and_run(
     })
     .await?;
     let replication = Arc::new(replication);
-    ends.replica.send_replace(Some(replication.clone()));
-    MetadataReplica::new(replication, wake, ends, store, known)?.run().await
+    channels.replica.send_replace(Some(replication.clone()));
+    MetadataReplica::new(replication, wake, channels, store, known)?.run().await
 }
 
 fn applied_version(store: &MetadataStore) -> std::io::Result<u64> {
@@ -246,11 +246,11 @@ impl<R: Replication> MetadataReplica<R> {
     fn new(
         replication: Arc<R>,
         wake: Arc<Notify>,
-        ends: ReplicaChannels,
+        channels: ReplicaChannels,
         store: MetadataStore,
         known: KnownConfig,
     ) -> std::io::Result<Self> {
-        let ReplicaChannels { proposals, stop, leading, .. } = ends;
+        let ReplicaChannels { proposals, stop, leading, .. } = channels;
         let applied_version = applied_version(&store)?;
         Ok(Self {
             replication,
@@ -262,7 +262,7 @@ impl<R: Replication> MetadataReplica<R> {
             leading,
             handing_over: false,
             applied_version,
-            undecided: VecDeque::new(),
+            uncommitted: VecDeque::new(),
         })
     }
 
@@ -297,7 +297,7 @@ impl<R: Replication> MetadataReplica<R> {
             return;
         };
         match self.replication.propose(term, Bytes::from(config.encode())).await {
-            Ok(()) => self.undecided.push_back(reply),
+            Ok(()) => self.uncommitted.push_back(reply),
             Err(_) => {
                 let _ = reply.send(Err(ProposeError::NotLeading));
             }
@@ -307,14 +307,14 @@ impl<R: Replication> MetadataReplica<R> {
     async fn handle(&mut self, event: ReplicationEvent) -> Result<(), ReplicaEnded> {
         match event {
             ReplicationEvent::Committed { entry, batch, own } if !batch.is_empty() => {
-                let decision = self.decide(entry, &batch).await;
-                if own && let Some(reply) = self.undecided.pop_front() {
+                let decision = self.apply(entry, &batch).await;
+                if own && let Some(reply) = self.uncommitted.pop_front() {
                     let _ = reply.send(decision);
                 }
             }
             ReplicationEvent::Committed { .. } => {}
             ReplicationEvent::Leading { term } => {
-                self.lose_undecided();
+                self.fail_uncommitted();
                 self.handing_over = false;
                 tracing::info!(term, "this node is now the coordinator of cluster changes");
                 self.leading.send_replace(Some(term));
@@ -341,7 +341,7 @@ impl<R: Replication> MetadataReplica<R> {
     }
 
     /// Applies a committed proposal, unless it was derived from an outdated version.
-    async fn decide(&mut self, entry: EntryId, batch: &[u8]) -> Result<(), ProposeError> {
+    async fn apply(&mut self, entry: EntryId, batch: &[u8]) -> Result<(), ProposeError> {
         let config = match ClusterConfig::decode(batch) {
             Ok(config) => config,
             Err(refusal) => {
@@ -356,13 +356,13 @@ impl<R: Replication> MetadataReplica<R> {
             return Err(ProposeError::Outdated);
         }
         self.applied_version = config.version;
-        self.keep(entry, &config).await;
+        self.checkpoint(entry, &config).await;
         self.known.learn(Arc::new(config));
         Ok(())
     }
 
     /// Writes a checkpoint and compacts the log. If the write fails, as on a full disk, the log is kept for replay.
-    async fn keep(&self, entry: EntryId, config: &ClusterConfig) {
+    async fn checkpoint(&self, entry: EntryId, config: &ClusterConfig) {
         let replication = self.replication.checkpoint_meta(entry);
         let checkpoint = Checkpoint { entry, replication, config: Some(config.clone()) };
         if let Err(error) = self.store.write_checkpoint(&checkpoint) {
@@ -376,11 +376,11 @@ impl<R: Replication> MetadataReplica<R> {
 
     fn follow(&mut self) {
         self.leading.send_replace(None);
-        self.lose_undecided();
+        self.fail_uncommitted();
     }
 
-    fn lose_undecided(&mut self) {
-        for reply in self.undecided.drain(..) {
+    fn fail_uncommitted(&mut self) {
+        for reply in self.uncommitted.drain(..) {
             let _ = reply.send(Err(ProposeError::Lost));
         }
     }

@@ -3,7 +3,7 @@
 use skep_protocol::PartitionId;
 use skep_view::{Coverage, Inventory};
 
-use crate::metadata::removal::Obstacle;
+use crate::metadata::removal::RemovalObstacle;
 
 /// The state of one replica's view, as the coordinator finds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub(super) fn obstacle(
     (node, leaving): (u32, &ReplicaHistory),
     is_lost: bool,
     staying: &[(u32, ReplicaHistory)],
-) -> Option<Obstacle> {
+) -> Option<RemovalObstacle> {
     use ReplicaHistory::{Behind, Current, Legacy, NotReady, Off, Unreachable};
     let until = |other: u32, reason: &str| {
         format!(
@@ -46,8 +46,10 @@ pub(super) fn obstacle(
     // Each broker evicts by its own disk, so one replica with the evicted instances is enough.
     let but_evicted = Coverage { evicted_ms: Some(i64::MAX), ..wanted.clone() };
     let lacks = |other: u32, it: &Inventory| match it.needs_space {
-        true => Obstacle::Stuck(until(other, "it needs more disk space to fetch the database")),
-        false => Obstacle::Copying(until(
+        true => {
+            RemovalObstacle::Stuck(until(other, "it needs more disk space to fetch the database"))
+        }
+        false => RemovalObstacle::Copying(until(
             other,
             "it is fetching the database; see /actuator/view on that broker",
         )),
@@ -55,12 +57,12 @@ pub(super) fn obstacle(
     // Every staying replica must be free of the `incomplete` obstacles, and at least one of the `unfit` ones.
     let (mut is_kept, mut incomplete, mut unfit) = (false, Vec::new(), Vec::new());
     for (other, history) in staying {
-        let stuck = |reason| Obstacle::Stuck(until(*other, reason));
+        let stuck = |reason| RemovalObstacle::Stuck(until(*other, reason));
         match history {
             Behind(_) => {
-                incomplete.push(Obstacle::Copying(until(*other, "its view is catching up")))
+                incomplete.push(RemovalObstacle::Copying(until(*other, "its view is catching up")))
             }
-            NotReady(reason) => incomplete.push(Obstacle::Copying(until(*other, reason))),
+            NotReady(reason) => incomplete.push(RemovalObstacle::Copying(until(*other, reason))),
             Current(it) if it.is_outdone && it.coverage.is_complete() => {
                 incomplete.push(lacks(*other, it));
             }
@@ -78,11 +80,12 @@ pub(super) fn obstacle(
         }
     }
     if is_kept {
-        let (Obstacle::Copying(reason) | Obstacle::Redundancy(reason) | Obstacle::Stuck(reason)) =
-            incomplete.into_iter().next()?;
-        return Some(Obstacle::Redundancy(reason));
+        let (RemovalObstacle::Copying(reason)
+        | RemovalObstacle::Redundancy(reason)
+        | RemovalObstacle::Stuck(reason)) = incomplete.into_iter().next()?;
+        return Some(RemovalObstacle::Redundancy(reason));
     }
-    incomplete.into_iter().chain(unfit).min_by_key(|it| !matches!(it, Obstacle::Copying(_)))
+    incomplete.into_iter().chain(unfit).min_by_key(|it| !matches!(it, RemovalObstacle::Copying(_)))
 }
 
 /// Like [`obstacle`], for a replica that is down and may have the complete history.
@@ -90,7 +93,7 @@ fn lost_obstacle(
     partition: PartitionId,
     node: u32,
     staying: &[(u32, ReplicaHistory)],
-) -> Option<Obstacle> {
+) -> Option<RemovalObstacle> {
     use ReplicaHistory::{Behind, Current, Legacy, NotReady, Off, Unreachable};
     let is_kept = staying.iter().all(|(_, history)| *history == Off)
         || staying.iter().any(|(_, history)| match history {
@@ -107,10 +110,10 @@ fn lost_obstacle(
     if is_kept {
         // It may only be restarting, so it stays as long as another view is catching up.
         let reason = format!("broker {node} keeps partition {partition} while {}", catching_up?);
-        return Some(Obstacle::Redundancy(reason));
+        return Some(RemovalObstacle::Redundancy(reason));
     }
     let detail = catching_up.map(|it| format!(" ({it})")).unwrap_or_default();
-    Some(Obstacle::Stuck(format!(
+    Some(RemovalObstacle::Stuck(format!(
         "broker {node} is down, and may have the only copy of some history of partition {partition}{detail}; start it"
     )))
 }
@@ -143,10 +146,13 @@ mod tests {
         let of = |leaving, is_lost, staying: Vec<_>| {
             obstacle(1, (0, &leaving), is_lost, &(1..).zip(staying).collect::<Vec<_>>()).unwrap()
         };
-        assert!(matches!(of(whole(), false, vec![full(), late()]), Obstacle::Copying(_)));
-        assert!(matches!(of(whole(), false, vec![full(), Off]), Obstacle::Stuck(_)));
-        assert!(matches!(of(whole(), false, vec![full(), whole()]), Obstacle::Redundancy(_)));
-        assert!(matches!(of(Unreachable, true, vec![late(), late()]), Obstacle::Stuck(_)));
+        assert!(matches!(of(whole(), false, vec![full(), late()]), RemovalObstacle::Copying(_)));
+        assert!(matches!(of(whole(), false, vec![full(), Off]), RemovalObstacle::Stuck(_)));
+        assert!(matches!(
+            of(whole(), false, vec![full(), whole()]),
+            RemovalObstacle::Redundancy(_)
+        ));
+        assert!(matches!(of(Unreachable, true, vec![late(), late()]), RemovalObstacle::Stuck(_)));
     }
 
     #[test]

@@ -133,7 +133,11 @@ pub trait LocalReplicas: Send + Sync {
 
 /// How a node's replica of a partition, or of the metadata group, starts when it has no data.
 #[must_use]
-pub fn start_of(config: &ClusterConfig, partition: PartitionId, member: &Member) -> ReplicaStart {
+pub fn replica_start(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    member: &Member,
+) -> ReplicaStart {
     match member.state {
         MemberState::Bootstrapping => ReplicaStart::Bootstrap,
         MemberState::Joining => ReplicaStart::Join,
@@ -150,7 +154,7 @@ pub fn start_of(config: &ClusterConfig, partition: PartitionId, member: &Member)
 #[must_use]
 pub fn replicas_of(config: &ClusterConfig, node: u32) -> BTreeMap<PartitionId, ReplicaStart> {
     let replicas = config.partitions_of(node);
-    replicas.map(|(id, member)| (id, start_of(config, id, member))).collect()
+    replicas.map(|(id, member)| (id, replica_start(config, id, member))).collect()
 }
 
 /// Starts and removes local replicas until they match the configuration. Call it with every newer configuration, and
@@ -158,7 +162,7 @@ pub fn replicas_of(config: &ClusterConfig, node: u32) -> BTreeMap<PartitionId, R
 ///
 /// # Errors
 /// The first failure. The remaining replicas are still handled.
-pub async fn follow(
+pub async fn reconcile_replicas(
     config: &ClusterConfig,
     node: u32,
     replicas: &dyn LocalReplicas,

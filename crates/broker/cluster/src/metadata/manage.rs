@@ -12,9 +12,9 @@ use skep_protocol::{FeatureLevel, PartitionId};
 use crate::metadata::coordinator::Coordinator;
 use crate::metadata::group::ProposeError;
 use crate::metadata::host::{HostError, Reconfiguration};
-use crate::metadata::planner::{Plan, check_idle, plan, plan_purge};
+use crate::metadata::planner::{ChangePlan, check_idle, plan, plan_purge};
 use crate::metadata::removal::repeats_pending;
-use crate::metadata::step::first_choice;
+use crate::metadata::step::preferred_leader;
 use crate::metadata::{transition, view};
 
 /// Attempts to commit a change that conflicts with concurrent ones.
@@ -47,7 +47,7 @@ impl Coordinator {
             }
             ManageRequest::CancelChange { id } => {
                 let now_ms = self.clock.now_ms();
-                self.decide(|config| transition::cancel(config, id, now_ms)).await?;
+                self.commit(|config| transition::cancel(config, id, now_ms)).await?;
                 Ok(view::cluster_view(&*self.config()?, self.waiting_for().as_deref()))
             }
             ManageRequest::Rebalance => self.rebalance().await,
@@ -81,7 +81,7 @@ impl Coordinator {
                 Some(_) if !may_force => return Err(Refusal::conflict(FORCE_NEEDS_LEVEL)),
                 Some(change) => {
                     let expected = transition::expected(config, &change.pending);
-                    let plan = Plan { operations: change.pending.clone(), expected };
+                    let plan = ChangePlan { operations: change.pending.clone(), expected };
                     answer = view::planned_view(config, &plan, change.id);
                     config.next()
                 }
@@ -99,7 +99,7 @@ impl Coordinator {
         if dry_run {
             next(&*self.config()?)?;
         } else {
-            self.decide(next).await?;
+            self.commit(next).await?;
         }
         if force && !may_force {
             answer["warning"] = json!(FORCE_NEEDS_LEVEL);
@@ -130,7 +130,7 @@ impl Coordinator {
     }
 
     /// Commits `next` of the current configuration, and retries if that changes concurrently.
-    async fn decide(
+    async fn commit(
         &self,
         mut next: impl FnMut(&ClusterConfig) -> Result<ClusterConfig, Refusal> + Send,
     ) -> Result<(), Refusal> {
@@ -159,7 +159,7 @@ impl Coordinator {
             Ok(status) => status,
             Err(error) => return json!({ "partitionId": partition, "error": error.to_string() }),
         };
-        let wanted = first_choice(config, partition, &status, None).unwrap_or(status.leader);
+        let wanted = preferred_leader(config, partition, &status, None).unwrap_or(status.leader);
         let mut view = json!({ "partitionId": partition, "from": status.leader, "to": wanted });
         if wanted != status.leader
             && let Err(error) = self.transfer(config, partition, wanted).await
@@ -180,10 +180,10 @@ impl Coordinator {
     }
 
     async fn exporter(&self, name: &str, change: &ExporterChange) -> ManageResult {
-        self.decide(|config| {
+        self.commit(|config| {
             let mut next = config.next();
-            let wish = next.exporters.entry(name.to_owned()).or_default();
-            *wish = wish.after(change);
+            let desired = next.exporters.entry(name.to_owned()).or_default();
+            *desired = desired.after(change);
             Ok(next)
         })
         .await?;
@@ -196,7 +196,7 @@ impl Coordinator {
         {
             let next =
                 |config: &ClusterConfig| Ok(ClusterConfig { exporting: state, ..config.next() });
-            self.decide(next).await?;
+            self.commit(next).await?;
         }
         Ok(json!({ "state": self.config()?.exporting }))
     }

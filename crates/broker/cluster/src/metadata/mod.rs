@@ -29,13 +29,13 @@ pub use forced::forced_config;
 pub use group::{MetadataGroup, MetadataSettings};
 pub use history::ReplicaHistory;
 pub use host::{
-    GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart, follow,
-    replicas_of, start_of,
+    GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart,
+    reconcile_replicas, replica_start, replicas_of,
 };
 pub use known::KnownConfig;
-pub use placement::Spread;
-pub use planner::{Plan, plan, plan_purge};
-pub use removal::{BacklogReport, Obstacle};
+pub use placement::ZoneSpread;
+pub use planner::{ChangePlan, plan, plan_purge};
+pub use removal::{BacklogReport, RemovalObstacle};
 pub use store::MetadataStore;
 pub use view::{change_view, cluster_view, planned_view};
 pub use zones::Zones;

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, VecDeque};
 use skep_broker_api::Placement;
 use skep_protocol::PartitionId;
 
-pub use spread::Spread;
+pub use spread::ZoneSpread;
 
 /// The placement on these brokers that is nearest to the current one.
 #[must_use]
@@ -26,9 +26,9 @@ pub(crate) fn rebalanced(
     let mut draft = Draft::new(current, nodes, partitions);
     draft.trim(replication_factor as usize);
     draft.fill((replication_factor as usize).min(nodes.len()));
-    draft.level();
-    draft.rank(0);
-    draft.rank(1);
+    draft.balance_load();
+    draft.balance_rank(0);
+    draft.balance_rank(1);
     draft.placement
 }
 
@@ -109,7 +109,7 @@ impl Draft {
     }
 
     /// Moves replicas from the fullest broker to the emptiest until they are at most one apart.
-    fn level(&mut self) {
+    fn balance_load(&mut self) {
         loop {
             let fullest = self.loads.iter().max_by_key(|(_, load)| **load);
             let emptiest = self.loads.iter().min_by_key(|(_, load)| **load);
@@ -130,16 +130,16 @@ impl Draft {
 
     /// Balances how often each broker has this rank in the priority order, by swaps with lower ranks. If the replica
     /// counts are balanced, the first rank can always be balanced too.
-    fn rank(&mut self, place: usize) {
+    fn balance_rank(&mut self, rank: usize) {
         loop {
             let mut counts: BTreeMap<u32, usize> =
                 self.loads.keys().map(|node| (*node, 0)).collect();
-            for node in self.placement.values().filter_map(|members| members.get(place)) {
+            for node in self.placement.values().filter_map(|members| members.get(rank)) {
                 *counts.entry(*node).or_default() += 1;
             }
-            let Some(path) = self.exchange_path(place, &counts) else { return };
+            let Some(path) = self.exchange_path(rank, &counts) else { return };
             for (partition, node) in path {
-                self.promote(partition, place, node);
+                self.promote(partition, rank, node);
             }
         }
     }
@@ -148,7 +148,7 @@ impl Draft {
     /// fewer.
     fn exchange_path(
         &self,
-        place: usize,
+        rank: usize,
         counts: &BTreeMap<u32, usize>,
     ) -> Option<Vec<(PartitionId, u32)>> {
         let mut sources: Vec<u32> = counts.keys().copied().collect();
@@ -163,10 +163,10 @@ impl Draft {
                     return Some(chain(&reached, source, node));
                 }
                 for (partition, members) in &self.placement {
-                    if members.get(place) != Some(&node) {
+                    if members.get(rank) != Some(&node) {
                         continue;
                     }
-                    for lower in members.iter().skip(place + 1) {
+                    for lower in members.iter().skip(rank + 1) {
                         if *lower != source && !reached.contains_key(lower) {
                             reached.insert(*lower, (*partition, node));
                             open.push_back(*lower);
@@ -179,10 +179,10 @@ impl Draft {
     }
 
     /// Moves a broker up to this rank; those in between move down.
-    fn promote(&mut self, partition: PartitionId, place: usize, node: u32) {
+    fn promote(&mut self, partition: PartitionId, rank: usize, node: u32) {
         let Some(members) = self.placement.get_mut(&partition) else { return };
         members.retain(|member| *member != node);
-        members.insert(place.min(members.len()), node);
+        members.insert(rank.min(members.len()), node);
     }
 }
 

@@ -10,17 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use skep_broker_api::{
     BrokerSelection, ClusterConfig, METADATA_PARTITION, MemberState, Operation, Placement, Refusal,
-    TopologyChange, check_counts, no_broker,
+    TopologyChange, check_counts, unknown_broker,
 };
 use skep_protocol::PartitionId;
 
-use crate::metadata::placement::Spread;
+use crate::metadata::placement::ZoneSpread;
 use crate::metadata::transition;
 use crate::metadata::zones::Zones;
 
 /// A planned cluster change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub struct ChangePlan {
     /// The operations, in order.
     pub operations: Vec<Operation>,
     /// The configuration after the last operation.
@@ -36,7 +36,7 @@ pub fn plan(
     config: &ClusterConfig,
     wanted: &TopologyChange,
     zones: &Zones,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     check_idle(config)?;
     let operations = match wanted {
         TopologyChange::Shape { brokers, partition_count, replication_factor } => {
@@ -53,12 +53,12 @@ pub fn plan(
     };
     let expected = transition::expected(config, &operations);
     expected.validate()?;
-    Ok(Plan { operations, expected })
+    Ok(ChangePlan { operations, expected })
 }
 
 /// Plans a purge, which leaves the topology as it is.
-pub fn plan_purge(config: &ClusterConfig, purge_id: u64) -> Plan {
-    Plan { operations: vec![Operation::Purge { purge_id }], expected: config.clone() }
+pub fn plan_purge(config: &ClusterConfig, purge_id: u64) -> ChangePlan {
+    ChangePlan { operations: vec![Operation::Purge { purge_id }], expected: config.clone() }
 }
 
 /// Fails while a change is pending.
@@ -104,14 +104,14 @@ impl Shape {
     fn operations(&self, config: &ClusterConfig, zones: &Zones) -> Result<Vec<Operation>, Refusal> {
         let nodes: Vec<u32> = self.brokers.iter().copied().collect();
         zones.check_known(&nodes)?;
-        let spread = Spread::new(zones, &nodes, self.replication_factor as usize);
+        let spread = ZoneSpread::new(zones, &nodes, self.replication_factor as usize);
         let target = spread.place(&config.placement(), self.partition_count);
         let mut operations = Vec::new();
         let added = self.brokers.iter().filter(|broker| !config.brokers.contains_key(broker));
         operations.extend(added.map(|&broker_id| Operation::BrokerAdd { broker_id }));
-        follow_metadata(config, &nodes, zones, &mut operations);
+        plan_metadata_members(config, &nodes, zones, &mut operations);
         for (partition, members) in target.range(..=config.partition_count) {
-            follow(config, *partition, members, &mut operations);
+            plan_members(config, *partition, members, &mut operations);
         }
         if self.partition_count > config.partition_count {
             self.grow(config, &target, &mut operations);
@@ -149,7 +149,7 @@ fn priorities(members: usize) -> impl Iterator<Item = u32> {
 }
 
 /// Plans the operations that move one partition to these brokers, which are in descending priority.
-fn follow(
+fn plan_members(
     config: &ClusterConfig,
     partition_id: PartitionId,
     members: &[u32],
@@ -177,13 +177,13 @@ fn follow(
 }
 
 /// Plans the metadata group's membership: it keeps its current members where possible, and grows to its full size.
-fn follow_metadata(
+fn plan_metadata_members(
     config: &ClusterConfig,
     nodes: &[u32],
     zones: &Zones,
     operations: &mut Vec<Operation>,
 ) {
-    let voters = Spread::metadata_voters(zones, nodes);
+    let voters = ZoneSpread::metadata_voters(zones, nodes);
     let current = config.metadata.iter().map(|member| member.node);
     let mut members: Vec<u32> = current.filter(|node| nodes.contains(node)).collect();
     for node in nodes {
@@ -191,13 +191,13 @@ fn follow_metadata(
             members.push(*node);
         }
     }
-    let spread = Spread::new(zones, nodes, voters);
+    let spread = ZoneSpread::new(zones, nodes, voters);
     if spread.is_constraining() {
         let current = config.metadata.iter().map(|member| member.node).collect();
         let placed = spread.place(&Placement::from([(1, current)]), 1);
         members = placed.into_values().flatten().collect();
     }
-    follow(config, METADATA_PARTITION, &members, operations);
+    plan_members(config, METADATA_PARTITION, &members, operations);
 }
 
 fn add_broker(
@@ -216,7 +216,7 @@ fn add_broker(
     let mut operations = vec![Operation::BrokerAdd { broker_id }];
     let nodes: Vec<u32> = config.brokers.keys().copied().chain([broker_id]).collect();
     zones.check_known(&nodes)?;
-    follow_metadata(config, &nodes, zones, &mut operations);
+    plan_metadata_members(config, &nodes, zones, &mut operations);
     Ok(operations)
 }
 
@@ -226,13 +226,13 @@ fn remove_broker(
     zones: &Zones,
 ) -> Result<Vec<Operation>, Refusal> {
     if !config.brokers.contains_key(&broker_id) {
-        return Err(no_broker(broker_id));
+        return Err(unknown_broker(broker_id));
     }
     let nodes: Vec<u32> = config.brokers.keys().copied().filter(|it| *it != broker_id).collect();
     check_counts(nodes.len(), config.partition_count, config.replication_factor)?;
     zones.check_known(&nodes)?;
     let mut operations = Vec::new();
-    follow_metadata(config, &nodes, zones, &mut operations);
+    plan_metadata_members(config, &nodes, zones, &mut operations);
     let mut loads: BTreeMap<u32, usize> =
         nodes.iter().map(|node| (*node, config.partitions_of(*node).count())).collect();
     let held: Vec<_> = config.partitions_of(broker_id).collect();
@@ -245,11 +245,11 @@ fn remove_broker(
                 .filter(|it| zones.of(it.node).is_some_and(|it| zones.of(node) == Some(it)))
                 .count()
         };
-        let heir = free.min_by_key(|node| (in_zone_of(*node), loads.get(node).copied()));
-        if let Some(heir) = heir {
-            *loads.entry(heir).or_default() += 1;
+        let target = free.min_by_key(|node| (in_zone_of(*node), loads.get(node).copied()));
+        if let Some(target) = target {
+            *loads.entry(target).or_default() += 1;
             let priority = member.priority;
-            operations.push(Operation::PartitionJoin { broker_id: heir, partition_id, priority });
+            operations.push(Operation::PartitionJoin { broker_id: target, partition_id, priority });
         } else if config.members(partition_id).len() == 1 {
             return Err(last_replica(partition_id, broker_id));
         }
@@ -266,7 +266,7 @@ fn join(
     priority: u32,
 ) -> Result<Vec<Operation>, Refusal> {
     if !config.brokers.contains_key(&broker_id) {
-        return Err(no_broker(broker_id));
+        return Err(unknown_broker(broker_id));
     }
     check_partition(config, partition_id)?;
     if priority == 0 {
@@ -287,7 +287,7 @@ fn leave(
     partition_id: PartitionId,
 ) -> Result<Vec<Operation>, Refusal> {
     if !config.brokers.contains_key(&broker_id) {
-        return Err(no_broker(broker_id));
+        return Err(unknown_broker(broker_id));
     }
     check_partition(config, partition_id)?;
     if config.member(partition_id, broker_id).is_none() {

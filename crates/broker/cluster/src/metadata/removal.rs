@@ -17,7 +17,7 @@ use crate::metadata::{history, transition};
 
 /// Why a replica cannot leave without a loss.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Obstacle {
+pub enum RemovalObstacle {
     /// The data is being copied.
     Copying(String),
     /// Another replica has the data, but not all of them have it yet. Force overrides it without a loss.
@@ -30,7 +30,7 @@ pub enum Obstacle {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BacklogReport {
     /// Why no replica should leave.
-    pub obstacle: Option<Obstacle>,
+    pub obstacle: Option<RemovalObstacle>,
     /// The committed position.
     pub position: u64,
 }
@@ -66,16 +66,16 @@ pub(super) async fn check(
             false => host.backlog(partition).await?,
         };
     let unexported_before =
-        matches!(backlog.obstacle, Some(Obstacle::Stuck(_))).then_some(backlog.position);
+        matches!(backlog.obstacle, Some(RemovalObstacle::Stuck(_))).then_some(backlog.position);
     let mut losses = Vec::new();
     for obstacle in history.into_iter().chain(backlog.obstacle) {
         match obstacle {
-            Obstacle::Redundancy(_) if change.force => {}
-            Obstacle::Stuck(reason) if change.force => losses.push(reason),
-            Obstacle::Copying(reason) | Obstacle::Redundancy(reason) => {
+            RemovalObstacle::Redundancy(_) if change.force => {}
+            RemovalObstacle::Stuck(reason) if change.force => losses.push(reason),
+            RemovalObstacle::Copying(reason) | RemovalObstacle::Redundancy(reason) => {
                 return Ok(Verdict::Wait(reason));
             }
-            Obstacle::Stuck(reason) => {
+            RemovalObstacle::Stuck(reason) => {
                 let remedy = "To give that data up, repeat the request with force=true";
                 return Ok(Verdict::Wait(format!("{reason}. {remedy}")));
             }
@@ -112,7 +112,7 @@ async fn history_obstacle(
     node: u32,
     status: &GroupStatus,
     host: &dyn ReplicaHost,
-) -> Option<Obstacle> {
+) -> Option<RemovalObstacle> {
     #[cfg(feature = "mutation")]
     if skep_engine::mutation::is("replica leaves before history is copied") {
         return None;

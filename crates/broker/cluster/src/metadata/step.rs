@@ -32,22 +32,22 @@ pub(crate) async fn step(
 ) -> Option<Step> {
     let change = config.pending.as_ref()?;
     let operation = change.pending.first()?;
-    let reached = match !change.begun && has_beginning(operation) {
+    let progress = match !change.begun && records_start(operation) {
         true => begin(config, operation, host).await,
-        false => reach(config, operation, host).await,
+        false => execute(config, operation, host).await,
     };
-    Some(match reached {
-        Ok(Reached::Done(finding)) => {
-            Step::Propose(Box::new(transition::complete(config, &finding, now_ms)))
+    Some(match progress {
+        Ok(Progress::Done(outcome)) => {
+            Step::Propose(Box::new(transition::complete(config, &outcome, now_ms)))
         }
-        Ok(Reached::Next(config)) => Step::Propose(config),
-        Ok(Reached::NotYet(reason)) => Step::Wait(reason),
+        Ok(Progress::Next(config)) => Step::Propose(config),
+        Ok(Progress::NotYet(reason)) => Step::Wait(reason),
         Err(error) => Step::Wait(error.to_string()),
     })
 }
 
 /// Whether the configuration must record the start of this operation before it has effects.
-fn has_beginning(operation: &Operation) -> bool {
+fn records_start(operation: &Operation) -> bool {
     matches!(
         operation,
         Operation::PartitionJoin { .. }
@@ -57,7 +57,7 @@ fn has_beginning(operation: &Operation) -> bool {
     )
 }
 
-enum Reached {
+enum Progress {
     Done(OperationOutcome),
     /// The operation continues once this configuration is committed.
     Next(Box<ClusterConfig>),
@@ -69,14 +69,14 @@ async fn begin(
     config: &ClusterConfig,
     operation: &Operation,
     host: &dyn ReplicaHost,
-) -> Result<Reached, HostError> {
+) -> Result<Progress, HostError> {
     if let Operation::PartitionLeave { broker_id, partition_id } = *operation {
         let status = host.status(partition_id).await?;
         if let Some(held) = guard(config, partition_id, broker_id, &status, host).await? {
             return Ok(held);
         }
     }
-    Ok(Reached::Next(Box::new(transition::begin(config))))
+    Ok(Progress::Next(Box::new(transition::begin(config))))
 }
 
 /// Checks that a replica may leave without losing data. Returns what has to happen first, if anything.
@@ -86,30 +86,30 @@ async fn guard(
     node: u32,
     status: &GroupStatus,
     host: &dyn ReplicaHost,
-) -> Result<Option<Reached>, HostError> {
+) -> Result<Option<Progress>, HostError> {
     Ok(match removal::check(config, (partition, node), status, host).await? {
         Verdict::Leave => None,
-        Verdict::Wait(reason) => Some(Reached::NotYet(reason)),
-        Verdict::GiveUp(next) => Some(Reached::Next(next)),
+        Verdict::Wait(reason) => Some(Progress::NotYet(reason)),
+        Verdict::GiveUp(next) => Some(Progress::Next(next)),
     })
 }
 
-fn done() -> Result<Reached, HostError> {
-    Ok(Reached::Done(OperationOutcome::default()))
+fn done() -> Result<Progress, HostError> {
+    Ok(Progress::Done(OperationOutcome::default()))
 }
 
-fn not_yet(reason: impl Into<String>) -> Result<Reached, HostError> {
-    Ok(Reached::NotYet(reason.into()))
+fn not_yet(reason: impl Into<String>) -> Result<Progress, HostError> {
+    Ok(Progress::NotYet(reason.into()))
 }
 
-async fn reach(
+async fn execute(
     config: &ClusterConfig,
     operation: &Operation,
     host: &dyn ReplicaHost,
-) -> Result<Reached, HostError> {
+) -> Result<Progress, HostError> {
     match operation {
         Operation::BrokerAdd { broker_id } => match host.broker_address(*broker_id) {
-            Some(address) => Ok(Reached::Done(OperationOutcome { address: Some(address) })),
+            Some(address) => Ok(Progress::Done(OperationOutcome { address: Some(address) })),
             None => not_yet(format!("broker {broker_id} is not connected; start it")),
         },
         Operation::PartitionJoin { broker_id, partition_id, .. } => {
@@ -160,12 +160,12 @@ async fn reconfigure(
 
 /// Completes a membership change that was interrupted in joint consensus. Both the old and the new voters remain; a
 /// separate operation removes any that should leave.
-async fn go_on(
+async fn finish_joint_consensus(
     config: &ClusterConfig,
     partition: PartitionId,
     voters: BTreeSet<u32>,
     host: &dyn ReplicaHost,
-) -> Result<Reached, HostError> {
+) -> Result<Progress, HostError> {
     reconfigure(config, partition, Reconfiguration::ChangeVoters(voters), host).await?;
     not_yet(format!("a membership change of partition {partition} is in progress"))
 }
@@ -175,11 +175,11 @@ async fn join(
     partition: PartitionId,
     node: u32,
     host: &dyn ReplicaHost,
-) -> Result<Reached, HostError> {
+) -> Result<Progress, HostError> {
     let status = host.status(partition).await?;
     let reconfigure = |change| reconfigure(config, partition, change, host);
     if status.is_changing {
-        return go_on(config, partition, status.voters, host).await;
+        return finish_joint_consensus(config, partition, status.voters, host).await;
     }
     if status.voters.contains(&node) {
         #[cfg(feature = "mutation")]
@@ -218,12 +218,12 @@ async fn leave(
     partition: PartitionId,
     node: u32,
     host: &dyn ReplicaHost,
-) -> Result<Reached, HostError> {
+) -> Result<Progress, HostError> {
     let status = host.status(partition).await?;
     let reconfigure = |change| reconfigure(config, partition, change, host);
     if !status.voters.contains(&node) {
         if status.is_changing {
-            return go_on(config, partition, status.voters, host).await;
+            return finish_joint_consensus(config, partition, status.voters, host).await;
         }
         // Even if it is no learner: this confirms the removal in the log, and fences off earlier requests.
         reconfigure(Reconfiguration::RemoveLearner(node)).await?;
@@ -245,11 +245,13 @@ async fn leave(
         return Ok(held);
     }
     if status.leader == node {
-        let heir = first_choice(config, partition, &status, Some(node));
-        let Some(heir) = heir else { return not_yet("no other replica can become leader") };
-        reconfigure(Reconfiguration::TransferLeader(heir)).await?;
+        let successor = preferred_leader(config, partition, &status, Some(node));
+        let Some(successor) = successor else {
+            return not_yet("no other replica can become leader");
+        };
+        reconfigure(Reconfiguration::TransferLeader(successor)).await?;
         return not_yet(format!(
-            "broker {node} is transferring leadership of partition {partition} to broker {heir}"
+            "broker {node} is transferring leadership of partition {partition} to broker {successor}"
         ));
     }
     reconfigure(Reconfiguration::ChangeVoters(rest)).await?;
@@ -263,14 +265,15 @@ pub(crate) fn is_current(status: &GroupStatus, node: u32) -> bool {
 }
 
 /// The preferred leader: the caught-up voter with the highest priority, other than `except`.
-pub(crate) fn first_choice(
+pub(crate) fn preferred_leader(
     config: &ClusterConfig,
     partition: PartitionId,
     status: &GroupStatus,
-    but: Option<u32>,
+    except: Option<u32>,
 ) -> Option<u32> {
-    let fit =
-        |node: u32| Some(node) != but && status.voters.contains(&node) && is_current(status, node);
+    let fit = |node: u32| {
+        Some(node) != except && status.voters.contains(&node) && is_current(status, node)
+    };
     let members = config.members(partition).iter().map(|member| member.node);
     members.chain(status.voters.iter().copied()).find(|node| fit(*node))
 }

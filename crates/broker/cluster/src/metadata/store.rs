@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use skep_broker_api::{ClusterConfig, KNOWN_NAME, decode_config, stored_config};
+use skep_broker_api::{CLUSTER_CONFIG_FILE, ClusterConfig, decode_config, stored_config};
 use skep_env::{Disk, read_file, replace_file};
 use skep_protocol::EntryId;
 use skep_raft::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
@@ -94,7 +94,7 @@ impl MetadataStore {
     /// # Errors
     /// When the disk fails.
     pub fn remember(&self, config: &ClusterConfig) -> io::Result<()> {
-        replace_file(&*self.disk, &self.folder, KNOWN_NAME, &config.encode())
+        replace_file(&*self.disk, &self.folder, CLUSTER_CONFIG_FILE, &config.encode())
     }
 
     pub(crate) fn checkpoint(&self) -> io::Result<Option<Checkpoint>> {

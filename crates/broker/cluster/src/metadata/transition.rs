@@ -69,7 +69,7 @@ pub(super) fn begin(config: &ClusterConfig) -> ClusterConfig {
 #[must_use]
 pub(super) fn complete(
     config: &ClusterConfig,
-    finding: &OperationOutcome,
+    outcome: &OperationOutcome,
     now_ms: i64,
 ) -> ClusterConfig {
     let mut next = config.next();
@@ -82,7 +82,7 @@ pub(super) fn complete(
     change
         .completed
         .push(CompletedOperation { operation: operation.clone(), completed_ms: now_ms });
-    apply(&mut next, &operation, finding);
+    apply(&mut next, &operation, outcome);
     finish_if_done(&mut next, now_ms);
     next
 }
@@ -167,10 +167,10 @@ pub(super) fn expected(config: &ClusterConfig, operations: &[Operation]) -> Clus
     expected
 }
 
-fn apply(config: &mut ClusterConfig, operation: &Operation, finding: &OperationOutcome) {
+fn apply(config: &mut ClusterConfig, operation: &Operation, outcome: &OperationOutcome) {
     match operation {
         Operation::BrokerAdd { broker_id } => {
-            let address = finding.address.clone().unwrap_or_default();
+            let address = outcome.address.clone().unwrap_or_default();
             config.brokers.insert(*broker_id, BrokerEntry { address });
         }
         Operation::BrokerRemove { broker_id } => {

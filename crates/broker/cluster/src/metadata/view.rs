@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use skep_broker_api::{Change, ClusterConfig, CompletedOperation, FinishedChange, Operation};
 use skep_env::rfc3339;
 
-use crate::metadata::planner::Plan;
+use crate::metadata::planner::ChangePlan;
 
 /// The configuration and the progress of its change.
 pub fn cluster_view(config: &ClusterConfig, waiting_for: Option<&str>) -> Value {
@@ -97,7 +97,7 @@ fn operations(operations: &[Operation]) -> Value {
 }
 
 /// The response to a change request: the planned operations, and the topology before and after.
-pub fn planned_view(config: &ClusterConfig, plan: &Plan, change_id: u64) -> Value {
+pub fn planned_view(config: &ClusterConfig, plan: &ChangePlan, change_id: u64) -> Value {
     json!({
         "changeId": change_id,
         "currentTopology": brokers(config),

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, Refusal, Zone};
 use skep_protocol::PartitionId;
 
-use crate::metadata::placement::Spread;
+use crate::metadata::placement::ZoneSpread;
 
 /// The zone that each broker announced in its last handshake. A broker without an entry has never connected to this
 /// node.
@@ -82,9 +82,9 @@ impl Zones {
                 "the zones of brokers {unknown:?} are unknown: they have not connected to this node"
             ));
         }
-        let can_survive = |replicas| Spread::new(self, &nodes, replicas).survives_a_zone();
+        let can_survive = |replicas| ZoneSpread::new(self, &nodes, replicas).survives_a_zone();
         let (factor, voters) =
-            (config.replication_factor as usize, Spread::metadata_voters(self, &nodes));
+            (config.replication_factor as usize, ZoneSpread::metadata_voters(self, &nodes));
         for (zone, partitions) in critical.iter().filter(|(_, it)| !it.is_empty()) {
             let data: Vec<_> = partitions.iter().filter(|id| **id != METADATA_PARTITION).collect();
             let groups = match (data.is_empty(), partitions.contains(&METADATA_PARTITION)) {

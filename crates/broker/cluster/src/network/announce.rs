@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 
 use skep_broker_api::ClusterConfig;
-use skep_partition::{Control, JobStreamSpec, StreamListener};
+use skep_partition::{ControlMessage, JobStreamSpec, StreamListener};
 use tokio::time::{Instant, sleep_until};
 
 use crate::limits::{REPEAT_INTERVAL, STATUS_INTERVAL};
@@ -16,13 +16,13 @@ use crate::network::view::Leaders;
 
 /// Broadcasts this node's status on every change, and periodically. A broker also resends the configuration to peers
 /// that have not acknowledged it: otherwise a lost frame would leave them without it for the life of the link.
-pub(super) async fn tell_status(cluster: Arc<Cluster>) {
+pub(super) async fn broadcast_status(cluster: Arc<Cluster>) {
     let mut config_due = Instant::now();
     loop {
         let next = Instant::now() + skep_env::knob!(STATUS_INTERVAL);
         let status = cluster.status();
         if let Some(id) = cluster.parts.name.broker() {
-            cluster.view.heard(id, status.clone());
+            cluster.view.update_status(id, status.clone());
         }
         for link in cluster.links() {
             let _ = link.send(&status_frame(&link, &status));
@@ -39,14 +39,14 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
         }
         tokio::select! {
             biased;
-            () = cluster.parts.members.changed() => {}
+            () = cluster.parts.registry.changed() => {}
             () = sleep_until(next) => {}
         }
     }
 }
 
 /// Broadcasts every newer configuration. For peers that have it already, this is the acknowledgement.
-pub(super) async fn tell_config(cluster: Arc<Cluster>) {
+pub(super) async fn broadcast_config(cluster: Arc<Cluster>) {
     let mut configs = cluster.parts.known.subscribe();
     while configs.changed().await.is_ok() {
         let config = configs.borrow_and_update().clone();
@@ -57,12 +57,12 @@ pub(super) async fn tell_config(cluster: Arc<Cluster>) {
 }
 
 /// Periodically resends this node's job streams and long polls to the brokers.
-pub(super) async fn repeat(cluster: Arc<Cluster>) {
+pub(super) async fn resend_subscriptions(cluster: Arc<Cluster>) {
     loop {
         tokio::time::sleep(REPEAT_INTERVAL).await;
         for link in cluster.links().into_iter().filter(|link| link.name().broker().is_some()) {
-            cluster.tell_streams(&link);
-            link.ask_again();
+            cluster.register_streams(&link);
+            link.resubscribe();
         }
     }
 }
@@ -72,7 +72,7 @@ pub(super) fn config_frame(config: &ClusterConfig) -> Frame {
 }
 
 /// Notifies the local partitions of changed leaders, so that they resend unacknowledged commands at once.
-fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
+fn notify_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
     let partitions: BTreeSet<_> = before.keys().chain(now.keys()).copied().collect();
     for partition in partitions {
         let leader = now.get(&partition);
@@ -80,12 +80,12 @@ fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
             continue;
         }
         let reachable = leader.is_some();
-        cluster.parts.members.each(|member| {
-            if member.id != partition {
+        cluster.parts.registry.each(|replica| {
+            if replica.id != partition {
                 // Followers send nothing. Waking them all would cost a failover the square of the partition count.
-                member.inbox.control_later(Control::Reachable { partition, reachable });
-                if member.status.is_leader() {
-                    member.inbox.wake.notify_one();
+                replica.inbox.control_later(ControlMessage::Reachable { partition, reachable });
+                if replica.status.is_leader() {
+                    replica.inbox.wake.notify_one();
                 }
             }
         });
@@ -99,8 +99,8 @@ pub(super) async fn watch_leaders(cluster: Arc<Cluster>) {
     let mut known = leaders.borrow().clone();
     while leaders.changed().await.is_ok() {
         let now = leaders.borrow_and_update().clone();
-        cluster.parts.hub.announcements.announce_all_here();
-        tell_reachable(&cluster, &known, &now);
+        cluster.parts.hub.announcements.announce_all_local();
+        notify_reachable(&cluster, &known, &now);
         known = now;
     }
 }
@@ -141,9 +141,9 @@ impl Cluster {
 
     /// Subscribes to a job type on all brokers. Call it after subscribing locally and before querying the partitions,
     /// so that no job is missed.
-    pub fn ask_for_jobs(&self, job_type: &str) {
+    pub fn subscribe_to_jobs(&self, job_type: &str) {
         for link in self.links() {
-            link.ask_for(job_type);
+            link.subscribe(job_type);
         }
     }
 }

@@ -13,7 +13,7 @@ use skep_env::net::dns::host_name;
 use tokio::time::{sleep, timeout};
 
 use crate::limits::{BACKOFF_MAX, BACKOFF_MIN, INTRODUCTION_WAIT, INTRODUCTIONS_IGNORED_MAX};
-use crate::network::frame::{Destination, HandshakeRejection, Hello, Purpose};
+use crate::network::frame::{ConnectionPurpose, Destination, HandshakeRejection, Hello};
 use crate::network::handshake::{HandshakeError, confirm, introduce};
 use crate::network::metrics::REFUSED;
 use crate::network::node::Cluster;
@@ -50,7 +50,7 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
     // Introductions in a row after which a broker with a newer configuration did not dial back.
     let mut ignored = 0;
     // Failed attempts select the next address.
-    let mut turn = 0_usize;
+    let mut address_index = 0_usize;
     let is_known = |config: &Option<Arc<skep_broker_api::ClusterConfig>>| {
         // A gateway has no configuration while it changes its incarnation.
         config.as_ref().is_none_or(|config| config.brokers.contains_key(&id))
@@ -60,7 +60,7 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
             link.broken().await;
             (attempts, ignored) = (Backoff::default(), 0);
         } else if let addresses @ [_, ..] = cluster.addresses_of(id).as_slice() {
-            let address = &addresses[turn % addresses.len()];
+            let address = &addresses[address_index % addresses.len()];
             let is_dialled = is_dialled(&cluster) && ignored < INTRODUCTIONS_IGNORED_MAX;
             let purpose = purpose(cluster.parts.name, is_dialled, id);
             let result = attempt(&cluster, address, Some(id), purpose).await;
@@ -74,9 +74,9 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
             let version = cluster.config().map_or(0, |config| config.version);
             let is_newer = result.as_ref().is_ok_and(|theirs| theirs.config_version > version);
             ignored = if is_newer { ignored + 1 } else { 0 };
-            if matches!(result, Err(HandshakeError::Away(_) | HandshakeError::Refused(_))) {
-                turn = turn.wrapping_add(1);
-                cluster.forget_told(id);
+            if matches!(result, Err(HandshakeError::Unreachable(_) | HandshakeError::Refused(_))) {
+                address_index = address_index.wrapping_add(1);
+                cluster.forget_advertised(id);
                 cluster.forget_claim(id);
             }
             attempts.note(&cluster, address, result);
@@ -98,7 +98,7 @@ async fn keep_contact(cluster: Arc<Cluster>, address: String) {
             link.broken().await;
             attempts = Backoff::default();
         } else {
-            let result = attempt(&cluster, &address, None, Purpose::Link).await;
+            let result = attempt(&cluster, &address, None, ConnectionPurpose::Link).await;
             if let Ok(theirs) = &result {
                 known = Some(theirs.name);
             }
@@ -113,13 +113,13 @@ async fn attempt(
     cluster: &Arc<Cluster>,
     address: &str,
     expected: Option<u32>,
-    purpose: Purpose,
+    purpose: ConnectionPurpose,
 ) -> Result<Hello, HandshakeError> {
-    let away = |error: std::io::Error| HandshakeError::Away(error.to_string());
+    let unreachable = |error: std::io::Error| HandshakeError::Unreachable(error.to_string());
     if expected.is_some_and(|id| cluster.is_cut(NodeName::Broker(id))) {
         return Err(cut());
     }
-    let mut connection = cluster.parts.network.connect(address).await.map_err(away)?;
+    let mut connection = cluster.parts.network.connect(address).await.map_err(unreachable)?;
     let mine = hello_to(cluster, purpose, address, expected);
     let theirs = introduce(&mut connection, &mine).await?;
     check_expected(&theirs, expected, address)?;
@@ -127,30 +127,37 @@ async fn attempt(
     if cluster.is_cut(name) {
         return Err(cut());
     }
-    cluster.meet(&mine, &theirs, expected.is_some()).map_err(HandshakeError::Apart)?;
+    cluster
+        .check_claim(&mine, &theirs, expected.is_some())
+        .map_err(HandshakeError::OtherIncarnation)?;
     // Not fatal for this node: it is the peer that has to stop.
     let refused = |refusal| HandshakeError::Refused(HandshakeRejection { fatal: false, ..refusal });
     cluster.admit_level(&theirs).map_err(refused)?;
-    if purpose == Purpose::Introduction || cluster.link(name).is_some() {
+    if purpose == ConnectionPurpose::Introduction || cluster.link(name).is_some() {
         return Ok(theirs);
     }
     let link = cluster.begin_link(theirs.clone());
     if let Err(error) = confirm(&mut connection).await {
-        link.give_up("the peer disconnected during the handshake");
+        link.close("the peer disconnected during the handshake");
         cluster.remove_link(&link);
         return Err(error);
     }
-    cluster.live(link, connection, Vec::new()).await;
+    cluster.run_link(link, connection, Vec::new()).await;
     Ok(theirs)
 }
 
-fn hello_to(cluster: &Cluster, purpose: Purpose, address: &str, node: Option<u32>) -> Hello {
+fn hello_to(
+    cluster: &Cluster,
+    purpose: ConnectionPurpose,
+    address: &str,
+    node: Option<u32>,
+) -> Hello {
     let destination = Some(Destination { address: address.to_owned(), node });
     Hello { destination, ..cluster.hello(purpose) }
 }
 
 fn cut() -> HandshakeError {
-    HandshakeError::Away("blocked by an injected fault".to_owned())
+    HandshakeError::Unreachable("blocked by an injected fault".to_owned())
 }
 
 /// Whether other brokers dial this node: it is a broker, and not known to be removed.
@@ -160,10 +167,10 @@ fn is_dialled(cluster: &Cluster) -> bool {
 }
 
 /// Between two members, the one with the lower id opens the link. Any other node always opens it.
-fn purpose(name: NodeName, is_dialled: bool, theirs: u32) -> Purpose {
+fn purpose(name: NodeName, is_dialled: bool, theirs: u32) -> ConnectionPurpose {
     match name {
-        NodeName::Broker(mine) if is_dialled && theirs < mine => Purpose::Introduction,
-        _ => Purpose::Link,
+        NodeName::Broker(mine) if is_dialled && theirs < mine => ConnectionPurpose::Introduction,
+        _ => ConnectionPurpose::Link,
     }
 }
 
@@ -191,30 +198,30 @@ fn check_expected(
 #[derive(Default)]
 struct Backoff {
     failures: u32,
-    said: String,
+    last_logged: String,
 }
 
 impl Backoff {
     fn note(&mut self, cluster: &Cluster, address: &str, result: Result<Hello, HandshakeError>) {
         match result {
             Ok(_) => *self = Self::default(),
-            Err(HandshakeError::Away(reason) | HandshakeError::Apart(reason)) => {
+            Err(HandshakeError::Unreachable(reason) | HandshakeError::OtherIncarnation(reason)) => {
                 self.failures = self.failures.saturating_add(1);
-                if self.said != reason {
+                if self.last_logged != reason {
                     tracing::info!(address, reason, "peer not reached; retrying");
-                    self.said = reason;
+                    self.last_logged = reason;
                 }
             }
             Err(HandshakeError::Refused(refusal)) => {
                 self.failures = u32::MAX;
-                if self.said != refusal.reason {
+                if self.last_logged != refusal.reason {
                     metrics::counter!(REFUSED).increment(1);
                     if refusal.fatal {
                         tracing::error!(address, reason = refusal.reason, "refused");
                     } else {
                         tracing::warn!(address, reason = refusal.reason, "refused; retrying");
                     }
-                    self.said.clone_from(&refusal.reason);
+                    self.last_logged.clone_from(&refusal.reason);
                 }
                 if refusal.fatal {
                     cluster.fail(&refusal.reason);
@@ -244,12 +251,12 @@ pub(super) async fn introduce_to_all(cluster: &Arc<Cluster>) -> Result<(), Hands
 async fn introduce_to(cluster: &Arc<Cluster>, id: u32) -> Option<HandshakeRejection> {
     let (address, is_certain) = (cluster.address_of(id)?, cluster.addresses_of(id).len() == 1);
     let mut connection = cluster.parts.network.connect(&address).await.ok()?;
-    let mine = hello_to(cluster, Purpose::Introduction, &address, Some(id));
+    let mine = hello_to(cluster, ConnectionPurpose::Introduction, &address, Some(id));
     let result = introduce(&mut connection, &mine).await;
     match result.and_then(|theirs| check_expected(&theirs, Some(id), &address).map(|()| theirs)) {
         Ok(theirs) => {
             // Learns the level before the replicas start. A node that is too old is reported when it is dialled.
-            if cluster.meet(&mine, &theirs, true).is_ok() {
+            if cluster.check_claim(&mine, &theirs, true).is_ok() {
                 let _ = cluster.admit_level(&theirs);
             }
             None
@@ -266,8 +273,8 @@ mod tests {
     #[test]
     fn of_two_brokers_one_dials_unless_the_other_would_not() {
         let broker = NodeName::Broker;
-        assert_eq!(purpose(broker(1), true, 2), Purpose::Link);
-        assert_eq!(purpose(broker(2), true, 1), Purpose::Introduction);
-        assert_eq!(purpose(broker(2), false, 1), Purpose::Link);
+        assert_eq!(purpose(broker(1), true, 2), ConnectionPurpose::Link);
+        assert_eq!(purpose(broker(2), true, 1), ConnectionPurpose::Introduction);
+        assert_eq!(purpose(broker(2), false, 1), ConnectionPurpose::Link);
     }
 }

@@ -36,19 +36,19 @@ impl Cluster {
 
     pub(super) fn learn_protection(&self, protection: Protection) {
         if self.parts.protection.learn(protection) {
-            self.parts.members.notify_changed();
+            self.parts.registry.notify_changed();
         }
     }
 
     /// Closes the links to nodes that do not support the new level, and notifies the others.
     pub fn level_changed(&self) {
         self.links().iter().for_each(|link| self.drop_if_unsupported(link));
-        self.parts.members.notify_changed();
+        self.parts.registry.notify_changed();
     }
 
     pub(super) fn drop_if_unsupported(&self, link: &Link) {
         if let Some(reason) = self.unsupported(&link.peer) {
-            link.give_up(&reason);
+            link.close(&reason);
         }
     }
 

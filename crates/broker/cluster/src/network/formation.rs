@@ -52,11 +52,16 @@ impl Cluster {
     ///
     /// # Errors
     /// Why the two must not link now.
-    pub(super) fn meet(&self, mine: &Hello, theirs: &Hello, is_member: bool) -> Result<(), String> {
+    pub(super) fn check_claim(
+        &self,
+        mine: &Hello,
+        theirs: &Hello,
+        is_member: bool,
+    ) -> Result<(), String> {
         let (before, claim) = (self.parts.local.stored(), theirs.claim());
         match (self.parts.name, theirs.name) {
             (NodeName::Broker(node), NodeName::Broker(peer)) => {
-                self.meet_broker(&before, (node, peer), theirs, is_member)?;
+                self.check_broker_claim(&before, (node, peer), theirs, is_member)?;
                 // The peer has decided on the claim in `mine`, which must still be current.
                 let is_same = mine.claim().id() == self.parts.local.id();
                 is_same.then_some(()).ok_or_else(|| "this node has a new incarnation".to_owned())
@@ -73,7 +78,7 @@ impl Cluster {
         }
     }
 
-    fn meet_broker(
+    fn check_broker_claim(
         &self,
         before: &Arc<StoredIncarnation>,
         (node, peer): (u32, u32),
@@ -228,7 +233,7 @@ impl Cluster {
         if !self.parts.local.replace(before, next)? {
             return Ok(false);
         }
-        self.links().iter().for_each(|link| link.give_up("this node has a new incarnation"));
+        self.links().iter().for_each(|link| link.close("this node has a new incarnation"));
         if self.parts.name.broker().is_none() {
             self.parts.known.replace(None)?;
             self.parts.features.forget();

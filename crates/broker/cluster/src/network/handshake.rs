@@ -15,9 +15,9 @@ use crate::network::frame::{Frame, HandshakeRejection, Hello};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum HandshakeError {
     /// The connection failed, broke or timed out. A retry may succeed.
-    Away(String),
+    Unreachable(String),
     /// The two nodes belong to different incarnations.
-    Apart(String),
+    OtherIncarnation(String),
     /// One side rejected the other.
     Refused(HandshakeRejection),
 }
@@ -25,7 +25,7 @@ pub(crate) enum HandshakeError {
 /// Sends one frame.
 pub(crate) async fn send(connection: &mut Connection, frame: &Frame) -> Result<(), HandshakeError> {
     let sent = connection.sender.send(&mut vec![frame.encode()]).await;
-    sent.map_err(|error| HandshakeError::Away(error.to_string()))
+    sent.map_err(|error| HandshakeError::Unreachable(error.to_string()))
 }
 
 /// Waits for the next frame, and also returns those that arrived with it.
@@ -33,14 +33,15 @@ async fn receive(connection: &mut Connection) -> Result<(Frame, Vec<Bytes>), Han
     let mut frames = Vec::new();
     match timeout(HANDSHAKE_TIMEOUT, connection.receiver.receive(&mut frames)).await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => return Err(HandshakeError::Away(error.to_string())),
-        Err(_) => return Err(HandshakeError::Away("the handshake timed out".to_owned())),
+        Ok(Err(error)) => return Err(HandshakeError::Unreachable(error.to_string())),
+        Err(_) => return Err(HandshakeError::Unreachable("the handshake timed out".to_owned())),
     }
     if frames.is_empty() {
-        return Err(HandshakeError::Away("nothing was received".to_owned()));
+        return Err(HandshakeError::Unreachable("nothing was received".to_owned()));
     }
     let first = frames.remove(0);
-    let frame = Frame::decode(first).map_err(|error| HandshakeError::Away(error.to_string()))?;
+    let frame =
+        Frame::decode(first).map_err(|error| HandshakeError::Unreachable(error.to_string()))?;
     Ok((frame, frames))
 }
 
@@ -84,7 +85,7 @@ pub(crate) async fn expect_confirmation(
 }
 
 fn unexpected(what: &str, frame: &Frame) -> HandshakeError {
-    HandshakeError::Away(format!("{what} was expected, not {}", frame.kind().name()))
+    HandshakeError::Unreachable(format!("{what} was expected, not {}", frame.kind().name()))
 }
 
 /// Checks that two nodes may be in one cluster. Both sides run it.
@@ -170,7 +171,7 @@ fn check_shape(mine: &Hello, theirs: &Hello) -> Result<(), HandshakeRejection> {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
-    use crate::network::frame::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose};
+    use crate::network::frame::{ConnectionPurpose, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 
     pub(crate) fn hello(id: u32) -> Hello {
         Hello {
@@ -180,7 +181,7 @@ pub(super) mod tests {
             cluster_id: "c".to_owned(),
             name: NodeName::Broker(id),
             incarnation: u64::from(id) + 1,
-            purpose: Purpose::Link,
+            purpose: ConnectionPurpose::Link,
             address: format!("host-{id}:1"),
             client_address: String::new(),
             zone: None,
@@ -188,7 +189,7 @@ pub(super) mod tests {
             partition_count: 3,
             replication_factor: 3,
             members: 7,
-            levels: crate::features::Levels::LEGACY,
+            levels: crate::features::FeatureLevels::LEGACY,
             destination: None,
             claim: None,
             protection: skep_broker_api::Protection::Open,

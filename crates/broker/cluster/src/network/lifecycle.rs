@@ -21,7 +21,7 @@ impl Cluster {
         // The level may have risen since the handshake.
         self.drop_if_unsupported(&link);
         if !self.is_current(&link) {
-            link.give_up("this node has a new incarnation");
+            link.close("this node has a new incarnation");
         }
         link
     }
@@ -32,7 +32,7 @@ impl Cluster {
     }
 
     /// Runs a link until it closes. `early` holds the frames that arrived with the handshake.
-    pub(super) async fn live(
+    pub(super) async fn run_link(
         self: &Arc<Self>,
         link: Arc<Link>,
         connection: Connection,
@@ -40,9 +40,9 @@ impl Cluster {
     ) {
         self.up(&link);
         let cluster = self.clone();
-        let heard_on = link.clone();
+        let receiving = link.clone();
         run(link.clone(), connection, early, self.parts.link_silence, move |frame| {
-            cluster.heard(&heard_on, frame)
+            cluster.handle_frame(&receiving, frame)
         })
         .await;
         self.down(&link);
@@ -62,9 +62,9 @@ impl Cluster {
             let _ = link.send(&status_frame(link, &self.status()));
         }
         if link.name().broker().is_some() {
-            self.tell_streams(link);
+            self.register_streams(link);
             for job_type in self.parts.hub.announcements.awaited() {
-                link.ask_for(&job_type);
+                link.subscribe(&job_type);
             }
         }
         if let Some(id) = link.name().broker() {
@@ -75,8 +75,8 @@ impl Cluster {
     }
 
     /// Registers this node's job streams on a broker. It is idempotent.
-    pub(super) fn tell_streams(&self, link: &Link) {
-        for (stream, spec) in self.parts.hub.streams_here() {
+    pub(super) fn register_streams(&self, link: &Link) {
+        for (stream, spec) in self.parts.hub.local_streams() {
             if can_serve(link, &spec) {
                 let _ = link.send(&Frame::StreamOpen { stream, spec });
             }
@@ -84,7 +84,7 @@ impl Cluster {
     }
 
     fn down(&self, link: &Arc<Link>) {
-        link.give_up("the connection was closed");
+        link.close("the connection was closed");
         let reason = link.reason();
         metrics::counter!(BROKEN).increment(1);
         self.close_streams(link);

@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::incarnation::ClaimStatus;
 use crate::limits::{BACKOFF_MIN, STRANGERS_MAX};
-use crate::network::frame::{Frame, HandshakeRejection, Hello, Purpose};
+use crate::network::frame::{ConnectionPurpose, Frame, HandshakeRejection, Hello};
 use crate::network::handshake::{
     HandshakeError, check, expect_confirmation, expect_hello, send, taken,
 };
@@ -25,13 +25,13 @@ const LATE_FRAMES: Duration = HEARTBEAT;
 /// Accepts connections for as long as the node runs. Those that have not sent a hello are limited, so that they cannot
 /// exhaust the file descriptors.
 pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener>) {
-    let strangers = Arc::new(Semaphore::new(STRANGERS_MAX));
+    let handshakes = Arc::new(Semaphore::new(STRANGERS_MAX));
     loop {
-        let Ok(stranger) = strangers.clone().acquire_owned().await else { return };
+        let Ok(permit) = handshakes.clone().acquire_owned().await else { return };
         match listener.accept().await {
             Ok(connection) => {
                 let visited = cluster.clone();
-                cluster.spawn(async move { admit(visited, connection, stranger).await });
+                cluster.spawn(async move { admit(visited, connection, permit).await });
             }
             Err(error) => {
                 tracing::warn!(%error, "cannot accept a peer connection");
@@ -41,7 +41,7 @@ pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener
     }
 }
 
-async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: OwnedSemaphorePermit) {
+async fn admit(cluster: Arc<Cluster>, mut connection: Connection, permit: OwnedSemaphorePermit) {
     let peer = connection.peer.clone();
     let theirs = match expect_hello(&mut connection).await {
         Ok(theirs) => theirs,
@@ -50,7 +50,7 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
             return;
         }
     };
-    drop(stranger);
+    drop(permit);
     if cluster.is_cut(theirs.name) {
         return;
     }
@@ -62,7 +62,7 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
-    let refusal = match check(&mine, &theirs).map(|()| cluster.meet(&mine, &theirs, false)) {
+    let refusal = match check(&mine, &theirs).map(|()| cluster.check_claim(&mine, &theirs, false)) {
         Err(refusal) => Some(refusal),
         // An earlier release cannot evaluate this node's claim, so reject it explicitly.
         Ok(Err(reason)) if theirs.claim.is_none() => {
@@ -72,10 +72,10 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
             return;
         }
         Ok(Err(_)) if theirs.claim().status != ClaimStatus::Empty => None,
-        Ok(Err(_)) => taken_by_another(&cluster, &theirs).await,
+        Ok(Err(_)) => duplicate_process(&cluster, &theirs).await,
         Ok(Ok(())) => match cluster.admit_level(&theirs) {
             Err(refusal) => Some(refusal),
-            Ok(()) => taken_by_another(&cluster, &theirs).await,
+            Ok(()) => duplicate_process(&cluster, &theirs).await,
         },
     };
     if let Some(refusal) = refusal {
@@ -84,12 +84,12 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
-    if let Err(error) = welcome(&cluster, theirs, connection).await {
+    if let Err(error) = accept_link(&cluster, theirs, connection).await {
         tracing::debug!(peer, ?error, "a peer disconnected during the handshake");
     }
 }
 
-async fn welcome(
+async fn accept_link(
     cluster: &Arc<Cluster>,
     mut theirs: Hello,
     mut connection: Connection,
@@ -106,7 +106,7 @@ async fn welcome(
     if own.is_comparable(&other) {
         cluster.introduced(&theirs);
     }
-    if theirs.purpose == Purpose::Introduction
+    if theirs.purpose == ConnectionPurpose::Introduction
         || own.id().is_none()
         || own.id() != theirs.claim().id()
     {
@@ -114,21 +114,21 @@ async fn welcome(
     }
     let early = expect_confirmation(&mut connection).await?;
     let link = cluster.begin_link(theirs);
-    cluster.live(link, connection, early).await;
+    cluster.run_link(link, connection, early).await;
     Ok(())
 }
 
 /// Rejects the peer if another live process with its node id is connected. A silent one has exited, and its connection
 /// has just not timed out yet.
-async fn taken_by_another(cluster: &Cluster, theirs: &Hello) -> Option<HandshakeRejection> {
+async fn duplicate_process(cluster: &Cluster, theirs: &Hello) -> Option<HandshakeRejection> {
     let known = cluster.link(theirs.name)?;
     if known.peer.incarnation == theirs.incarnation {
         return None;
     }
     let lives = async {
         sleep(LATE_FRAMES).await;
-        let before = known.heard();
-        while known.heard() == before {
+        let before = known.frames_received();
+        while known.frames_received() == before {
             sleep(HEARTBEAT / 2).await;
         }
     };

@@ -29,8 +29,8 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use skep_broker_api::RpcError;
 
-pub use frame::{Hello, Purpose, ReplicaState};
-pub use link::{BETWEEN_PARTITIONS, BetweenPartitions, Link, name_of};
+pub use frame::{ConnectionPurpose, Hello, ReplicaState};
+pub use link::{INTER_PARTITION_COMMANDS, InterPartitionCommand, Link, fault_name};
 pub use node::{Cluster, ClusterParts};
 pub use peers::LinkPeers;
 pub use route::LeaderWaitTimeout;

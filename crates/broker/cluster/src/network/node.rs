@@ -21,10 +21,10 @@ use crate::metadata::{KnownConfig, Zones};
 use crate::network::ReplicaReceiver;
 use crate::network::formation::Unlinked;
 use crate::network::frame::{
-    Frame, FrameKind, Hello, NodeStatus, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose,
+    ConnectionPurpose, Frame, FrameKind, Hello, NodeStatus, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN,
     ReplicaState,
 };
-use crate::network::link::{Link, Reply, SendError, name_of};
+use crate::network::link::{Link, Reply, SendError, fault_name};
 use crate::network::metrics::LINKS;
 use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
@@ -63,7 +63,7 @@ pub struct ClusterParts {
     /// The access control that the cluster has run with.
     pub protection: Arc<ProtectionRecord>,
     /// The replicas on this node.
-    pub members: Arc<ReplicaRegistry>,
+    pub registry: Arc<ReplicaRegistry>,
     /// The node's job streams and long polls.
     pub hub: Arc<JobHub>,
     /// Present when this node was started for chaos.
@@ -92,7 +92,7 @@ pub struct Cluster {
     pub(super) manage: OnceLock<ManageHandler>,
     metadata: OnceLock<MetadataStatusSource>,
     /// The addresses that brokers have advertised in their handshakes.
-    told: Mutex<BTreeMap<u32, String>>,
+    advertised: Mutex<BTreeMap<u32, String>>,
     /// Wakes the dialler of a broker that has introduced itself.
     wakes: Mutex<BTreeMap<u32, Arc<Notify>>>,
     sequence: AtomicU64,
@@ -113,7 +113,7 @@ impl Cluster {
             replicas: RwLock::default(),
             manage: OnceLock::new(),
             metadata: OnceLock::new(),
-            told: Mutex::default(),
+            advertised: Mutex::default(),
             wakes: Mutex::default(),
             sequence: AtomicU64::new(0),
             was_linked: AtomicBool::new(false),
@@ -121,17 +121,17 @@ impl Cluster {
             tasks: NodeTasks::default(),
             parts,
         });
-        cluster.view.up(&cluster.hello(Purpose::Link));
-        cluster.learn_zone(&cluster.hello(Purpose::Link));
+        cluster.view.up(&cluster.hello(ConnectionPurpose::Link));
+        cluster.learn_zone(&cluster.hello(ConnectionPurpose::Link));
         cluster
     }
 
     /// This node's handshake frame.
-    pub fn hello(&self, purpose: Purpose) -> Hello {
+    pub fn hello(&self, purpose: ConnectionPurpose) -> Hello {
         let config = self.config();
         let (version, partition_count, replication_factor, members) =
             config.map_or((0, 0, 0, 0), |config| {
-                let members = members_mark(&config);
+                let members = members_hash(&config);
                 (config.version, config.partition_count, config.replication_factor, members)
             });
         Hello {
@@ -171,7 +171,7 @@ impl Cluster {
         self.tasks.abort();
         let links = std::mem::take(&mut *self.links.write());
         for link in links.values() {
-            link.give_up("this node is stopping");
+            link.close("this node is stopping");
         }
     }
 
@@ -191,7 +191,7 @@ impl Cluster {
     pub(super) fn halt(&self, reason: String) -> String {
         tracing::error!(reason, "this broker stops");
         self.failed.send_replace(Some(reason.clone()));
-        self.parts.members.stop();
+        self.parts.registry.stop();
         self.stop();
         reason
     }
@@ -221,7 +221,7 @@ impl Cluster {
     /// Whether an injected fault blocks all traffic between this node and another.
     pub(super) fn is_cut(&self, node: NodeName) -> bool {
         let faults = self.parts.faults.as_ref();
-        faults.is_some_and(|faults| faults.has_messages() && faults.is_cut(&name_of(node)))
+        faults.is_some_and(|faults| faults.has_messages() && faults.is_cut(&fault_name(node)))
     }
 
     /// Whether a broker is connected.
@@ -247,7 +247,7 @@ impl Cluster {
         metrics::gauge!(LINKS).set(links.len() as f64);
         drop(links);
         if let Some(before) = before {
-            before.give_up("it was replaced by a new connection");
+            before.close("it was replaced by a new connection");
         }
         self.was_linked.store(true, Ordering::Release);
     }
@@ -301,8 +301,8 @@ impl Cluster {
     /// The candidate addresses of a broker: the one that it last advertised, or else those of `--peers` and of the
     /// configuration.
     pub(super) fn addresses_of(&self, id: u32) -> Vec<String> {
-        if let Some(told) = self.told.lock().get(&id) {
-            return vec![told.clone()];
+        if let Some(advertised) = self.advertised.lock().get(&id) {
+            return vec![advertised.clone()];
         }
         let Some(stored) = self.config().and_then(|it| Some(it.brokers.get(&id)?.address.clone()))
         else {
@@ -315,13 +315,13 @@ impl Cluster {
     /// Records the address that a broker has advertised, and wakes its dialler.
     pub(super) fn introduced(&self, hello: &Hello) {
         let Some(id) = hello.name.broker() else { return };
-        self.told.lock().insert(id, hello.address.clone());
+        self.advertised.lock().insert(id, hello.address.clone());
         self.wake(id).notify_one();
     }
 
     /// Discards a broker's advertised address after a failed attempt.
-    pub(super) fn forget_told(&self, id: u32) {
-        self.told.lock().remove(&id);
+    pub(super) fn forget_advertised(&self, id: u32) {
+        self.advertised.lock().remove(&id);
     }
 
     /// Makes every dialler retry at once.
@@ -339,15 +339,15 @@ impl Cluster {
     }
 
     /// Sets the source of the metadata group's status, which is broadcast with those of the partitions.
-    pub fn tell_metadata(&self, told: MetadataStatusSource) {
-        let _ = self.metadata.set(told);
+    pub fn set_metadata_status(&self, source: MetadataStatusSource) {
+        let _ = self.metadata.set(source);
     }
 
     /// The status of this node's replicas, with the next sequence number.
     pub(crate) fn status(&self) -> NodeStatus {
         let mut replicas: Vec<_> =
-            self.metadata.get().and_then(|told| told()).into_iter().collect();
-        self.parts.members.each(|member| {
+            self.metadata.get().and_then(|source| source()).into_iter().collect();
+        self.parts.registry.each(|member| {
             let (term, status) = (member.status.term(), member.status.read());
             let distributions = member.status.distributions();
             replicas.push(ReplicaState { term, status, distributions });
@@ -386,7 +386,7 @@ impl Cluster {
 }
 
 /// An FNV-1a hash of the broker ids.
-fn members_mark(config: &ClusterConfig) -> u64 {
+fn members_hash(config: &ClusterConfig) -> u64 {
     config.brokers.keys().fold(fnv::EMPTY, |mark, id| fnv::add(mark, &id.to_le_bytes()))
 }
 

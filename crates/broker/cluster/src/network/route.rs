@@ -47,7 +47,7 @@ impl Deadline {
 enum Attempt {
     Done(Result<CommandResult, BrokerError>),
     /// The command was definitely not accepted, and is safe to retry.
-    NotTaken(Box<Command>, BrokerError),
+    NotAccepted(Box<Command>, BrokerError),
 }
 
 fn is_restricted(command: &Command) -> bool {
@@ -57,18 +57,18 @@ fn is_restricted(command: &Command) -> bool {
 
 impl Cluster {
     /// Sends a command to the leader of a partition, and waits for the result.
-    pub async fn ask(
+    pub async fn route(
         &self,
         partition: PartitionId,
         mut command: Command,
         timeout: Duration,
-        patience: LeaderWaitTimeout,
+        leader_wait: LeaderWaitTimeout,
     ) -> Result<CommandResult, BrokerError> {
         let started = Instant::now();
         let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let at = started.checked_add(timeout).unwrap_or(started + WAIT_MAX);
         let deadline = Deadline { at, timeout_ms };
-        let give_up = match patience {
+        let give_up = match leader_wait {
             LeaderWaitTimeout::Wait => deadline.at.min(started + skep_env::knob!(LEADER_WAIT_MAX)),
             LeaderWaitTimeout::None => started,
         };
@@ -77,7 +77,7 @@ impl Cluster {
             leaders.borrow_and_update();
             let error = match self.attempt(partition, command, deadline).await {
                 Attempt::Done(result) => return result,
-                Attempt::NotTaken(back, error) => {
+                Attempt::NotAccepted(back, error) => {
                     command = *back;
                     error
                 }
@@ -100,22 +100,22 @@ impl Cluster {
         command: Command,
         deadline: Deadline,
     ) -> Attempt {
-        if self.parts.members.leads(partition) {
-            return self.attempt_here(partition, command, deadline).await;
+        if self.parts.registry.leads(partition) {
+            return self.attempt_local(partition, command, deadline).await;
         }
-        let not_taken = |command, reason: String| {
-            Attempt::NotTaken(Box::new(command), BrokerError::unavailable(reason))
+        let not_accepted = |command, reason: String| {
+            Attempt::NotAccepted(Box::new(command), BrokerError::unavailable(reason))
         };
         if self.config().is_none() {
-            return not_taken(command, "no broker has been reached yet".to_owned());
+            return not_accepted(command, "no broker has been reached yet".to_owned());
         }
         let Some(leader) = self.view.leader(partition) else {
-            return not_taken(command, format!("partition {partition} has no known leader"));
+            return not_accepted(command, format!("partition {partition} has no known leader"));
         };
         let Some(link) = self.link(NodeName::Broker(leader)) else {
             let reason =
                 format!("node {leader}, the leader of partition {partition}, is not connected");
-            return not_taken(command, reason);
+            return not_accepted(command, reason);
         };
         if let Some(rejection) = self.reject_unsupported(&link, &command) {
             return Attempt::Done(Ok(rejection));
@@ -125,32 +125,32 @@ impl Cluster {
             let reason = format!(
                 "node {leader}, the leader of partition {partition}, runs a release without access control; upgrade it"
             );
-            return not_taken(command, reason);
+            return not_accepted(command, reason);
         }
-        self.attempt_there(&link, partition, command, deadline).await
+        self.attempt_remote(&link, partition, command, deadline).await
     }
 
-    async fn attempt_here(
+    async fn attempt_local(
         &self,
         partition: PartitionId,
         command: Command,
         deadline: Deadline,
     ) -> Attempt {
         let mut command = Some(command);
-        let accepted = self.parts.members.accept(partition, &mut command);
+        let accepted = self.parts.registry.accept(partition, &mut command);
         let receiver = match (accepted, command) {
             (Ok(receiver), _) => receiver,
             (Err(error @ BrokerError::Unavailable { .. }), Some(command))
-                if self.parts.members.is_accepting() =>
+                if self.parts.registry.is_accepting() =>
             {
-                return Attempt::NotTaken(Box::new(command), error);
+                return Attempt::NotAccepted(Box::new(command), error);
             }
             (Err(error), _) => return Attempt::Done(Err(error)),
         };
         match timeout_at(deadline.at, receiver).await {
             Ok(Ok(Ok(CommandResult::Returned(command)))) => {
                 let reason = format!("this node is no longer the leader of partition {partition}");
-                Attempt::NotTaken(command, BrokerError::unavailable(reason))
+                Attempt::NotAccepted(command, BrokerError::unavailable(reason))
             }
             Ok(Ok(answer)) => Attempt::Done(answer),
             Ok(Err(_)) => Attempt::Done(Err(BrokerError::interrupted("the partition has stopped"))),
@@ -158,7 +158,7 @@ impl Cluster {
         }
     }
 
-    async fn attempt_there(
+    async fn attempt_remote(
         &self,
         link: &Arc<Link>,
         partition: PartitionId,
@@ -173,7 +173,7 @@ impl Cluster {
             Ok(call) => call,
             Err(SendError::Broken) => {
                 let error = BrokerError::unavailable(format!("the connection to {node} was lost"));
-                return Attempt::NotTaken(Box::new(command), error);
+                return Attempt::NotAccepted(Box::new(command), error);
             }
             Err(SendError::Full) => {
                 return Attempt::Done(Err(BrokerError::exhausted(format!(
@@ -193,7 +193,7 @@ impl Cluster {
         };
         match answer {
             Err(error @ BrokerError::Unavailable { not_accepted: true, .. }) => {
-                Attempt::NotTaken(Box::new(command), error)
+                Attempt::NotAccepted(Box::new(command), error)
             }
             Ok(CommandResult::Response(Response::Rejected { rejection, .. })) => {
                 // The intent is not in the response, because it is that of the command.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use skep_broker_api::{BrokerError, ClusterConfig, RpcError};
 use skep_env::task;
-use skep_partition::{ActivatedJobs, Announce, CommandResult, DeliveryAck, JobStreamSpec};
+use skep_partition::{ActivatedJobs, AnnouncementSink, CommandResult, DeliveryAck, JobStreamSpec};
 use skep_protocol::{Command, PartitionId};
 
 use crate::network::frame::{
@@ -18,8 +18,8 @@ use crate::network::node::Cluster;
 
 impl Cluster {
     /// Handles a received frame. It is called in order of arrival, and must not block.
-    pub(super) fn heard(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
-        if link.arrived.is_repeated(&frame) {
+    pub(super) fn handle_frame(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
+        if link.received.is_repeated(&frame) {
             tracing::debug!(node = %link.name(), kind = frame.kind().name(), "dropped a duplicate frame");
             return;
         }
@@ -28,7 +28,7 @@ impl Cluster {
                 self.learn_protection(status.protection);
                 if let Some(id) = link.name().broker() {
                     self.learn_level(status.level);
-                    self.view.heard(id, status);
+                    self.view.update_status(id, status);
                 }
             }
             Frame::RaftRequest { request, partition, bytes } => {
@@ -55,12 +55,12 @@ impl Cluster {
             }
             Frame::Settled { delivery, taken } => link.deliveries.settle(delivery, taken),
             Frame::Interest { job_type } => {
-                let who = Arc::new(JobSubscriber(Arc::downgrade(link)));
-                self.parts.hub.announcements.wait_elsewhere(job_type, link.name(), who);
+                let subscriber = Arc::new(JobSubscriber(Arc::downgrade(link)));
+                self.parts.hub.announcements.subscribe_remote(job_type, link.name(), subscriber);
             }
             Frame::Announce { job_type } => {
-                link.told_of(&job_type);
-                self.parts.hub.announcements.announce_here(&job_type);
+                link.end_subscription(&job_type);
+                self.parts.hub.announcements.announce_local(&job_type);
             }
             Frame::Config { version, document } => {
                 link.note_config_version(version);
@@ -70,7 +70,7 @@ impl Cluster {
                 }
             }
             Frame::Manage { request, document } => self.serve_management(link, request, document),
-            Frame::Hello(_) | Frame::Refused(_) => link.give_up("unexpected second handshake"),
+            Frame::Hello(_) | Frame::Refused(_) => link.close("unexpected second handshake"),
             Frame::Heartbeat => {}
         }
     }
@@ -98,7 +98,7 @@ impl Cluster {
         timeout_ms: u64,
         command: Command,
     ) {
-        let accepted = self.parts.members.accept(partition, &mut Some(command));
+        let accepted = self.parts.registry.accept(partition, &mut Some(command));
         let receiver = match accepted {
             Ok(receiver) => receiver,
             Err(error) => {
@@ -120,27 +120,27 @@ impl Cluster {
 
     /// Enqueues an internal command. If this node is not the leader, it is dropped and its sender retries.
     fn take_command(&self, partition: PartitionId, command: Command) {
-        match self.parts.members.get(partition) {
-            Some(member) if member.status.is_leader() => member.inbox.command(command),
+        match self.parts.registry.get(partition) {
+            Some(replica) if replica.status.is_leader() => replica.inbox.command(command),
             _ => metrics::counter!(WITHOUT_LEADER).increment(1),
         }
     }
 
     fn open_stream(&self, link: &Arc<Link>, stream: u64, spec: JobStreamSpec) {
-        if link.streams.lock().iter().any(|(there, _)| *there == stream) {
+        if link.streams.lock().iter().any(|(remote, _)| *remote == stream) {
             return;
         }
-        let there: Weak<Link> = Arc::downgrade(link);
+        let remote: Weak<Link> = Arc::downgrade(link);
         let push = move |jobs| {
             // If the link is gone, the jobs are dropped and so yielded.
-            if let Some(link) = there.upgrade() {
+            if let Some(link) = remote.upgrade() {
                 push(&link, stream, jobs);
             }
         };
-        match self.parts.hub.open_elsewhere(spec, push) {
-            Ok(here) => {
+        match self.parts.hub.open_remote(spec, push) {
+            Ok(local) => {
                 let mut streams = link.streams.lock();
-                streams.push((stream, here));
+                streams.push((stream, local));
                 drop(streams);
                 // If the link closed meanwhile, its cleanup has missed this stream.
                 if link.is_broken() {
@@ -155,19 +155,19 @@ impl Cluster {
 
     fn close_stream(&self, link: &Link, stream: u64) {
         let mut streams = link.streams.lock();
-        let found = streams.iter().position(|(there, _)| *there == stream);
+        let found = streams.iter().position(|(remote, _)| *remote == stream);
         let closed = found.map(|at| streams.swap_remove(at).1);
         drop(streams);
-        if let Some(here) = closed {
-            self.parts.hub.remove_elsewhere(here);
+        if let Some(local) = closed {
+            self.parts.hub.remove_remote(local);
         }
     }
 
     /// Closes the streams that a peer has registered on this node.
     pub(super) fn close_streams(&self, link: &Link) {
         let streams = std::mem::take(&mut *link.streams.lock());
-        for (_, here) in streams {
-            self.parts.hub.remove_elsewhere(here);
+        for (_, local) in streams {
+            self.parts.hub.remove_remote(local);
         }
     }
 
@@ -288,7 +288,7 @@ impl DeliveryAck for RemoteDeliveryAck {
 /// A peer's subscription to job announcements.
 struct JobSubscriber(Weak<Link>);
 
-impl Announce for JobSubscriber {
+impl AnnouncementSink for JobSubscriber {
     fn announce(&self, job_type: &str) {
         if let Some(link) = self.0.upgrade() {
             let _ = link.send(&Frame::Announce { job_type: job_type.to_owned() });

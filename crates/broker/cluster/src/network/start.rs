@@ -9,7 +9,9 @@ use skep_env::net::Listener;
 use skep_env::net::dns::host_name;
 
 use crate::limits::{BACKOFF_MAX, BIND_ATTEMPTS_PER_WARNING};
-use crate::network::announce::{StreamAnnouncer, repeat, tell_config, tell_status, watch_leaders};
+use crate::network::announce::{
+    StreamAnnouncer, broadcast_config, broadcast_status, resend_subscriptions, watch_leaders,
+};
 use crate::network::dial::{dial_all, introduce_to_all};
 use crate::network::formation::form;
 use crate::network::listen::listen;
@@ -64,9 +66,9 @@ pub async fn start_network(
         return Err(BrokerError::internal(reason));
     }
     cluster.spawn(form(cluster.clone()));
-    cluster.spawn(tell_status(cluster.clone()));
-    cluster.spawn(tell_config(cluster.clone()));
-    cluster.spawn(repeat(cluster.clone()));
+    cluster.spawn(broadcast_status(cluster.clone()));
+    cluster.spawn(broadcast_config(cluster.clone()));
+    cluster.spawn(resend_subscriptions(cluster.clone()));
     cluster.spawn(watch_leaders(cluster.clone()));
     cluster.spawn(dial_all(cluster.clone(), contacts));
     Ok(())

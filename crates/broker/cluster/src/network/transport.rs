@@ -14,17 +14,17 @@ use crate::network::node::Cluster;
 /// retries.
 pub struct ClusterTransport {
     /// The replicas on this node.
-    pub members: Arc<ReplicaRegistry>,
+    pub registry: Arc<ReplicaRegistry>,
     /// Weak, so that partitions do not keep the links alive.
     pub cluster: Weak<Cluster>,
 }
 
 impl Transport for ClusterTransport {
     fn send(&self, partition: PartitionId, command: Command) {
-        if let Some(member) = self.members.get(partition)
-            && member.status.is_leader()
+        if let Some(replica) = self.registry.get(partition)
+            && replica.status.is_leader()
         {
-            member.inbox.command(command);
+            replica.inbox.command(command);
             return;
         }
         let sent = self.cluster.upgrade().is_some_and(|cluster| {

@@ -66,14 +66,14 @@ impl ClusterView {
     }
 
     /// Records a broker's status, unless it is stale.
-    pub(crate) fn heard(&self, id: u32, status: NodeStatus) {
+    pub(crate) fn update_status(&self, id: u32, status: NodeStatus) {
         let mut nodes = self.nodes.lock();
         let Some(known) = nodes.get_mut(&id) else { return };
         if known.incarnation == status.incarnation && known.status.sequence < status.sequence {
             // Most statuses are repeats, and recomputing the leaders reads the replicas of all brokers.
-            let has_news = !claims(&known.status).eq(claims(&status));
+            let has_changed = !claims(&known.status).eq(claims(&status));
             known.status = status;
-            if has_news {
+            if has_changed {
                 self.publish(&nodes);
             }
         }
@@ -175,7 +175,7 @@ mod tests {
     use super::*;
     use skep_broker_api::NodeName;
 
-    use crate::network::frame::{Purpose, ReplicaState};
+    use crate::network::frame::{ConnectionPurpose, ReplicaState};
     use skep_broker_api::PartitionStatus;
 
     fn hello(id: u32, incarnation: u64) -> Hello {
@@ -186,7 +186,7 @@ mod tests {
             cluster_id: "c".to_owned(),
             name: NodeName::Broker(id),
             incarnation,
-            purpose: Purpose::Link,
+            purpose: ConnectionPurpose::Link,
             address: String::new(),
             client_address: String::new(),
             zone: None,
@@ -194,7 +194,7 @@ mod tests {
             partition_count: 1,
             replication_factor: 1,
             members: 7,
-            levels: crate::features::Levels::LEGACY,
+            levels: crate::features::FeatureLevels::LEGACY,
             destination: None,
             claim: None,
             protection: skep_broker_api::Protection::Open,
@@ -218,9 +218,9 @@ mod tests {
         let view = ClusterView::new();
         view.up(&hello(0, 1));
         view.up(&hello(1, 1));
-        view.heard(0, status(1, 1, PartitionRole::Leader, 4));
+        view.update_status(0, status(1, 1, PartitionRole::Leader, 4));
         assert_eq!(view.leader(1), Some(0));
-        view.heard(1, status(1, 1, PartitionRole::Leader, 5));
+        view.update_status(1, status(1, 1, PartitionRole::Leader, 5));
         assert_eq!(view.leader(1), Some(1));
         let roles: Vec<_> = view.brokers().iter().map(|it| it.partitions[0].role).collect();
         assert_eq!(roles, [PartitionRole::Follower, PartitionRole::Leader]);
@@ -232,9 +232,9 @@ mod tests {
     fn old_news_is_ignored() {
         let view = ClusterView::new();
         view.up(&hello(0, 2));
-        view.heard(0, status(2, 2, PartitionRole::Follower, 4));
-        view.heard(0, status(2, 1, PartitionRole::Leader, 4));
-        view.heard(0, status(1, 9, PartitionRole::Leader, 4));
+        view.update_status(0, status(2, 2, PartitionRole::Follower, 4));
+        view.update_status(0, status(2, 1, PartitionRole::Leader, 4));
+        view.update_status(0, status(1, 9, PartitionRole::Leader, 4));
         assert_eq!(view.leader(1), None);
         view.lost(&hello(0, 1));
         assert_eq!(view.brokers().len(), 1, "an earlier life was lost");

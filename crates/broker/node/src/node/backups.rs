@@ -101,7 +101,7 @@ impl RunningNode {
         let settings = Arc::new(DriverSettings {
             store: store.clone(),
             clock: env.clock.clock(),
-            node_id: self.0.shape.node_id.unwrap_or(0),
+            node_id: self.0.layout.node_id.unwrap_or(0),
             incarnation: env.random.next_u64(),
             submit: submit(node),
             tasks: env.tasks.clone(),
@@ -129,7 +129,7 @@ impl RunningNode {
             let thread = env.tasks.dedicated("skep-backup-log", body).map_err(|error| {
                 BrokerError::internal(format!("cannot start continuous backup: {error}"))
             })?;
-            self.0.bodies.lock().push((None, thread));
+            self.0.threads.lock().push((None, thread));
         }
         let scheduler = Scheduler {
             backups: backups.clone(),
@@ -153,7 +153,7 @@ impl RunningNode {
         let thread = env.tasks.dedicated("skep-backups", body).map_err(|error| {
             BrokerError::internal(format!("cannot start the backup task: {error}"))
         })?;
-        self.0.bodies.lock().push((None, thread));
+        self.0.threads.lock().push((None, thread));
         *self.0.backups.lock() =
             Some(RunningBackups { handle: backups, store, _alive: [alive, records] });
         Ok(())
@@ -161,19 +161,20 @@ impl RunningNode {
 }
 
 /// Timeout of a backup request to another node, which may have to wait for partition 1.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Collects from all connected brokers the failures that they cannot write to the store.
 async fn part_failures(node: Weak<NodeState>, id: BackupId, url: Option<String>) -> PartFailures {
     let here = |node: Arc<NodeState>| {
-        (node.part_failures_here(id, url.as_deref()), node.cluster.clone(), node.shape.node_id)
+        (node.part_failures_here(id, url.as_deref()), node.cluster.clone(), node.layout.node_id)
     };
     let Some((mut failures, cluster, own)) = node.upgrade().map(here) else { return Vec::new() };
     let request = encode(&NodeRequest::BackupFailures { id, url });
     let (Some(cluster), Ok(request)) = (cluster, request) else { return failures };
     let brokers = cluster.config().map(|config| config.brokers.clone()).unwrap_or_default();
     let others = brokers.into_keys().filter(|it| Some(*it) != own && cluster.is_linked(*it));
-    let responses = join_all(others.map(|it| cluster.manage(it, request.clone(), ANSWER_TIMEOUT)));
+    let responses =
+        join_all(others.map(|it| cluster.manage(it, request.clone(), RESPONSE_TIMEOUT)));
     for response in responses.await.into_iter().flatten() {
         failures.extend(decode::<PartFailures>(&response).unwrap_or_default());
     }
@@ -204,29 +205,29 @@ impl NodeState {
             let other = url.unwrap_or("a folder");
             format!("its backup store is {own}, but the coordinator's is {other}; give all brokers the same store")
         });
-        let node = self.shape.node_id.unwrap_or(0);
-        let failure = |member: Arc<ReplicaHandle>| {
-            let mismatch = || mismatch.clone().filter(|_| member.status.is_leader());
+        let node = self.layout.node_id.unwrap_or(0);
+        let failure = |replica: Arc<ReplicaHandle>| {
+            let mismatch = || mismatch.clone().filter(|_| replica.status.is_leader());
             let missed = || {
                 let is_past =
-                    member.status.backup_checkpoint().is_some_and(|it| is_after(it.0, id));
+                    replica.status.backup_checkpoint().is_some_and(|it| is_after(it.0, id));
                 let reason = if is_marker(id) && self.features.effective() >= FeatureLevel::V3 {
                     "it archives its log, but the coordinator does not; give all brokers the same backup settings"
-                } else if is_past && member.status.backup_started() != id {
+                } else if is_past && replica.status.backup_started() != id {
                     "it became the leader after the backup's checkpoint; take another backup"
                 } else {
                     return None;
                 };
-                (is_archiving && member.status.is_leader()).then(|| reason.to_owned())
+                (is_archiving && replica.status.is_leader()).then(|| reason.to_owned())
             };
-            let reason = member.status.backup_failure(id).or_else(mismatch).or_else(missed)?;
-            Some((member.id, format!("broker {node}: {reason}")))
+            let reason = replica.status.backup_failure(id).or_else(mismatch).or_else(missed)?;
+            Some((replica.id, format!("broker {node}: {reason}")))
         };
-        self.members.all().into_iter().filter_map(failure).collect()
+        self.registry.all().into_iter().filter_map(failure).collect()
     }
 
     fn local_state(&self) -> LocalState {
-        let members = self.members.all();
+        let members = self.registry.all();
         let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
         LocalState {
             leads_first_partition: members.iter().any(|it| it.id == 1 && it.status.is_leader()),
@@ -246,7 +247,7 @@ impl NodeState {
         for node in brokers.into_keys().filter(|node| cluster.is_linked(*node)) {
             let request = encode(&NodeRequest::Backups(call))?;
             // Without a response the outcome is unknown, so do not try another broker.
-            let answer = cluster.manage(node, request, ANSWER_TIMEOUT).await?;
+            let answer = cluster.manage(node, request, RESPONSE_TIMEOUT).await?;
             match decode::<ManageResult>(&answer)? {
                 Err(other) if other.kind == RefusalKind::Unsupported => refusal = other,
                 answer => return answer,
@@ -256,7 +257,7 @@ impl NodeState {
     }
 
     /// Handles a backup request that a node without a store has forwarded.
-    pub(super) async fn answer_backups(&self, call: BackupCall) -> ManageResult {
+    pub(super) async fn serve_backups(&self, call: BackupCall) -> ManageResult {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         match here {
             Some(backups) => backups.manage(call).await,
@@ -273,8 +274,8 @@ impl NodeState {
                 follows_loss,
                 level,
                 protection: self.protection.current(),
-                partition_count: self.shape.partitions,
-                message_partitions: self.shape.partitions,
+                partition_count: self.layout.partitions,
+                message_partitions: self.layout.partitions,
                 replication_factor: 1,
             });
         };

@@ -19,7 +19,7 @@ use crate::rpc::{NodeRequest, decode, encode};
 const FILE_NAME: &str = "exporting.json";
 
 /// Timeout of a status request to another broker.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The exporter state that is not in the cluster configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) struct LocalExporting {
     /// The exporters of this node are paused.
     pub(super) is_paused: bool,
     /// The desired state on a standalone broker.
-    alone: Exporting,
+    standalone: Exporting,
 }
 
 /// The desired state of this node's exporters.
@@ -46,8 +46,8 @@ impl RunningNode {
         let configs = self.0.cluster.as_ref().map(|cluster| cluster.parts.known.subscribe());
         let Some(mut configs) = configs else {
             loop {
-                let LocalExporting { is_paused, alone } = here.borrow_and_update().clone();
-                let control = ExporterControl { exporting: alone, is_paused };
+                let LocalExporting { is_paused, standalone } = here.borrow_and_update().clone();
+                let control = ExporterControl { exporting: standalone, is_paused };
                 if known != Some(&control) {
                     return control;
                 }
@@ -73,55 +73,59 @@ impl RunningNode {
 
 impl NodeState {
     /// Loads a standalone broker's desired exporter state.
-    pub(super) fn remember_exporting(&self) -> std::io::Result<()> {
+    pub(super) fn load_exporting(&self) -> std::io::Result<()> {
         let replicas = self.replicas.lock();
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
             return Ok(());
         };
         if let Some(bytes) = read_file(&*data.disk, &data.folder.join(FILE_NAME))? {
-            let alone = serde_json::from_slice(&bytes)?;
-            self.exporting.send_modify(|here| here.alone = alone);
+            let standalone = serde_json::from_slice(&bytes)?;
+            self.exporting.send_modify(|here| here.standalone = standalone);
         }
         Ok(())
     }
 
     /// Changes a standalone broker's desired exporter state, durably.
-    fn wish_alone(&self, change: impl FnOnce(&mut Exporting)) -> Result<Exporting, Refusal> {
+    fn update_standalone_exporting(
+        &self,
+        change: impl FnOnce(&mut Exporting),
+    ) -> Result<Exporting, Refusal> {
         let replicas = self.replicas.lock();
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
             return Err(Refusal::unavailable("this node is stopping"));
         };
-        let mut wishes = self.exporting_alone();
-        change(&mut wishes);
+        let mut desired = self.standalone_exporting();
+        change(&mut desired);
         let failed = |error: &dyn std::fmt::Display| {
             Refusal::unavailable(format!("cannot store the exporting state: {error}"))
         };
-        let bytes = serde_json::to_vec(&wishes).map_err(|error| failed(&error))?;
+        let bytes = serde_json::to_vec(&desired).map_err(|error| failed(&error))?;
         replace_file(&*data.disk, &data.folder, FILE_NAME, &bytes)
             .map_err(|error| failed(&error))?;
-        self.exporting.send_modify(|here| here.alone = wishes.clone());
-        Ok(wishes)
+        self.exporting.send_modify(|here| here.standalone = desired.clone());
+        Ok(desired)
     }
 
     /// A standalone broker's desired exporter state.
-    pub(super) fn exporting_alone(&self) -> Exporting {
-        self.exporting.borrow().alone.clone()
+    pub(super) fn standalone_exporting(&self) -> Exporting {
+        self.exporting.borrow().standalone.clone()
     }
 
     /// Handles a management request on a standalone broker.
-    pub(super) fn manage_alone(&self, request: ManageRequest) -> ManageResult {
+    pub(super) fn manage_standalone(&self, request: ManageRequest) -> ManageResult {
         match request {
             ManageRequest::Exporting { state } => {
-                let wishes =
-                    self.wish_alone(|wishes| wishes.state = state.unwrap_or(wishes.state))?;
-                Ok(json!({ "state": wishes.state }))
+                let desired = self.update_standalone_exporting(|desired| {
+                    desired.state = state.unwrap_or(desired.state)
+                })?;
+                Ok(json!({ "state": desired.state }))
             }
             ManageRequest::Exporter { name, change } => {
-                let wishes = self.wish_alone(|wishes| {
-                    let wish = wishes.exporters.entry(name.clone()).or_default();
-                    *wish = wish.after(&change);
+                let desired = self.update_standalone_exporting(|desired| {
+                    let state = desired.exporters.entry(name.clone()).or_default();
+                    *state = state.after(&change);
                 })?;
-                Ok(exporter_state_json(wishes.exporters.get(&name)))
+                Ok(exporter_state_json(desired.exporters.get(&name)))
             }
             ManageRequest::Cluster
             | ManageRequest::Change { .. }
@@ -143,32 +147,32 @@ impl NodeState {
     pub(super) fn exporters_here(&self) -> Vec<Value> {
         let replicas = self.replicas.lock();
         let readers = replicas.as_ref().map(|replicas| replicas.parts.config.readers.clone());
-        let told = readers.into_iter().flatten().filter_map(|reader| reader.report());
-        told.filter_map(|text| serde_json::from_str(&text).ok()).collect()
+        let reports = readers.into_iter().flatten().filter_map(|reader| reader.report());
+        reports.filter_map(|text| serde_json::from_str(&text).ok()).collect()
     }
 
     /// The status of each exporter on all brokers, by name. A broker that does not respond is left out: its partitions
     /// soon have other leaders.
     pub(super) async fn exporters(&self) -> BTreeMap<String, Value> {
-        let mut told = vec![(self.shape.node_id, self.exporters_here())];
-        let mut wishes = self.exporting.borrow().alone.exporters.clone();
+        let mut reports = vec![(self.layout.node_id, self.exporters_here())];
+        let mut desired = self.exporting.borrow().standalone.exporters.clone();
         if let Some(cluster) = &self.cluster
             && let Some(config) = cluster.config()
         {
-            wishes.clone_from(&config.exporters);
+            desired.clone_from(&config.exporters);
             let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
             let asked = others.map(async |node| {
                 let request = encode(&NodeRequest::Exporters).ok()?;
-                let answer = cluster.manage(node, request, ANSWER_TIMEOUT).await.ok()?;
+                let answer = cluster.manage(node, request, RESPONSE_TIMEOUT).await.ok()?;
                 Some((Some(node), decode::<Vec<Value>>(&answer).ok()?))
             });
-            told.extend(futures::future::join_all(asked).await.into_iter().flatten());
+            reports.extend(futures::future::join_all(asked).await.into_iter().flatten());
         }
-        merge(told, &wishes)
+        merge(reports, &desired)
     }
 
     /// Changes the desired state of one exporter.
-    pub(super) async fn steer(
+    pub(super) async fn change_exporter(
         self: &std::sync::Arc<Self>,
         name: &str,
         change: ExporterChange,
@@ -179,7 +183,7 @@ impl NodeState {
         };
         let change = match change {
             ExporterChange::Skip { to } if to.is_empty() => {
-                let to = stuck(exporter);
+                let to = failing_positions(exporter);
                 if to.is_empty() {
                     return Err(Refusal::conflict(format!(
                         "exporter {name} is not failing on any record; specify the position to \
@@ -201,7 +205,7 @@ fn unknown_exporter(name: &str, exporters: &BTreeMap<String, Value>) -> Refusal 
 }
 
 /// The position of the record that an exporter is retrying, by partition.
-fn stuck(exporter: &Value) -> BTreeMap<u32, u64> {
+fn failing_positions(exporter: &Value) -> BTreeMap<u32, u64> {
     let partitions = exporter["partitions"].as_array().into_iter().flatten();
     let failing = partitions.filter(|partition| partition["phase"] == "RETRYING");
     let place = |partition: &Value| {
@@ -213,16 +217,16 @@ fn stuck(exporter: &Value) -> BTreeMap<u32, u64> {
 
 /// Merges the brokers' reports into one entry for each exporter, with all its partitions.
 fn merge(
-    told: Vec<(Option<u32>, Vec<Value>)>,
-    wishes: &BTreeMap<String, DesiredExporterState>,
+    reports: Vec<(Option<u32>, Vec<Value>)>,
+    desired: &BTreeMap<String, DesiredExporterState>,
 ) -> BTreeMap<String, Value> {
     let mut exporters: BTreeMap<String, Value> = BTreeMap::new();
-    for (node, told) in told {
-        for mut exporter in told {
+    for (node, reports) in reports {
+        for mut exporter in reports {
             let Some(name) = exporter["exporterId"].as_str().map(str::to_owned) else { continue };
             let partitions = exporter["partitions"].take();
             let shown = exporters.entry(name.clone()).or_insert_with(|| {
-                let mut shown = exporter_state_json(wishes.get(&name));
+                let mut shown = exporter_state_json(desired.get(&name));
                 shown["exporterId"] = json!(name);
                 shown["partitions"] = json!([]);
                 shown
@@ -252,13 +256,13 @@ mod tests {
                 {"partitionId": partition, "phase": phase, "sendingPosition": 7},
             ]})
         };
-        let told = vec![
+        let reports = vec![
             (Some(0), vec![of(2, "RETRYING")]),
             (Some(1), vec![of(1, "EXPORTING")]),
             (None, vec![]),
         ];
-        let wish = DesiredExporterState { disabled: true, ..DesiredExporterState::default() };
-        let merged = merge(told, &[("audit".to_owned(), wish)].into());
+        let state = DesiredExporterState { disabled: true, ..DesiredExporterState::default() };
+        let merged = merge(reports, &[("audit".to_owned(), state)].into());
         let audit = &merged["audit"];
         assert_eq!((&audit["status"], &audit["exporterId"]), (&json!("DISABLED"), &json!("audit")));
         let places: Vec<_> = audit["partitions"]
@@ -268,6 +272,6 @@ mod tests {
             .map(|partition| (partition["partitionId"].clone(), partition["nodeId"].clone()))
             .collect();
         assert_eq!(places, [(json!(1), json!(1)), (json!(2), json!(0))]);
-        assert_eq!(stuck(audit), [(2, 7)].into());
+        assert_eq!(failing_positions(audit), [(2, 7)].into());
     }
 }

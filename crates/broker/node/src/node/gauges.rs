@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use metrics::{counter, gauge};
 use skep_broker_api::{LossKind, PartitionHealth, PartitionRole, Topology};
-use skep_partition::metrics::{COMMANDS_REFUSED, figure, seconds};
+use skep_partition::metrics::{COMMANDS_REFUSED, metric_value, seconds};
 use skep_protocol::PartitionId;
 use skep_view::Phase;
 
@@ -28,13 +28,13 @@ impl RunningNode {
 
     fn publish_replicas(&self) {
         let (mut healthy, mut unhealthy, mut dead) = (0, 0, 0);
-        self.0.members.each(|member| match member.status.read().health {
+        self.0.registry.each(|replica| match replica.status.read().health {
             PartitionHealth::Healthy => healthy += 1,
             PartitionHealth::Unhealthy { .. } => unhealthy += 1,
             PartitionHealth::Dead { .. } => dead += 1,
         });
         for (health, count) in [("healthy", healthy), ("unhealthy", unhealthy), ("dead", dead)] {
-            gauge!("skep_replicas", "health" => health).set(figure(count));
+            gauge!("skep_replicas", "health" => health).set(metric_value(count));
         }
         let (mut searchable, mut seeding, mut stopped) = (0, 0, 0);
         for report in self.views() {
@@ -47,7 +47,7 @@ impl RunningNode {
         for (state, count) in
             [("searchable", searchable), ("seeding", seeding), ("stopped", stopped)]
         {
-            gauge!("skep_views", "state" => state).set(figure(count));
+            gauge!("skep_views", "state" => state).set(metric_value(count));
         }
         for activity in Activity::ALL {
             let is_paused = self.0.is_paused(activity);
@@ -56,7 +56,7 @@ impl RunningNode {
         let losses = self.data_losses();
         for kind in [LossKind::History, LossKind::Export] {
             let count = losses.iter().filter(|it| it.kind == kind && !it.is_accepted).count();
-            gauge!("skep_data_losses", "kind" => kind.name()).set(figure(count as u64));
+            gauge!("skep_data_losses", "kind" => kind.name()).set(metric_value(count as u64));
         }
         // `rate` misses the first increment of a counter that does not start at 0.
         for reason in ["exhausted", "unavailable", "paused"] {
@@ -65,9 +65,9 @@ impl RunningNode {
     }
 
     fn publish_storage(&self) {
-        if let Some(disk) = self.0.disk_room() {
-            gauge!("skep_disk_free_bytes").set(figure(disk.free));
-            gauge!("skep_disk_size_bytes").set(figure(disk.total));
+        if let Some(disk) = self.0.disk_space() {
+            gauge!("skep_disk_free_bytes").set(metric_value(disk.free));
+            gauge!("skep_disk_size_bytes").set(metric_value(disk.total));
         }
         let replicas = self.0.replicas.lock();
         let Some(journal) = replicas.as_ref().map(|replicas| &replicas.parts.data.journal) else {
@@ -78,7 +78,7 @@ impl RunningNode {
         counter!("skep_journal_fsyncs_total").absolute(stats.fsyncs);
         gauge!("skep_journal_fsync_seconds_total").set(seconds(stats.fsync_us_total));
         gauge!("skep_journal_fsync_seconds_max").set(seconds(stats.fsync_us_max));
-        gauge!("skep_journal_disk_bytes").set(figure(journal.disk_bytes()));
+        gauge!("skep_journal_disk_bytes").set(metric_value(journal.disk_bytes()));
     }
 }
 
@@ -92,7 +92,7 @@ fn publish_cluster(topology: &Topology) {
     ];
     gauge!("skep_node_info", &labels).set(1.0);
     gauge!("skep_cluster_brokers").set(topology.cluster_size);
-    gauge!("skep_cluster_brokers_reachable").set(figure(topology.brokers.len() as u64));
+    gauge!("skep_cluster_brokers_reachable").set(metric_value(topology.brokers.len() as u64));
     // Every node reports every partition: one whose brokers are all down would have no series otherwise.
     let replicas = topology.brokers.iter().flat_map(|broker| &broker.partitions);
     let led: BTreeSet<PartitionId> =

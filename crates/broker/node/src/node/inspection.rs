@@ -1,7 +1,7 @@
 //! Reads a replica's state for operators and tests.
 
 use skep_broker_api::{Inspection, StateSummary};
-use skep_partition::{Control, Inspector};
+use skep_partition::{ControlMessage, Inspector};
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 
@@ -12,14 +12,14 @@ impl RunningNode {
     /// replica, or it stops.
     pub async fn inspect(&self, partition: PartitionId) -> Option<Inspection> {
         let (reply, inspection) = oneshot::channel();
-        self.inbox_of(partition)?.control(Control::Inspect(Inspector::Rows(reply)));
+        self.inbox_of(partition)?.control(ControlMessage::Inspect(Inspector::Rows(reply)));
         inspection.await.ok()
     }
 
     /// Like [`RunningNode::inspect`], but only a summary, in constant memory. The partition is blocked meanwhile.
     pub(crate) async fn summarize_blocking(&self, partition: PartitionId) -> Option<StateSummary> {
         let (reply, summary) = oneshot::channel();
-        self.inbox_of(partition)?.control(Control::Inspect(Inspector::Summary(reply)));
+        self.inbox_of(partition)?.control(ControlMessage::Inspect(Inspector::Summary(reply)));
         summary.await.ok()
     }
 }

@@ -14,9 +14,9 @@ impl RunningNode {
     #[must_use]
     pub fn data_losses(&self) -> Vec<DataLoss> {
         let mut losses = Vec::new();
-        for member in self.0.members.all() {
-            let Some(Some(feeds)) = member.feeds.get() else { continue };
-            let partition = member.id;
+        for replica in self.0.registry.all() {
+            let Some(Some(feeds)) = replica.feeds.get() else { continue };
+            let partition = replica.id;
             let found = [
                 (LossKind::History, self.0.history_loss(partition, feeds)),
                 (LossKind::Export, self.0.export_loss(partition, feeds)),
@@ -31,9 +31,9 @@ impl RunningNode {
 
 impl NodeState {
     /// The data that this broker's replica lacks, and that other replicas may have.
-    pub(super) fn not_yet_copied(&self, member: &ReplicaHandle) -> Vec<LossKind> {
-        let Some(Some(feeds)) = member.feeds.get() else { return Vec::new() };
-        let history = self.view.as_ref().map(|it| it.completeness(member.id, feeds.log_start()));
+    pub(super) fn not_yet_copied(&self, replica: &ReplicaHandle) -> Vec<LossKind> {
+        let Some(Some(feeds)) = replica.feeds.get() else { return Vec::new() };
+        let history = self.view.as_ref().map(|it| it.completeness(replica.id, feeds.log_start()));
         let lacks_history =
             matches!(history, Some(Completeness::Incomplete(it)) if !it.sources.is_empty());
         let lacks_backlog = !matches!(feeds.backlog(), BacklogState::Complete);

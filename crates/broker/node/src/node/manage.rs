@@ -15,18 +15,18 @@ impl RunningNode {
         match request {
             ManageRequest::Backups(call) => self.0.manage_backups(call).await,
             ManageRequest::Exporters => Ok(self.0.exporters().await.into_values().collect()),
-            ManageRequest::Exporter { name, change } => self.0.steer(&name, change).await,
+            ManageRequest::Exporter { name, change } => self.0.change_exporter(&name, change).await,
             ManageRequest::DeadLetters(request) => {
                 self.0.dead_letters(&request, self.topology().partition_count).await
             }
             ManageRequest::Zones => Ok(self.0.zone_report()),
             ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
             // Clients poll these for the end of a purge.
-            ManageRequest::Cluster if self.purges_alone() => {
-                Ok(cluster_view(&self.config_alone()?, None))
+            ManageRequest::Cluster if self.allows_standalone_purge() => {
+                Ok(cluster_view(&self.standalone_config()?, None))
             }
-            ManageRequest::ShowChange { id } if self.purges_alone() => {
-                change_view(&self.config_alone()?, id, None)
+            ManageRequest::ShowChange { id } if self.allows_standalone_purge() => {
+                change_view(&self.standalone_config()?, id, None)
                     .ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
             }
             request => {

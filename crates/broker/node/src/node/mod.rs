@@ -42,7 +42,7 @@ use skep_env::Clock;
 use skep_env::fault::{FaultPoints, Targets};
 use skep_env::task::Dedicated;
 use skep_partition::{
-    ActivatedJobs, CommandResult, Findings, Inbox, JobHub, JobStream, JobStreamSpec,
+    ActivatedJobs, CommandResult, DivergenceTracker, Inbox, JobHub, JobStream, JobStreamSpec,
     JobStreamStatus, JobsAvailable, ReplicaRegistry, Transport, outage_of,
 };
 use skep_protocol::{
@@ -73,9 +73,9 @@ struct NodeLayout {
 }
 
 struct NodeState {
-    shape: NodeLayout,
+    layout: NodeLayout,
     clock: NodeClock,
-    members: Arc<ReplicaRegistry>,
+    registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     /// The links to other nodes; `None` on a standalone broker.
@@ -88,10 +88,10 @@ struct NodeState {
     view: Option<View>,
     replicas: Mutex<Option<Replicas>>,
     /// The threads to join at shutdown. That of a replica has its partition id.
-    bodies: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,
+    threads: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,
     control: ControlPlane,
     /// Replicas of this node that have diverged.
-    findings: Findings,
+    divergences: DivergenceTracker,
     /// The counter of [`RunningNode::next_awaited`].
     awaited: AtomicU64,
     /// `None` without a backup store, and once the node is stopping.
@@ -128,8 +128,8 @@ impl RunningNode {
             }
             return Ok(broker);
         }
-        for member in broker.0.members.all() {
-            if let Err(error) = member.status.leading().await {
+        for replica in broker.0.registry.all() {
+            if let Err(error) = replica.status.leading().await {
                 // Release the data folder for the next attempt.
                 broker.shutdown().await;
                 return Err(error);
@@ -156,7 +156,7 @@ impl RunningNode {
     /// The number of partitions, whose ids start at 1; 0 while a gateway has not reached any broker.
     #[must_use]
     pub fn partitions(&self) -> u32 {
-        let Some(cluster) = &self.0.cluster else { return self.0.shape.partitions };
+        let Some(cluster) = &self.0.cluster else { return self.0.layout.partitions };
         cluster.config().map_or(0, |config| config.partition_count)
     }
 
@@ -164,18 +164,18 @@ impl RunningNode {
     /// changes.
     #[must_use]
     pub fn message_partitions(&self) -> u32 {
-        let Some(cluster) = &self.0.cluster else { return self.0.shape.partitions };
+        let Some(cluster) = &self.0.cluster else { return self.0.layout.partitions };
         cluster.config().map_or(0, |config| config.message_partitions)
     }
 
     /// The cluster as this node sees it.
     #[must_use]
     pub fn topology(&self) -> Topology {
-        let Some(cluster) = &self.0.cluster else { return self.topology_alone() };
+        let Some(cluster) = &self.0.cluster else { return self.standalone_topology() };
         let config = cluster.config();
         let of_config = config.as_deref();
         Topology {
-            node_id: self.0.shape.node_id,
+            node_id: self.0.layout.node_id,
             cluster_id: cluster.parts.cluster_id.clone(),
             cluster_size: of_config
                 .map_or(0, |it| u32::try_from(it.brokers.len()).unwrap_or(u32::MAX)),
@@ -183,27 +183,27 @@ impl RunningNode {
             replication_factor: of_config.map_or(0, |it| it.replication_factor),
             last_completed_change: of_config.and_then(|it| Some(it.last.as_ref()?.id)),
             brokers: cluster.view.brokers(),
-            assigned: of_config.zip(self.0.shape.node_id).map_or_else(Vec::new, assigned),
+            assigned: of_config.zip(self.0.layout.node_id).map_or_else(Vec::new, assigned),
         }
     }
 
-    fn topology_alone(&self) -> Topology {
-        let members = self.0.members.all();
+    fn standalone_topology(&self) -> Topology {
+        let members = self.0.registry.all();
         let broker = BrokerStatus {
-            node_id: self.0.shape.node_id.unwrap_or(0),
-            client_address: self.0.shape.client_address.clone(),
+            node_id: self.0.layout.node_id.unwrap_or(0),
+            client_address: self.0.layout.client_address.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            partitions: members.iter().map(|member| member.status.read()).collect(),
+            partitions: members.iter().map(|replica| replica.status.read()).collect(),
         };
         Topology {
-            node_id: self.0.shape.node_id,
+            node_id: self.0.layout.node_id,
             cluster_id: CLUSTER_ID_DEFAULT.to_owned(),
             cluster_size: 1,
-            partition_count: self.0.shape.partitions,
+            partition_count: self.0.layout.partitions,
             replication_factor: 1,
             last_completed_change: self.0.purges.last().map(|change| change.id),
             brokers: vec![broker],
-            assigned: (1..=self.0.shape.partitions).collect(),
+            assigned: (1..=self.0.layout.partitions).collect(),
         }
     }
 
@@ -215,7 +215,7 @@ impl RunningNode {
         let replicas = self.0.replicas.lock();
         let readers = replicas.iter().flat_map(|replicas| &replicas.parts.config.readers);
         let readers = readers.filter_map(|reader| outage_of(&**reader)).collect();
-        chaos::targets(self.0.shape.node_id, brokers, self.partitions(), readers)
+        chaos::targets(self.0.layout.node_id, brokers, self.partitions(), readers)
     }
 
     /// The unacknowledged distributions of all partitions, as far as this node knows.
@@ -224,8 +224,8 @@ impl RunningNode {
         match &self.0.cluster {
             Some(cluster) => cluster.view.distributions(),
             None => {
-                let members = self.0.members.all();
-                members.iter().flat_map(|member| member.status.distributions()).collect()
+                let members = self.0.registry.all();
+                members.iter().flat_map(|replica| replica.status.distributions()).collect()
             }
         }
     }
@@ -241,8 +241,8 @@ impl RunningNode {
     /// The id and position of the last backup checkpoint that this node's replica of a partition has committed.
     #[must_use]
     pub fn backup_checkpoint(&self, partition: PartitionId) -> Option<(u64, u64)> {
-        let member = self.0.members.get(partition)?;
-        member.status.backup_checkpoint()
+        let replica = self.0.registry.get(partition)?;
+        replica.status.backup_checkpoint()
     }
 
     /// The engine's clock.
@@ -262,7 +262,7 @@ impl RunningNode {
         command: Command,
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
-        response(self.ask(partition, command, timeout, LeaderWaitTimeout::Wait).await?)
+        response(self.route(partition, command, timeout, LeaderWaitTimeout::Wait).await?)
     }
 
     /// Like [`RunningNode::submit`], but fails at once if the partition has no known leader. For commands that another
@@ -276,7 +276,7 @@ impl RunningNode {
         command: Command,
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
-        response(self.ask(partition, command, timeout, LeaderWaitTimeout::None).await?)
+        response(self.route(partition, command, timeout, LeaderWaitTimeout::None).await?)
     }
 
     /// Activates jobs of one partition. They are yielded if the future is dropped, or its result is dropped without
@@ -307,30 +307,30 @@ impl RunningNode {
         let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
         let command = Command { caller, ..command };
         // Other partitions may have jobs: nothing is gained by waiting for this one's leader.
-        match self.ask(partition, command, timeout, LeaderWaitTimeout::None).await? {
+        match self.route(partition, command, timeout, LeaderWaitTimeout::None).await? {
             CommandResult::Jobs(jobs) => Ok(Ok(jobs)),
             CommandResult::Response(refused) => Ok(Err(refused)),
             CommandResult::Returned(_) => Err(not_leading()),
         }
     }
 
-    async fn ask(
+    async fn route(
         &self,
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-        patience: LeaderWaitTimeout,
+        leader_wait: LeaderWaitTimeout,
     ) -> Result<CommandResult, BrokerError> {
         if let Some(cluster) = &self.0.cluster {
-            return cluster.ask(partition, command, timeout, patience).await;
+            return cluster.route(partition, command, timeout, leader_wait).await;
         }
-        if partition == 0 || partition > self.0.shape.partitions {
+        if partition == 0 || partition > self.0.layout.partitions {
             return Err(BrokerError::unavailable(format!(
                 "partition {partition} does not exist; there are {}",
-                self.0.shape.partitions
+                self.0.layout.partitions
             )));
         }
-        let receiver = self.0.members.accept(partition, &mut Some(command))?;
+        let receiver = self.0.registry.accept(partition, &mut Some(command))?;
         match tokio::time::timeout(timeout, receiver).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) => Err(BrokerError::interrupted("the partition has stopped")),
@@ -343,7 +343,7 @@ impl RunningNode {
 
     /// The inbox of this node's replica of a partition.
     pub(crate) fn inbox_of(&self, partition: PartitionId) -> Option<Arc<Inbox>> {
-        self.0.members.get(partition).map(|member| member.inbox.clone())
+        self.0.registry.get(partition).map(|replica| replica.inbox.clone())
     }
 
     /// Sends an internal command, which bypasses backpressure and has no response.
@@ -357,7 +357,7 @@ impl RunningNode {
     pub fn jobs_available(&self, job_type: &str) -> JobsAvailable {
         let available = self.0.hub.announcements.wait(job_type);
         if let Some(cluster) = &self.0.cluster {
-            cluster.ask_for_jobs(job_type);
+            cluster.subscribe_to_jobs(job_type);
         }
         available
     }
@@ -381,7 +381,7 @@ impl RunningNode {
     pub async fn shutdown(&self) {
         self.0.hand_over().await;
         self.0.hub.close();
-        self.0.members.stop();
+        self.0.registry.stop();
         drop(self.0.backups.lock().take());
         self.0.control.stop().await;
         let replicas = self.0.replicas.lock().take();
@@ -389,8 +389,8 @@ impl RunningNode {
         let journal = replicas.as_ref().map(|replicas| replicas.parts.data.journal.clone());
         // The checkpoint writer exits when its last sender is dropped.
         drop(replicas);
-        let bodies = std::mem::take(&mut *self.0.bodies.lock());
-        for (_, body) in bodies {
+        let threads = std::mem::take(&mut *self.0.threads.lock());
+        for (_, body) in threads {
             if !body.join().await {
                 tracing::error!("a thread of the broker panicked");
             }
@@ -426,7 +426,7 @@ fn not_leading() -> BrokerError {
 impl Drop for NodeState {
     fn drop(&mut self) {
         self.hub.close();
-        self.members.stop();
+        self.registry.stop();
         drop(self.backups.lock().take());
         if let Some(cluster) = &self.cluster {
             cluster.stop();
@@ -437,7 +437,7 @@ impl Drop for NodeState {
 impl std::fmt::Debug for RunningNode {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("RunningNode")
-            .field("node_id", &self.0.shape.node_id)
+            .field("node_id", &self.0.layout.node_id)
             .finish_non_exhaustive()
     }
 }

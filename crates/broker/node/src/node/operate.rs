@@ -11,18 +11,18 @@ impl RunningNode {
     /// The replicas of this node.
     #[must_use]
     pub fn replicas(&self) -> Vec<ReplicaReport> {
-        let report = |member: &std::sync::Arc<skep_partition::ReplicaHandle>| {
-            let (requests, requests_limit) = member.limiter.usage();
+        let report = |replica: &std::sync::Arc<skep_partition::ReplicaHandle>| {
+            let (requests, requests_limit) = replica.limiter.usage();
             ReplicaReport {
-                status: member.status.read(),
-                divergence: self.0.findings.get(member.id),
-                processing_paused: member.status.is_paused(),
+                status: replica.status.read(),
+                divergence: self.0.divergences.get(replica.id),
+                processing_paused: replica.status.is_paused(),
                 exporting_paused: self.0.is_paused(Activity::Exporting),
                 requests,
                 requests_limit,
             }
         };
-        self.0.members.all().iter().map(report).collect()
+        self.0.registry.all().iter().map(report).collect()
     }
 
     /// A failure that only a restart ends, and that the health of idle partitions does not show.
@@ -52,20 +52,22 @@ impl RunningNode {
         &self,
         control: ReplicaControl,
     ) -> Result<Vec<PartitionId>, Refusal> {
-        let members = &self.0.members;
+        let registry = &self.0.registry;
         match control {
             ReplicaControl::PauseProcessing(it) => self.0.set_paused(Activity::Processing, it)?,
             ReplicaControl::PauseExporting(it) => self.0.set_paused(Activity::Exporting, it)?,
-            ReplicaControl::TakeSnapshot => members.each(|member| member.status.want_checkpoint()),
+            ReplicaControl::TakeSnapshot => {
+                registry.each(|replica| replica.status.request_checkpoint())
+            }
             ReplicaControl::LimitRequests(limit) => {
-                members.each(|member| member.limiter.set_limit(limit.map(|it| it as usize)));
+                registry.each(|replica| replica.limiter.set_limit(limit.map(|it| it as usize)));
             }
         }
-        let mut told = Vec::new();
-        members.each(|member| {
-            member.inbox.wake.notify_one();
-            told.push(member.id);
+        let mut partitions = Vec::new();
+        registry.each(|replica| {
+            replica.inbox.wake.notify_one();
+            partitions.push(replica.id);
         });
-        Ok(told)
+        Ok(partitions)
     }
 }

@@ -34,7 +34,7 @@ impl RunningNode {
 impl NodeState {
     /// Why this broker runs no replicas.
     pub(super) fn inactive_because(&self) -> Option<String> {
-        let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);
+        let (cluster, node) = (self.cluster.as_ref()?, self.layout.node_id?);
         let forcing = || {
             let reason = self.control.last_error.lock().clone();
             reason.unwrap_or_else(|| "a forced reconfiguration is in progress".to_owned())
@@ -46,17 +46,17 @@ impl NodeState {
     }
 
     /// Whether this broker's replica has lost its data, and has no leader to recover it from.
-    pub(super) fn is_stranded(&self, partition: PartitionId) -> bool {
+    pub(super) fn awaits_recovery(&self, partition: PartitionId) -> bool {
         let Some(cluster) = &self.cluster else { return false };
-        let raft = self.members.get(partition).and_then(|member| member.raft());
+        let raft = self.registry.get(partition).and_then(|member| member.raft());
         cluster.view.leader(partition).is_none() && raft.is_none_or(|raft| !raft.may_vote())
     }
 
     fn explain(&self, cluster: &Cluster, config: &ClusterConfig, partition: PartitionId) -> String {
         let members = config.members(partition);
-        let is_away = |id: &u32| self.shape.node_id != Some(*id) && !cluster.is_linked(*id);
+        let is_away = |id: &u32| self.layout.node_id != Some(*id) && !cluster.is_linked(*id);
         let away: Vec<u32> = members.iter().map(|member| member.node).filter(is_away).collect();
-        let is_empty = self.members.get(partition).is_some() && self.is_stranded(partition);
+        let is_empty = self.registry.get(partition).is_some() && self.awaits_recovery(partition);
         let mut text = format!("partition {partition} has no leader");
         if is_empty {
             text += ", and this broker's replica has no complete data and does not vote";

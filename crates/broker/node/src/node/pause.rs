@@ -67,7 +67,7 @@ impl NodeState {
 
     /// Stores a pause or its end durably, then applies it. A standalone gateway has nothing to pause.
     pub(super) fn set_paused(&self, activity: Activity, is_paused: bool) -> Result<(), Refusal> {
-        if self.shape.node_id.is_none() {
+        if self.layout.node_id.is_none() {
             return Ok(());
         }
         // The lock keeps concurrent requests in the same order on disk and in memory.
@@ -90,7 +90,7 @@ impl NodeState {
 
     pub(super) fn is_paused(&self, activity: Activity) -> bool {
         match activity {
-            Activity::Processing => self.members.is_paused(),
+            Activity::Processing => self.registry.is_paused(),
             Activity::Exporting => self.exporting.borrow().is_paused,
         }
     }
@@ -100,7 +100,7 @@ impl NodeState {
             return;
         }
         match activity {
-            Activity::Processing => self.members.set_paused(is_paused),
+            Activity::Processing => self.registry.set_paused(is_paused),
             Activity::Exporting => self.exporting.send_modify(|here| here.is_paused = is_paused),
         }
         let (name, remedy) = (activity.name(), activity.remedy());

@@ -17,7 +17,7 @@ impl RunningNode {
     /// When the data folder cannot be written. The node announces it all the same.
     pub fn record_protection(&self, level: Protection) -> Result<(), BrokerError> {
         let stored = self.0.protection.record(level);
-        self.0.members.notify_changed();
+        self.0.registry.notify_changed();
         stored.map_err(|error| {
             BrokerError::internal(format!(
                 "cannot record in the data folder that it is protected: {error}; check the disk"

@@ -41,7 +41,7 @@ impl NodeState {
 
     /// Fails unless this broker allows a purge. A standalone gateway always passes.
     pub(super) fn check_purge_allowed(&self) -> Result<(), Refusal> {
-        match self.shape.node_id.filter(|_| !self.allows_purge()) {
+        match self.layout.node_id.filter(|_| !self.allows_purge()) {
             None => Ok(()),
             Some(node) if self.cluster.is_some() => Err(forbidden_by(node)),
             Some(_) => Err(Refusal::forbidden(
@@ -67,10 +67,10 @@ impl RunningNode {
             return Err(Refusal::conflict(reason));
         }
         if self.0.cluster.is_none() {
-            return self.purge_alone(dry_run).await;
+            return self.purge_standalone(dry_run).await;
         }
-        for (node, portrait) in self.broker_reports(PURGE_CONSENT_TIMEOUT).await {
-            if portrait.is_some_and(|it| !it.allows_purge) {
+        for (node, report) in self.broker_reports(PURGE_CONSENT_TIMEOUT).await {
+            if report.is_some_and(|it| !it.allows_purge) {
                 return Err(forbidden_by(node));
             }
         }
@@ -106,25 +106,25 @@ impl RunningNode {
     }
 
     /// Whether this is a standalone node that allows purges.
-    pub(super) fn purges_alone(&self) -> bool {
+    pub(super) fn allows_standalone_purge(&self) -> bool {
         self.0.cluster.is_none() && self.0.allows_purge()
     }
 
     /// The configuration of a standalone broker, as a cluster of one.
-    pub(super) fn config_alone(&self) -> Result<ClusterConfig, Refusal> {
-        let brokers = BTreeMap::from([(self.0.shape.node_id.unwrap_or_default(), String::new())]);
+    pub(super) fn standalone_config(&self) -> Result<ClusterConfig, Refusal> {
+        let brokers = BTreeMap::from([(self.0.layout.node_id.unwrap_or_default(), String::new())]);
         let config = ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.partitions(), 1)?;
-        let exporting = self.0.exporting_alone().state;
+        let exporting = self.0.standalone_exporting().state;
         Ok(ClusterConfig { last: self.0.purges.last(), exporting, ..config })
     }
 
     /// Purges a standalone broker, and returns when all partitions have confirmed it.
-    async fn purge_alone(&self, dry_run: bool) -> ManageResult {
+    async fn purge_standalone(&self, dry_run: bool) -> ManageResult {
         let _running = self.0.purges.running.lock().await;
         let last = self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await;
         let last =
             last.map_err(|error| Refusal::unavailable(format!("nothing was purged: {error}")))?;
-        let (config, purge_id) = (self.config_alone()?, last.purge_id + 1);
+        let (config, purge_id) = (self.standalone_config()?, last.purge_id + 1);
         if !dry_run {
             self.complete_purge(purge_id).await.map_err(|error| {
                 Refusal::unavailable(format!("the purge may have started: {error}; try again"))
@@ -155,7 +155,7 @@ impl RunningNode {
 
     /// At the start of a standalone node: loads its last purge, and completes one that a crash interrupted.
     pub(super) async fn resume_purge(&self) {
-        if !self.purges_alone() || self.0.features.effective() < Feature::PURGE.level {
+        if !self.allows_standalone_purge() || self.0.features.effective() < Feature::PURGE.level {
             return;
         }
         let resumed = match self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await {

@@ -9,7 +9,7 @@ use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::Cluster;
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_engine::read::{StateQuery, StateResult};
-use skep_partition::Control;
+use skep_partition::ControlMessage;
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
@@ -60,8 +60,8 @@ impl RunningNode {
     pub fn next_awaited(&self) -> u64 {
         let count = self.0.awaited.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         // Each process counts from its random id, so a collision is improbable.
-        let life = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
-        life.wrapping_add(count).max(1)
+        let process_id = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
+        process_id.wrapping_add(count).max(1)
     }
 }
 
@@ -73,7 +73,7 @@ impl NodeState {
         question: &StateQuery,
         deadline: Instant,
     ) -> Result<StateResult, BrokerError> {
-        if self.members.leads(partition) {
+        if self.registry.leads(partition) {
             return self.read_here(partition, question.clone()).await;
         }
         let Some(leader) = cluster.view.leader(partition) else {
@@ -98,17 +98,17 @@ impl NodeState {
         partition: PartitionId,
         question: StateQuery,
     ) -> Result<StateResult, BrokerError> {
-        let Some(member) = self.members.get(partition) else {
+        let Some(replica) = self.registry.get(partition) else {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
         };
         // Taken before the read, so that the read reflects everything that was committed at that time.
-        let quorum_age = member.raft().and_then(|raft| raft.quorum_age());
+        let quorum_age = replica.raft().and_then(|raft| raft.quorum_age());
         let (reply, answer) = oneshot::channel();
-        member.inbox.control(Control::Read(question, reply));
+        replica.inbox.control(ControlMessage::Read(question, reply));
         let stopped = |_| BrokerError::unavailable("the partition has stopped");
-        let mut finding = answer.await.map_err(stopped)??;
-        if let StateResult::Identity(page) = &mut finding {
+        let mut result = answer.await.map_err(stopped)??;
+        if let StateResult::Identity(page) = &mut result {
             let age = quorum_age.ok_or_else(|| {
                 BrokerError::unavailable(format!(
                     "the leader of partition {partition} has no quorum"
@@ -116,7 +116,7 @@ impl NodeState {
             })?;
             page.quorum_age_us = u64::try_from(age.as_micros()).unwrap_or(u64::MAX);
         }
-        Ok(finding)
+        Ok(result)
     }
 
     /// Serves the query of another node.
@@ -131,9 +131,9 @@ impl NodeState {
                 env!("CARGO_PKG_VERSION")
             ))
         })?;
-        let finding = self.read_here(partition, question).await;
-        finding
-            .map(|finding| finding.into_bytes().into())
+        let result = self.read_here(partition, question).await;
+        result
+            .map(|result| result.into_bytes().into())
             .map_err(|error| RpcError::refused(error.to_string()))
     }
 }

@@ -23,10 +23,10 @@ impl RunningNode {
         let topology = self.topology();
         let mut reasons = topology.not_ready();
         reasons.extend(self.fatal_error().map(NotReady::node));
-        if !self.0.members.is_accepting() {
+        if !self.0.registry.is_accepting() {
             reasons.push(NotReady::node("the node is stopping"));
         }
-        let (Some(cluster), Some(node)) = (&self.0.cluster, self.0.shape.node_id) else {
+        let (Some(cluster), Some(node)) = (&self.0.cluster, self.0.layout.node_id) else {
             return reasons;
         };
         reasons.extend(self.0.inactive_because().map(NotReady::node));
@@ -36,7 +36,7 @@ impl RunningNode {
             return reasons;
         };
         reasons.extend(self.0.membership_obstacle(cluster, &config, node).map(NotReady::node));
-        for member in self.0.members.all() {
+        for member in self.0.registry.all() {
             if reasons.iter().all(|it| it.partition != Some(member.id)) {
                 let reason = self.0.replica_obstacle(&member, &topology, &config, node);
                 reasons.extend(reason.map(|reason| NotReady::replica(member.id, reason)));
@@ -77,7 +77,7 @@ impl NodeState {
             return Some("the replica of the metadata group does not vote yet".to_owned());
         };
         // Reaching the leader once is enough, because partitions serve without a coordinator.
-        let has_joined = &self.members.has_joined_metadata_group;
+        let has_joined = &self.registry.has_joined_metadata_group;
         if cluster.view.leader(METADATA_PARTITION).is_some() && raft.has_followed_or_leads() {
             has_joined.store(true, Ordering::Relaxed);
         }
@@ -113,7 +113,7 @@ impl NodeState {
         if partition == METADATA_PARTITION || cluster.config()?.members(partition).len() < 2 {
             return None;
         }
-        let member = self.members.get(partition);
+        let member = self.registry.get(partition);
         let Some(feeds) = member.and_then(|member| member.feeds.get().cloned()) else {
             return Some("the replica is starting".to_owned());
         };

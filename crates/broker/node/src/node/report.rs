@@ -13,12 +13,12 @@ use crate::rpc::{NodeRequest, decode, encode};
 impl RunningNode {
     /// The report of each broker of the cluster; `None` for one that does not respond in time.
     pub async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
-        let own = self.0.shape.node_id.map(|node| (node, Some(self.0.report())));
+        let own = self.0.layout.node_id.map(|node| (node, Some(self.0.report())));
         let mut reports: BTreeMap<_, _> = own.into_iter().collect();
         if let Some(cluster) = &self.0.cluster
             && let Some(config) = cluster.config()
         {
-            let others = config.brokers.keys().filter(|node| Some(**node) != self.0.shape.node_id);
+            let others = config.brokers.keys().filter(|node| Some(**node) != self.0.layout.node_id);
             let asked = others.map(async |node| {
                 if !cluster.is_linked(*node) {
                     return (*node, None);
@@ -43,7 +43,7 @@ impl NodeState {
     pub(super) fn report(&self) -> BrokerReport {
         let faults = self.faults.iter().flat_map(|points| points.list());
         BrokerReport {
-            disk: self.disk_room(),
+            disk: self.disk_space(),
             faults: faults.map(|fault| fault.text).collect(),
             views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
             workers: self.workers(),
@@ -52,7 +52,7 @@ impl NodeState {
         }
     }
 
-    pub(super) fn disk_room(&self) -> Option<DiskSpace> {
+    pub(super) fn disk_space(&self) -> Option<DiskSpace> {
         let (disk, folder) = {
             let replicas = self.replicas.lock();
             let data = &replicas.as_ref()?.parts.data;
@@ -70,7 +70,7 @@ impl NodeState {
             let of_type = workers.entry(stream.spec.job_type).or_default();
             *of_type.entry(stream.spec.worker).or_default() += 1;
         }
-        for (job_type, names) in self.members.workers.names() {
+        for (job_type, names) in self.registry.workers.names() {
             let of_type = workers.entry(job_type).or_default();
             for name in names {
                 of_type.entry(name).or_insert(1);
@@ -80,7 +80,7 @@ impl NodeState {
     }
 
     fn unauthorized_workers(&self) -> BTreeMap<String, BTreeSet<String>> {
-        let polling = self.members.unauthorized_workers.names().into_iter();
+        let polling = self.registry.unauthorized_workers.names().into_iter();
         let mut workers: BTreeMap<String, BTreeSet<String>> =
             polling.map(|(job_type, names)| (job_type, names.into_iter().collect())).collect();
         for stream in self.hub.status().into_iter().filter(|it| !it.spec.is_authorized()) {

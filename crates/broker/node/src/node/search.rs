@@ -31,20 +31,21 @@ impl RunningNode {
     pub async fn search(
         &self,
         partition: PartitionId,
-        asked: ViewRequest,
+        view_request: ViewRequest,
         timeout: Duration,
     ) -> Result<ViewResponse, BrokerError> {
         let started = Instant::now();
         let deadline = started + timeout;
         let give_up = deadline.min(started + LEADER_WAIT_MAX);
         loop {
-            let asking = timeout_at(deadline, self.0.search_once(partition, &asked, deadline));
+            let asking =
+                timeout_at(deadline, self.0.search_once(partition, &view_request, deadline));
             let answer = asking.await.unwrap_or_else(|_| {
                 let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
                 Err(BrokerError::Timeout { timeout_ms })
             });
             let is_overloaded = answer.as_ref().is_ok_and(|it| it.is_overloaded);
-            if !wants_another(&answer) || is_overloaded || Instant::now() >= give_up {
+            if !should_retry(&answer) || is_overloaded || Instant::now() >= give_up {
                 return answer;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -68,22 +69,22 @@ impl NodeState {
 
     /// The committed position, if this node leads the partition.
     pub(super) fn committed_here(&self, partition: PartitionId) -> Option<u64> {
-        let member = self.members.get(partition)?;
+        let member = self.registry.get(partition)?;
         member.status.is_leader().then(|| member.status.read().last_position)
     }
 
     async fn search_once(
         &self,
         partition: PartitionId,
-        asked: &ViewRequest,
+        view_request: &ViewRequest,
         deadline: Instant,
     ) -> Result<ViewResponse, BrokerError> {
         let Some(cluster) = &self.cluster else {
-            return Ok(self.search_here(partition, asked.clone()).await);
+            return Ok(self.search_here(partition, view_request.clone()).await);
         };
-        let mut asked = asked.clone();
+        let mut view_request = view_request.clone();
         let leader = cluster.view.leader(partition);
-        let is_search = asked.question.as_ref().is_some_and(ViewQuery::is_search);
+        let is_search = view_request.question.as_ref().is_some_and(ViewQuery::is_search);
         let mut knows_committed = !is_search;
         let mut last = Err(BrokerError::unavailable(format!(
             "no replica of partition {partition} can be searched right now"
@@ -91,14 +92,14 @@ impl NodeState {
         for node in self.replicas(cluster, partition) {
             // A follower has to wait for the leader's committed position. The leader adds that itself.
             if Some(node) != leader && !std::mem::replace(&mut knows_committed, true) {
-                asked.position = asked.position.max(self.committed(partition).await);
+                view_request.position = view_request.position.max(self.committed(partition).await);
             }
-            last = if Some(node) == self.shape.node_id {
-                Ok(self.search_here(partition, asked.clone()).await)
+            last = if Some(node) == self.layout.node_id {
+                Ok(self.search_here(partition, view_request.clone()).await)
             } else {
-                search_at(cluster, node, partition, &asked, deadline).await
+                search_at(cluster, node, partition, &view_request, deadline).await
             };
-            if !wants_another(&last) {
+            if !should_retry(&last) {
                 break;
             }
         }
@@ -109,15 +110,19 @@ impl NodeState {
     /// others.
     fn replicas(&self, cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
         let here = self.view.as_ref().is_some_and(|view| view.has(partition));
-        let here = self.shape.node_id.filter(|_| here);
+        let here = self.layout.node_id.filter(|_| here);
         let remote_replicas = remote_replicas(cluster, partition).into_iter().rev();
         here.into_iter().chain(remote_replicas.filter(|node| cluster.is_linked(*node))).collect()
     }
 
     /// Queries this node's view.
-    async fn search_here(&self, partition: PartitionId, mut asked: ViewRequest) -> ViewResponse {
-        if asked.question.as_ref().is_some_and(ViewQuery::is_search) {
-            if self.is_stranded(partition) {
+    async fn search_here(
+        &self,
+        partition: PartitionId,
+        mut view_request: ViewRequest,
+    ) -> ViewResponse {
+        if view_request.question.as_ref().is_some_and(ViewQuery::is_search) {
+            if self.awaits_recovery(partition) {
                 // Its empty view would wrongly report no results.
                 let reason = format!(
                     "partition {partition} has no leader, and this replica does not have its data; see /health"
@@ -126,13 +131,13 @@ impl NodeState {
                 return ViewResponse { problem: Some(problem), ..ViewResponse::default() };
             }
             let committed = self.committed_here(partition).unwrap_or_default();
-            asked.position = asked.position.max(committed);
+            view_request.position = view_request.position.max(committed);
         }
         match &self.view {
             Some(view) => {
-                let status = self.members.get(partition).map(|member| member.status.read());
+                let status = self.registry.get(partition).map(|member| member.status.read());
                 let committed = status.map_or(0, |status| status.last_position);
-                view.ask(partition, asked, committed, VIEW_WAIT_TIMEOUT).await
+                view.ask(partition, view_request, committed, VIEW_WAIT_TIMEOUT).await
             }
             None => {
                 let reason =
@@ -150,11 +155,11 @@ impl NodeState {
         partition: PartitionId,
         position: u64,
     ) -> ReplicaHistory {
-        let asked = ViewRequest { position, question: Some(ViewQuery::Inventory(())) };
+        let view_request = ViewRequest { position, question: Some(ViewQuery::Inventory(())) };
         let deadline = Instant::now() + 2 * VIEW_WAIT_TIMEOUT;
-        let answer = match self.cluster.as_ref().filter(|_| Some(node) != self.shape.node_id) {
-            Some(cluster) => search_at(cluster, node, partition, &asked, deadline).await,
-            None => Ok(self.search_here(partition, asked).await),
+        let answer = match self.cluster.as_ref().filter(|_| Some(node) != self.layout.node_id) {
+            Some(cluster) => search_at(cluster, node, partition, &view_request, deadline).await,
+            None => Ok(self.search_here(partition, view_request).await),
         };
         let Ok(answer) = answer else { return ReplicaHistory::Unreachable };
         let problem = answer.problem.unwrap_or_default();
@@ -179,14 +184,14 @@ impl NodeState {
         partition: PartitionId,
         question: &[u8],
     ) -> Result<Bytes, RpcError> {
-        let asked =
+        let view_request =
             ViewRequest::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
-        Ok(self.search_here(partition, asked).await.encode_to_vec().into())
+        Ok(self.search_here(partition, view_request).await.encode_to_vec().into())
     }
 }
 
 /// Whether the query should be retried on another replica.
-fn wants_another(answer: &Result<ViewResponse, BrokerError>) -> bool {
+fn should_retry(answer: &Result<ViewResponse, BrokerError>) -> bool {
     match answer {
         Ok(answer) => {
             answer.problem.as_ref().is_some_and(|it| it.kind() == ProblemKind::Unavailable)

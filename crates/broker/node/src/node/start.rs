@@ -17,7 +17,7 @@ use skep_cluster::{
 };
 use skep_data_folder::DataFolder;
 use skep_env::net::Listener;
-use skep_partition::{Control, Findings, JobHub, ReplicaRegistry, Transport};
+use skep_partition::{ControlMessage, DivergenceTracker, JobHub, ReplicaRegistry, Transport};
 use skep_protocol::PartitionId;
 use skep_protocol::limits::PARTITIONS_MAX;
 
@@ -38,42 +38,42 @@ pub(super) async fn start(
         )));
     }
     config.timeouts.check()?;
-    let members = ReplicaRegistry::new(env.clock.clock());
-    let hub = hub(&members);
+    let registry = ReplicaRegistry::new(env.clock.clock());
+    let hub = hub(&registry);
     let view = config.view.clone();
     let started = match config.cluster.clone() {
-        None => start_alone(config, env, members, hub),
-        Some(settings) => start_member(config, settings, env, members, hub).await,
+        None => start_standalone(config, env, registry, hub),
+        Some(settings) => start_member(config, settings, env, registry, hub).await,
     };
     let mut inner = started?;
     inner.view = view;
     Ok(inner)
 }
 
-fn hub(members: &Arc<ReplicaRegistry>) -> Arc<JobHub> {
-    let members = Arc::downgrade(members);
+fn hub(registry: &Arc<ReplicaRegistry>) -> Arc<JobHub> {
+    let registry = Arc::downgrade(registry);
     JobHub::new(Box::new(move |job_type| {
-        if let Some(members) = members.upgrade() {
-            let control = || Control::StreamRoom(job_type.to_owned());
-            members.each(|member| member.inbox.control(control()));
+        if let Some(registry) = registry.upgrade() {
+            let control = || ControlMessage::StreamCredit(job_type.to_owned());
+            registry.each(|member| member.inbox.control(control()));
         }
     }))
 }
 
 /// The state of a node whose replicas have not started yet.
 fn idle(
-    shape: NodeLayout,
+    layout: NodeLayout,
     env: &Environment,
-    members: Arc<ReplicaRegistry>,
+    registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
     (features, protection, local): (Arc<Features>, Arc<ProtectionRecord>, Arc<LocalIncarnation>),
 ) -> NodeState {
     NodeState {
-        shape,
+        layout,
         clock: env.clock.clone(),
-        members,
+        registry,
         hub,
         transport,
         cluster,
@@ -82,47 +82,47 @@ fn idle(
         local,
         view: None,
         replicas: Mutex::default(),
-        bodies: Mutex::default(),
+        threads: Mutex::default(),
         awaited: AtomicU64::new(1),
         backups: Mutex::default(),
         exporting: exporting::Exporters::default(),
         control: ControlPlane::default(),
-        findings: Findings::default(),
+        divergences: DivergenceTracker::default(),
         purges: crate::node::purge::Standalone::default(),
         faults: env.faults.clone(),
     }
 }
 
 /// Starts a standalone broker.
-fn start_alone(
+fn start_standalone(
     config: BrokerConfig,
     env: Environment,
-    members: Arc<ReplicaRegistry>,
+    registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
 ) -> Result<NodeState, BrokerError> {
     let identity = Identity { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), node_id: config.node_id };
     let data = DataFolder::open(config.folder(), &env, &identity)?;
     data.keep_partitions(config.partitions)?;
-    form_alone(&data, config.node_id, &env)?;
+    form_standalone(&data, config.node_id, &env)?;
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let partitions = config.partitions;
-    let shape = NodeLayout {
+    let layout = NodeLayout {
         node_id: Some(config.node_id),
         partitions,
         client_address: config.client_address.clone(),
     };
-    let transport: Arc<dyn Transport> = Arc::new(LocalTransport(members.clone()));
-    let inner = idle(shape, &env, members, hub, transport, None, shared);
-    let beginnings = (1..=partitions).map(|id| (id, InitialMembership::alone(config.node_id)));
-    start_replicas(&inner, config.clone(), &env, data, partitions, beginnings.collect())?;
-    inner.remember_exporting().map_err(|error| {
+    let transport: Arc<dyn Transport> = Arc::new(LocalTransport(registry.clone()));
+    let inner = idle(layout, &env, registry, hub, transport, None, shared);
+    let memberships = (1..=partitions).map(|id| (id, InitialMembership::alone(config.node_id)));
+    start_replicas(&inner, config.clone(), &env, data, partitions, memberships.collect())?;
+    inner.load_exporting().map_err(|error| {
         BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
     })?;
     Ok(inner)
 }
 
 /// Gives a new or restored standalone broker its incarnation.
-fn form_alone(data: &DataFolder, node_id: u32, env: &Environment) -> Result<(), BrokerError> {
+fn form_standalone(data: &DataFolder, node_id: u32, env: &Environment) -> Result<(), BrokerError> {
     let before = data.incarnation.stored();
     if before.claim.incarnation().is_some() {
         return Ok(());
@@ -143,7 +143,7 @@ async fn start_member(
     config: BrokerConfig,
     settings: ClusterSettings,
     env: Environment,
-    members: Arc<ReplicaRegistry>,
+    registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
 ) -> Result<NodeState, BrokerError> {
     let node_id = config.node_id;
@@ -174,7 +174,7 @@ async fn start_member(
         known,
         features: data.features.clone(),
         protection: data.protection.clone(),
-        members: members.clone(),
+        registry: registry.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
     });
@@ -183,8 +183,10 @@ async fn start_member(
         settings.peers.iter().filter(|(id, _)| **id != node_id || settings.peers.len() == 1);
     let contacts = others.filter(|_| settings.join).map(|(_, address)| address.clone()).collect();
     start_network(&cluster, listener, contacts).await?;
-    let transport: Arc<dyn Transport> =
-        Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
+    let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
+        registry: registry.clone(),
+        cluster: Arc::downgrade(&cluster),
+    });
     let document = cluster.config();
     if let (Some(view), Some(document)) = (&config.view, &document) {
         history::remove_orphaned_views(view, document, node_id);
@@ -200,13 +202,13 @@ async fn start_member(
         })
         .collect();
     let partitions = document.map_or(config.partitions, |document| document.partition_count);
-    let shape = NodeLayout {
+    let layout = NodeLayout {
         node_id: Some(node_id),
         partitions,
         client_address: config.client_address.clone(),
     };
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
-    let inner = idle(shape, &env, members, hub, transport, Some(cluster), shared);
+    let inner = idle(layout, &env, registry, hub, transport, Some(cluster), shared);
     start_replicas(&inner, config, &env, data, partitions, mine)?;
     Ok(inner)
 }
@@ -304,13 +306,13 @@ fn start_replicas(
     env: &Environment,
     data: DataFolder,
     partitions: u32,
-    beginnings: Vec<(PartitionId, InitialMembership)>,
+    memberships: Vec<(PartitionId, InitialMembership)>,
 ) -> Result<(), BrokerError> {
     inner.restore_pauses(&data)?;
-    let replica = |(id, beginning)| (inner.members.add(id), beginning);
-    let members: Vec<_> = beginnings.into_iter().map(replica).collect();
+    let replica = |(id, membership)| (inner.registry.add(id), membership);
+    let added: Vec<_> = memberships.into_iter().map(replica).collect();
     let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());
-    let planned = planned.map_or(members.len(), |it| it.partitions_of(config.node_id).count());
+    let planned = planned.map_or(added.len(), |it| it.partitions_of(config.node_id).count());
     let (replicas, writer) = Replicas::new(ReplicasParts {
         memory: skep_partition::MemoryShare::new(config.memory_bytes / planned.max(1)),
         config,
@@ -324,11 +326,11 @@ fn start_replicas(
         faults: env.faults.clone(),
         cluster: inner.cluster.as_ref().map(Arc::downgrade),
     })?;
-    let mut bodies = vec![(None, writer)];
-    for (member, beginning) in members {
-        bodies.push((Some(member.id), replicas.start(&member, beginning)?));
+    let mut threads = vec![(None, writer)];
+    for (member, membership) in added {
+        threads.push((Some(member.id), replicas.start(&member, membership)?));
     }
-    *inner.bodies.lock() = bodies;
+    *inner.threads.lock() = threads;
     *inner.replicas.lock() = Some(replicas);
     Ok(())
 }
@@ -342,8 +344,8 @@ pub(super) async fn start_gateway(
     if matches!(env.clock, NodeClock::Controlled(_)) {
         return Err(BrokerError::internal("a standalone gateway does not support virtual time"));
     }
-    let members = ReplicaRegistry::new(env.clock.clock());
-    let hub = hub(&members);
+    let registry = ReplicaRegistry::new(env.clock.clock());
+    let hub = hub(&registry);
     let incarnation = env.random.next_u64();
     let (features, local) = (Features::of_gateway(), LocalIncarnation::of_gateway());
     let protection = Arc::<ProtectionRecord>::default();
@@ -363,13 +365,15 @@ pub(super) async fn start_gateway(
         known: KnownConfig::new(None),
         features: features.clone(),
         protection: protection.clone(),
-        members: members.clone(),
+        registry: registry.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
     });
     start_network(&cluster, None, config.brokers).await?;
-    let transport: Arc<dyn Transport> =
-        Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
-    let shape = NodeLayout { node_id: None, partitions: 0, client_address: config.client_address };
-    Ok(idle(shape, &env, members, hub, transport, Some(cluster), (features, protection, local)))
+    let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
+        registry: registry.clone(),
+        cluster: Arc::downgrade(&cluster),
+    });
+    let layout = NodeLayout { node_id: None, partitions: 0, client_address: config.client_address };
+    Ok(idle(layout, &env, registry, hub, transport, Some(cluster), (features, protection, local)))
 }

@@ -11,7 +11,8 @@ use skep_engine::state::DIGEST_VERSION;
 use skep_env::task::MakeBody;
 use skep_partition::limits::STATE_CHECK_DELAY;
 use skep_partition::{
-    Comparison, Group, PinnedState, ReplicaDigest, ReplicaHandle, Schedule, Verdict,
+    Comparison, ComparisonSchedule, ComparisonVerdict, PinnedState, ReplicaDigest, ReplicaGroup,
+    ReplicaHandle,
 };
 use skep_protocol::{EntryId, PartitionId};
 use tokio::sync::oneshot;
@@ -23,7 +24,7 @@ use crate::rpc::{NodeRequest, decode, encode};
 
 /// Compares the replicas of the partitions that this node leads, one partition at a time.
 pub(super) async fn run(inner: Weak<NodeState>, interval: Duration) {
-    let mut schedules: BTreeMap<PartitionId, Schedule> = BTreeMap::new();
+    let mut schedules: BTreeMap<PartitionId, ComparisonSchedule> = BTreeMap::new();
     let mut pause = limits::STATE_CHECK_POLL;
     let mut routine_from = Instant::now();
     loop {
@@ -31,10 +32,10 @@ pub(super) async fn run(inner: Weak<NodeState>, interval: Duration) {
         pause = limits::STATE_CHECK_POLL;
         let Some(inner) = inner.upgrade() else { return };
         let mut before = std::mem::take(&mut schedules);
-        for member in inner.members.all() {
-            let Some(group) = inner.led_group(&member) else { continue };
-            let known = before.remove(&member.id).filter(|it| it.group == group);
-            schedules.insert(member.id, known.unwrap_or_else(|| Schedule::new(group)));
+        for replica in inner.registry.all() {
+            let Some(group) = inner.led_group(&replica) else { continue };
+            let known = before.remove(&replica.id).filter(|it| it.group == group);
+            schedules.insert(replica.id, known.unwrap_or_else(|| ComparisonSchedule::new(group)));
         }
         let next = schedules
             .iter_mut()
@@ -52,14 +53,14 @@ pub(super) async fn run(inner: Weak<NodeState>, interval: Duration) {
 
 impl NodeState {
     /// The group of a replica that leads and is connected to others.
-    fn led_group(&self, member: &ReplicaHandle) -> Option<Group> {
-        let (cluster, status) = (self.cluster.as_ref()?, member.raft()?.look());
+    fn led_group(&self, replica: &ReplicaHandle) -> Option<ReplicaGroup> {
+        let (cluster, status) = (self.cluster.as_ref()?, replica.raft()?.look());
         let nodes =
             status.voters.union(&status.learners).filter_map(|node| u32::try_from(*node).ok());
         let incarnations: BTreeMap<_, _> =
             nodes.filter_map(|node| Some((node, cluster.incarnation_of(node)?))).collect();
-        (member.status.is_leader() && !incarnations.is_empty())
-            .then_some(Group { term: status.term, incarnations })
+        (replica.status.is_leader() && !incarnations.is_empty())
+            .then_some(ReplicaGroup { term: status.term, incarnations })
     }
 
     /// One comparison: returns how many replicas took part, and how long this node's digest took.
@@ -68,8 +69,8 @@ impl NodeState {
         partition: PartitionId,
         others: &[u32],
     ) -> Option<(usize, Duration)> {
-        let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);
-        let raft = self.members.get(partition)?.raft()?;
+        let (cluster, node) = (self.cluster.as_ref()?, self.layout.node_id?);
+        let raft = self.registry.get(partition)?.raft()?;
         let (status, entry) = (raft.look(), raft.last_applied()?);
         let request =
             encode(&NodeRequest::Digest { partition, entry, version: DIGEST_VERSION }).ok()?;
@@ -118,23 +119,23 @@ impl NodeState {
                 "this node computes digests of version {DIGEST_VERSION}"
             )));
         }
-        let member = self.members.get(partition).ok_or_else(not_running)?;
-        let digest = match member.status.broken_at(entry) {
+        let replica = self.registry.get(partition).ok_or_else(not_running)?;
+        let digest = match replica.status.broken_at(entry) {
             Some(reason) => ReplicaDigest::Broken(reason),
-            None => self.compute_digest(&member, entry).await?,
+            None => self.compute_digest(&replica, entry).await?,
         };
-        *member.digested.lock() = Some(entry);
+        *replica.digested.lock() = Some(entry);
         Ok(digest)
     }
 
     async fn compute_digest(
         &self,
-        member: &ReplicaHandle,
+        replica: &ReplicaHandle,
         entry: EntryId,
     ) -> Result<ReplicaDigest, RpcError> {
         // A replica that is still recovering is in no quorum, so its digest must not outvote another.
         let (raft, store) =
-            member.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
+            replica.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
         let pinned = PinnedState::new(&store, &raft, entry)?;
         let committed = async {
             while raft.last_applied() < Some(entry) {
@@ -143,25 +144,25 @@ impl NodeState {
         };
         let waited = timeout(STATE_CHECK_DELAY, committed).await;
         waited.map_err(|_| RpcError::refused("this replica lags"))?;
-        self.scan_in_background(member, move |settings| pinned.digest(settings)).await?
+        self.scan_in_background(replica, move |settings| pinned.digest(settings)).await?
     }
 
     /// The summary of a replica's committed state; `None` if that cannot be pinned.
     async fn pinned_summary(&self, partition: PartitionId) -> Option<StateSummary> {
-        let member = self.members.get(partition).filter(|it| it.status.death().is_none())?;
-        let turn = member.summarizing.clone().lock_owned().await;
-        let (raft, store) = member.parts()?;
+        let replica = self.registry.get(partition).filter(|it| it.status.death().is_none())?;
+        let turn = replica.summarizing.clone().lock_owned().await;
+        let (raft, store) = replica.parts()?;
         let entry = raft.last_applied()?;
         let pinned = PinnedState::new(&store, &raft, entry).ok()?;
         drop((raft, store));
         let scan = move |settings| (pinned.summary(settings, entry), turn).0;
-        self.scan_in_background(&member, scan).await.ok()?
+        self.scan_in_background(&replica, scan).await.ok()?
     }
 
     /// Runs a scan on a thread of low priority.
     async fn scan_in_background<T: Send + 'static>(
         &self,
-        member: &ReplicaHandle,
+        replica: &ReplicaHandle,
         scan: impl FnOnce(Settings) -> T + Send + 'static,
     ) -> Result<T, RpcError> {
         let (tasks, partitions) = {
@@ -169,7 +170,7 @@ impl NodeState {
             let replicas = replicas.as_ref().ok_or_else(not_running)?;
             (replicas.parts.tasks.clone(), replicas.message_partitions())
         };
-        let settings = Settings { partition_id: member.id, partitions };
+        let settings = Settings { partition_id: replica.id, partitions };
         let (reply, digest) = oneshot::channel();
         let body: MakeBody = Box::new(move || {
             Box::pin(async move {
@@ -185,38 +186,38 @@ impl NodeState {
 
     /// Acts on a comparison, if the running replica contributed its digest to it.
     pub(super) fn judge(self: &Arc<Self>, partition: PartitionId, comparison: &Comparison) {
-        let (Some(node), Some(cluster), Some(member)) =
-            (self.shape.node_id, &self.cluster, self.members.get(partition))
+        let (Some(node), Some(cluster), Some(replica)) =
+            (self.layout.node_id, &self.cluster, self.registry.get(partition))
         else {
             return;
         };
-        if member.digested.lock().take_if(|entry| *entry == comparison.entry).is_none() {
+        if replica.digested.lock().take_if(|entry| *entry == comparison.entry).is_none() {
             return;
         }
         let verdict = comparison.verdict(node);
         metrics::counter!("skep_state_checks_total", "partition" => partition.to_string(), "result" => verdict.label()).increment(1);
-        if matches!(verdict, Verdict::Diverged(_) | Verdict::Split(_)) {
+        if matches!(verdict, ComparisonVerdict::Diverged(_) | ComparisonVerdict::Split(_)) {
             skep_env::simulation::probe("replica.diverged", partition, comparison.entry.index);
         }
         match verdict {
-            Verdict::Agreed => self.findings.clear(partition),
-            Verdict::Inconclusive => {}
-            Verdict::Split(difference) => {
+            ComparisonVerdict::Agreed => self.divergences.clear(partition),
+            ComparisonVerdict::Inconclusive => {}
+            ComparisonVerdict::Split(difference) => {
                 if comparison.is_complete() {
-                    self.findings.contest(partition);
+                    self.divergences.contest(partition);
                 }
-                self.findings.report(partition, format!(
+                self.divergences.report(partition, format!(
                     "{difference}, and no quorum agrees on a state. The replica keeps serving. \
                      Start the brokers that are down; if none is, copy all data folders and see \
                      \"Diverged replicas\" in docs/operating/cluster.md"
                 ));
             }
-            Verdict::Diverged(difference) if self.findings.is_contested(partition) => self.findings.report(partition, format!(
+            ComparisonVerdict::Diverged(difference) if self.divergences.is_contested(partition) => self.divergences.report(partition, format!(
                 "{difference}, but they had no quorum before one was resynchronised from another. \
                  The replica keeps its state and keeps serving. Restart this broker to accept \
                  theirs"
             )),
-            Verdict::Diverged(difference) => cluster.spawn(self.clone().resync(member, difference)),
+            ComparisonVerdict::Diverged(difference) => cluster.spawn(self.clone().resync(replica, difference)),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Virtual time: moves the clock, and waits until the work that became due is done.
 
 use skep_broker_api::{BrokerError, NodeClock};
-use skep_partition::Control;
+use skep_partition::ControlMessage;
 use tokio::sync::oneshot;
 
 use crate::node::RunningNode;
@@ -60,9 +60,9 @@ impl RunningNode {
             // Termination detection: if two passes read the same activity counters, all partitions were idle at once at
             // the end of the first, and only they could have given each other work.
             let mut now = Vec::new();
-            for member in self.0.members.all() {
+            for replica in self.0.registry.all() {
                 let (reply, idle) = oneshot::channel();
-                member.inbox.control(Control::Quiesce(reply));
+                replica.inbox.control(ControlMessage::Quiesce(reply));
                 now.push(idle.await.ok());
             }
             if now == before {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Weak;
 
 use skep_broker_api::{NodeName, PartitionHealth, PartitionRole, UpgradeStatus};
-use skep_cluster::{Cluster, ConnectedNode, Hello, Purpose};
+use skep_cluster::{Cluster, ConnectedNode, ConnectionPurpose, Hello};
 use skep_protocol::FeatureLevel;
 
 use crate::limits::FEATURE_LEVEL_POLL_INTERVAL;
@@ -22,12 +22,12 @@ impl NodeState {
     fn upgrade_status(&self) -> UpgradeStatus {
         let alone = || {
             let node = ConnectedNode {
-                address: self.shape.client_address.clone(),
+                address: self.layout.client_address.clone(),
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 levels: self.features.levels(),
                 is_healthy: true,
             };
-            vec![(NodeName::Broker(self.shape.node_id.unwrap_or_default()), Some(node))]
+            vec![(NodeName::Broker(self.layout.node_id.unwrap_or_default()), Some(node))]
         };
         let nodes = self.cluster.as_deref().map_or_else(alone, observe);
         skep_cluster::upgrade_status(self.features.effective(), &nodes)
@@ -79,7 +79,7 @@ fn observe(cluster: &Cluster) -> Vec<(NodeName, Option<ConnectedNode>)> {
     let members = config.iter().flat_map(|config| config.brokers.keys());
     let mut nodes: BTreeMap<_, _> = members.map(|id| (NodeName::Broker(*id), None)).collect();
     nodes.extend(cluster.links().iter().map(|link| observed(&link.peer)));
-    nodes.extend([observed(&cluster.hello(Purpose::Link))]);
+    nodes.extend([observed(&cluster.hello(ConnectionPurpose::Link))]);
     nodes.into_iter().collect()
 }
 

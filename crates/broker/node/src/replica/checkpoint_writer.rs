@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_partition::{
-    CheckpointError, CheckpointJob, CheckpointSettings, Control, StateChanges, Store,
+    CheckpointError, CheckpointJob, CheckpointSettings, ControlMessage, StateChanges, Store,
 };
 use skep_storage::{Journal, StateError};
 use tokio::sync::{mpsc, oneshot};
@@ -39,8 +39,8 @@ pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journa
             journal.release_ballast();
         }
         job.inbox.control(match result {
-            Err(damage @ StateError::Corrupt { .. }) => Control::StateDamaged(damage),
-            result => Control::CheckpointDone(result.map_err(CheckpointError::from)),
+            Err(damage @ StateError::Corrupt { .. }) => ControlMessage::StateDamaged(damage),
+            result => ControlMessage::CheckpointDone(result.map_err(CheckpointError::from)),
         });
     }
 }
@@ -61,17 +61,17 @@ pub(super) fn checkpoint_settings(
     CheckpointSettings {
         log_bytes: config.checkpoint_log_bytes,
         interval_us: config.checkpoint_interval_ms.saturating_mul(1_000),
-        replaced: {
+        generation: {
             let store = store.clone();
-            Box::new(move || store.replaced())
+            Box::new(move || store.generation())
         },
         write: Box::new(move |job| {
             let inbox = job.inbox.clone();
             if writer.try_send(WriteJob::Write(store.clone(), job)).is_err() {
-                inbox.control(Control::CheckpointDone(Err(CheckpointError::WriterEnded)));
+                inbox.control(ControlMessage::CheckpointDone(Err(CheckpointError::WriterEnded)));
             }
         }),
-        forget: Box::new(move |changes| {
+        release: Box::new(move |changes| {
             // If the writer is gone, the changes are freed on this thread.
             let _ = forgetting.try_send(WriteJob::Forget(changes));
         }),

@@ -23,7 +23,7 @@ use skep_view::{SpaceDemand, View, limits as view_limits};
 use crate::limits;
 
 /// The free space of a node's disk, and what its replicas are about to write.
-pub(crate) struct Space {
+pub(crate) struct DiskUsage {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
     journal: Arc<Journal>,
@@ -42,18 +42,18 @@ struct Shared {
 
 /// One partition's cached sample of the free space.
 pub(crate) struct SpaceMonitor {
-    space: Arc<Space>,
+    space: Arc<DiskUsage>,
     partition: PartitionId,
     tables: Arc<dyn StateStore>,
     /// The time of the last sample, in monotonic microseconds.
-    looked_us: Option<u64>,
+    sampled_us: Option<u64>,
     /// The free bytes on the disk and, below, inside the partition's own store.
     free_bytes: u64,
     store_bytes: u64,
     view: Option<SpaceDemand>,
 }
 
-impl Space {
+impl DiskUsage {
     pub(crate) fn new(
         disk: Arc<dyn Disk>,
         folder: PathBuf,
@@ -113,7 +113,7 @@ impl Space {
             space: self.clone(),
             partition,
             tables,
-            looked_us: None,
+            sampled_us: None,
             free_bytes: 0,
             store_bytes: 0,
             view: None,
@@ -123,8 +123,8 @@ impl Space {
 
 impl SpaceMonitor {
     /// The disk budget, given the bytes that this partition has yet to write.
-    pub(crate) fn room(&mut self, pending: PendingBytes) -> DiskBudget {
-        self.look();
+    pub(crate) fn budget(&mut self, pending: PendingBytes) -> DiskBudget {
+        self.sample();
         let space = &self.space;
         let (growth, log) = {
             let mut shared = space.shared.lock();
@@ -146,14 +146,14 @@ impl SpaceMonitor {
         let is_log_free = self.free_bytes >= segment_bytes;
         let state_has = self.free_bytes.saturating_add(space.journal.ballast_bytes());
         let log_has = if is_log_free { u64::MAX } else { space.journal.room_bytes() };
-        let (state, log) = (state.met_by(state_has), log.met_by(log_has));
+        let (state, log) = (state.admission_with(state_has), log.admission_with(log_has));
         let view = self.view.map_or((AdmissionLevel::Everything, 0), |view| {
             let reserve = view_limits::SPACE_RESERVE_BYTES;
             let need = SpaceRequirement {
                 bytes: growth + view.backlog_bytes + reserve,
                 reserve: 2 * (reserve - view_limits::SPACE_OUT_BYTES),
             };
-            need.met_by(self.free_bytes.saturating_add(view.ballast_bytes))
+            need.admission_with(self.free_bytes.saturating_add(view.ballast_bytes))
         });
         let (admits, missing) = (state.0.min(log.0).min(view.0), state.1.max(log.1).max(view.1));
         if admits == AdmissionLevel::Everything {
@@ -163,13 +163,13 @@ impl SpaceMonitor {
     }
 
     /// Samples the free space, at most once per interval because it costs system calls.
-    fn look(&mut self) {
+    fn sample(&mut self) {
         let now_us = self.space.clock.monotonic_us();
-        let is_known = |looked_us: u64| now_us.saturating_sub(looked_us) < limits::SPACE_LOOK_US;
-        if self.looked_us.is_some_and(is_known) {
+        let is_known = |sampled_us: u64| now_us.saturating_sub(sampled_us) < limits::SPACE_LOOK_US;
+        if self.sampled_us.is_some_and(is_known) {
             return;
         }
-        self.looked_us = Some(now_us);
+        self.sampled_us = Some(now_us);
         // If the free space is unknown, assume no limit. A full disk still fails the write.
         self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
         self.store_bytes = self.tables.room_bytes().unwrap_or(0);
@@ -208,7 +208,7 @@ struct SpaceRequirement {
 
 impl SpaceRequirement {
     /// The admission level with this many free bytes, and the bytes that are missing for full admission.
-    fn met_by(&self, bytes: u64) -> (AdmissionLevel, u64) {
+    fn admission_with(&self, bytes: u64) -> (AdmissionLevel, u64) {
         let missing = self.bytes.saturating_sub(bytes);
         let admits = match missing {
             0 => AdmissionLevel::Everything,
@@ -284,7 +284,7 @@ mod tests {
     const MB: u64 = 1024 * 1024;
 
     /// A node whose disk has so much free, with its log in place.
-    fn space(free_bytes: u64) -> Arc<Space> {
+    fn space(free_bytes: u64) -> Arc<DiskUsage> {
         let memory = MemoryDisk::new();
         let disk: Arc<dyn Disk> = Arc::new(memory.clone());
         let options = JournalOptions {
@@ -296,7 +296,7 @@ mod tests {
             Journal::open(disk.clone(), Path::new("/data/journal"), options).unwrap();
         memory.set_capacity(Some(memory.used_bytes() + free_bytes));
         let clock = Arc::new(ControlledClock::default());
-        Space::new(disk, PathBuf::from("/data"), Arc::new(journal), clock)
+        DiskUsage::new(disk, PathBuf::from("/data"), Arc::new(journal), clock)
     }
 
     fn of(state_bytes: u64) -> PendingBytes {
@@ -306,22 +306,22 @@ mod tests {
     #[test]
     fn what_is_on_its_way_and_the_reserve_must_fit() {
         let space = space(100 * MB);
-        let room = |state_bytes, store_bytes| {
-            space.watch(1, Arc::new(Stored(store_bytes))).room(of(state_bytes)).admits
+        let budget = |state_bytes, store_bytes| {
+            space.watch(1, Arc::new(Stored(store_bytes))).budget(of(state_bytes)).admits
         };
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
-        assert_eq!(room(70 * MB, 0), AdmissionLevel::Finishing);
-        assert_eq!(room(90 * MB, 0), AdmissionLevel::Freeing);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Everything);
+        assert_eq!(budget(70 * MB, 0), AdmissionLevel::Finishing);
+        assert_eq!(budget(90 * MB, 0), AdmissionLevel::Freeing);
         assert_eq!(
-            room(90 * MB, 90 * MB),
+            budget(90 * MB, 90 * MB),
             AdmissionLevel::Everything,
             "the store has room of its own"
         );
         let mut other = space.watch(2, Arc::new(Stored(0)));
-        assert_eq!(other.room(of(50 * MB)).admits, AdmissionLevel::Everything);
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Freeing, "partitions share the disk");
+        assert_eq!(other.budget(of(50 * MB)).admits, AdmissionLevel::Everything);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Freeing, "partitions share the disk");
         drop(other);
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Everything);
     }
 
     #[test]
@@ -335,13 +335,13 @@ mod tests {
         ] {
             let space = space(free * MB);
             space.share_with(&view, &Readers::new());
-            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).room(of(0)).admits, admits);
+            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).budget(of(0)).admits, admits);
         }
     }
 
     #[test]
     fn people_are_told_how_much_is_missing_and_where() {
-        let room = space(20 * MB).watch(1, Arc::new(Stored(0))).room(of(0));
+        let room = space(20 * MB).watch(1, Arc::new(Stored(0))).budget(of(0));
         assert!(room.reason.contains("/data needs 25 MB more"), "{}", room.reason);
     }
 }

@@ -38,7 +38,7 @@ use crate::remote_views::RemoteViews;
 use crate::replica::checkpoint_writer::{
     WriteJob, checkpoint_settings, wait_for_checkpoints, write_checkpoints,
 };
-use crate::replica::disk_space::Space;
+use crate::replica::disk_space::DiskUsage;
 
 /// The initial Raft membership of a replica without data.
 pub(crate) struct InitialMembership {
@@ -98,7 +98,7 @@ pub(crate) struct ReplicasParts {
 pub(crate) struct Replicas {
     pub(crate) parts: ReplicasParts,
     writer: mpsc::Sender<WriteJob>,
-    space: Arc<Space>,
+    space: Arc<DiskUsage>,
 }
 
 impl Replicas {
@@ -110,7 +110,8 @@ impl Replicas {
         let write: MakeBody = Box::new(move || Box::pin(write_checkpoints(jobs, journal)));
         let body = spawn(&*parts.tasks, "skep-checkpoint", write)?;
         let (data, clock) = (&parts.data, parts.clock.clone());
-        let space = Space::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
+        let space =
+            DiskUsage::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
         if let Some(view) = &parts.config.view {
             space.share_with(view, &parts.config.readers);
             let features = data.features.clone();
@@ -156,17 +157,17 @@ impl Replicas {
     pub(crate) fn start(
         &self,
         member: &Arc<ReplicaHandle>,
-        beginning: InitialMembership,
+        membership: InitialMembership,
     ) -> Result<Dedicated, BrokerError> {
         let store = self.parts.data.store(member.id)?;
-        let seed = ReplicaSetup {
+        let setup = ReplicaSetup {
             backup: self.part_settings(member, &store),
             config: self.parts.config.clone(),
             clock: self.parts.clock.clone(),
             member: member.clone(),
             hub: self.parts.hub.clone(),
             transport: self.parts.transport.clone(),
-            beginning: self.restrict(member.id, beginning),
+            membership: self.restrict(member.id, membership),
             forced: self.forced(member.id),
             epoch: self.epoch(member.id),
             first_command: self.first_command(member.id),
@@ -187,7 +188,7 @@ impl Replicas {
             partitions: self.message_partitions(),
         };
         let name = format!("skep-part-{}", member.id);
-        spawn(&*self.parts.tasks, &name, Box::new(move || Box::pin(run(seed))))
+        spawn(&*self.parts.tasks, &name, Box::new(move || Box::pin(run(setup))))
     }
 
     /// Keeps a partition's only replica from bootstrapping again on a replaced disk, which would hide the loss of its
@@ -195,17 +196,17 @@ impl Replicas {
     pub(crate) fn restrict(
         &self,
         partition: PartitionId,
-        beginning: InitialMembership,
+        membership: InitialMembership,
     ) -> InitialMembership {
         let node = self.parts.config.node_id;
         let config = self.parts.cluster.as_ref().and_then(Weak::upgrade).and_then(|it| it.config());
         let state = config.and_then(|config| Some(config.member(partition, node)?.state));
         // A broker in memory loses its data by design.
-        let is_lost = beginning.members.len() == 1
+        let is_lost = membership.members.len() == 1
             && !matches!(self.parts.config.data, DataLocation::Memory)
             && state.is_some_and(|state| state != MemberState::Bootstrapping)
             && !self.parts.data.incarnation.stored().claim.is_original(node);
-        InitialMembership { joins: beginning.joins || is_lost, ..beginning }
+        InitialMembership { joins: membership.joins || is_lost, ..membership }
     }
 
     /// The membership that a forced reconfiguration imposes on this replica, if any.
@@ -279,7 +280,7 @@ struct ReplicaSetup {
     config: BrokerConfig,
     clock: Arc<dyn Clock>,
     member: Arc<ReplicaHandle>,
-    beginning: InitialMembership,
+    membership: InitialMembership,
     forced: Option<ForcedMembership>,
     epoch: Option<Epoch>,
     first_command: Option<Command>,
@@ -293,7 +294,7 @@ struct ReplicaSetup {
     stream: StreamHandle,
     store: Store,
     journal: Arc<Journal>,
-    space: Arc<Space>,
+    space: Arc<DiskUsage>,
     /// Keeps the data folder locked until the last replica has stopped.
     dir: Arc<DataDir>,
     features: Arc<Features>,
@@ -320,96 +321,96 @@ impl Drop for ExitGuard {
 }
 
 /// The body of a replica's thread.
-async fn run(seed: ReplicaSetup) {
-    let status = seed.member.status.clone();
-    let _ending = ExitGuard { status: status.clone(), inbox: seed.member.inbox.clone() };
-    let id = seed.member.id;
-    if let Err(failure) = run_partition(seed).await {
+async fn run(setup: ReplicaSetup) {
+    let status = setup.member.status.clone();
+    let _ending = ExitGuard { status: status.clone(), inbox: setup.member.inbox.clone() };
+    let id = setup.member.id;
+    if let Err(failure) = run_partition(setup).await {
         let reason = failure.to_string();
         tracing::error!(partition = id, %reason, "the partition cannot start");
         status.set_health(PartitionHealth::Dead { reason });
     }
 }
 
-async fn run_partition(seed: ReplicaSetup) -> Result<(), ReplicaFailure> {
-    seed.store.recover()?;
-    let stored = seed.store.stored_meta()?;
-    let (id, inbox) = (seed.member.id, seed.member.inbox.clone());
+async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
+    setup.store.recover()?;
+    let stored = setup.store.stored_meta()?;
+    let (id, inbox) = (setup.member.id, setup.member.inbox.clone());
     let replication = RaftReplication::open(RaftSettings {
-        node_id: u64::from(seed.config.node_id),
+        node_id: u64::from(setup.config.node_id),
         name: format!("partition-{id}"),
-        stream: seed.stream.clone(),
+        stream: setup.stream.clone(),
         checkpoint_meta: stored.as_ref().map(|meta| meta.replication.clone()),
-        snapshots: Arc::new(seed.store.clone()),
+        snapshots: Arc::new(setup.store.clone()),
         wake: inbox.wake.clone(),
-        members: seed.beginning.members,
-        joins: seed.beginning.joins,
-        forced: seed.forced,
-        peers: seed.peers,
-        timeouts: raft_timeouts(seed.config.timeouts),
-        tasks: seed.tasks.clone(),
-        random: seed.random,
+        members: setup.membership.members,
+        joins: setup.membership.joins,
+        forced: setup.forced,
+        peers: setup.peers,
+        timeouts: raft_timeouts(setup.config.timeouts),
+        tasks: setup.tasks.clone(),
+        random: setup.random,
     })
     .await?;
     let replication = Arc::new(replication);
-    let mut space = seed.space.watch(id, seed.store.tables.clone());
-    let copy = seed
+    let mut space = setup.space.watch(id, setup.store.tables.clone());
+    let copy = setup
         .cluster
         .as_ref()
-        .map(|_| Feeds::open_copy(&seed.config.readers, &seed.store, &replication));
+        .map(|_| Feeds::open_copy(&setup.config.readers, &setup.store, &replication));
     let copy = copy.transpose()?;
     let attached =
-        Attached::new(&seed.member, seed.cluster.clone(), &replication, seed.store.clone());
+        Attached::new(&setup.member, setup.cluster.clone(), &replication, setup.store.clone());
     let watched = replication.clone();
     let watch = task::spawn(async move { watched.watch_for_failure().await });
     let feeds = Feeds::start(FeedParts {
         partition: id,
-        readers: &seed.config.readers,
-        store: &seed.store,
+        readers: &setup.config.readers,
+        store: &setup.store,
         raft: replication.clone(),
         copy,
-        stream: seed.stream,
-        clock: seed.clock.clone(),
+        stream: setup.stream,
+        clock: setup.clock.clone(),
         inbox: inbox.clone(),
-        tasks: &*seed.tasks,
-        faults: seed.faults,
-        epoch: seed.epoch,
+        tasks: &*setup.tasks,
+        faults: setup.faults,
+        epoch: setup.epoch,
     })?;
-    seed.member.feeds.get_or_init(|| feeds.status());
+    setup.member.feeds.get_or_init(|| feeds.status());
     let partition = Partition::new(PartitionParts {
         id,
-        clock: seed.clock,
+        clock: setup.clock,
         inbox,
-        limiter: seed.member.limiter.clone(),
-        status: seed.member.status.clone(),
-        hub: seed.hub,
-        transport: seed.transport,
+        limiter: setup.member.limiter.clone(),
+        status: setup.member.status.clone(),
+        hub: setup.hub,
+        transport: setup.transport,
         replication,
-        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
-        checkpoints: checkpoint_settings(&seed.config, seed.store, seed.writer.clone()),
+        factory: engine_factory(id, setup.partitions, setup.store.clone(), setup.config.runaway),
+        checkpoints: checkpoint_settings(&setup.config, setup.store, setup.writer.clone()),
         checkpoint: stored.map(|meta| meta.entry),
-        memory: seed.memory,
-        backup: seed.backup.map(|it| Box::new(it) as _),
-        round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX).min(seed.journal.entry_bytes_max() / 2),
+        memory: setup.memory,
+        backup: setup.backup.map(|it| Box::new(it) as _),
+        round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX).min(setup.journal.entry_bytes_max() / 2),
         feeds,
         keys: KeyPolicy {
-            floor: seed.epoch.map_or(0, |epoch| epoch.key_floor),
-            is_replicated: seed.cluster.is_some(),
+            floor: setup.epoch.map_or(0, |epoch| epoch.key_floor),
+            is_replicated: setup.cluster.is_some(),
         },
-        first_command: seed.first_command,
-        feature_level: Box::new(move || seed.features.effective()),
+        first_command: setup.first_command,
+        feature_level: Box::new(move || setup.features.effective()),
         on_protected_state: Box::new(move || {
-            seed.protection.learn(Protection::Authentication);
+            setup.protection.learn(Protection::Authentication);
         }),
-        room: Box::new(move |pending| space.room(pending)),
+        disk_budget: Box::new(move |pending| space.budget(pending)),
     })?;
     partition.run().await;
     drop(attached);
     watch.abort();
     // A follower stops without waiting for its checkpoint. That write must not change the store under a restarted
     // replica.
-    wait_for_checkpoints(&seed.writer).await;
-    drop(seed.dir);
+    wait_for_checkpoints(&setup.writer).await;
+    drop(setup.dir);
     Ok(())
 }
 
@@ -427,7 +428,7 @@ impl Attached {
         store: Store,
     ) -> Self {
         let cluster = cluster.and_then(|cluster| cluster.upgrade());
-        member.set_parts(Some((replication.clone(), store)));
+        member.set_raft_and_store(Some((replication.clone(), store)));
         if let Some(cluster) = &cluster {
             cluster.add_replica(member.id, Arc::new(Receiver(replication.clone())));
         }
@@ -437,7 +438,7 @@ impl Attached {
 
 impl Drop for Attached {
     fn drop(&mut self) {
-        self.member.set_parts(None);
+        self.member.set_raft_and_store(None);
         if let Some(cluster) = &self.cluster {
             cluster.remove_replica(self.member.id);
         }

@@ -11,7 +11,7 @@ use crate::limits::RESYNC_PAUSE;
 
 /// The divergence status of each partition's local replica.
 #[derive(Default)]
-pub struct Findings {
+pub struct DivergenceTracker {
     divergences: Mutex<BTreeMap<PartitionId, Divergence>>,
     /// Partitions whose voters all took part in a comparison that had no majority. A later majority can only result
     /// from copying one of those states, so it proves nothing.
@@ -19,7 +19,7 @@ pub struct Findings {
     resynced: Mutex<BTreeMap<PartitionId, Instant>>,
 }
 
-impl Findings {
+impl DivergenceTracker {
     /// The last divergence of this node's replica.
     pub fn get(&self, partition: PartitionId) -> Option<Divergence> {
         self.divergences.lock().get(&partition).cloned()

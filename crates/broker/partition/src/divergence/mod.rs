@@ -10,6 +10,6 @@ mod schedule;
 mod verdict;
 
 pub use digest::{PinnedState, ReplicaDigest};
-pub use findings::Findings;
-pub use schedule::{Group, Schedule};
-pub use verdict::{Comparison, Verdict};
+pub use findings::DivergenceTracker;
+pub use schedule::{ComparisonSchedule, ReplicaGroup};
+pub use verdict::{Comparison, ComparisonVerdict};

@@ -12,7 +12,7 @@ const INTERVAL_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
 /// A leader's term and its connected replicas. A change of either restarts the schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Group {
+pub struct ReplicaGroup {
     /// The leader's term.
     pub term: u64,
     /// The process incarnation of each connected replica, by broker.
@@ -22,9 +22,9 @@ pub struct Group {
 /// A comparison is due soon after an election or a restart, when a damaged state would come into use, and otherwise at
 /// the configured interval.
 #[derive(Debug)]
-pub struct Schedule {
+pub struct ComparisonSchedule {
     /// The group that the schedule was made for.
-    pub group: Group,
+    pub group: ReplicaGroup,
     /// When the next comparison starts.
     pub due: Instant,
     /// All connected replicas have been compared once, or the retry backoff has reached the interval.
@@ -33,9 +33,9 @@ pub struct Schedule {
     retry: Duration,
 }
 
-impl Schedule {
+impl ComparisonSchedule {
     /// The schedule after an election or a restart.
-    pub fn new(group: Group) -> Self {
+    pub fn new(group: ReplicaGroup) -> Self {
         Self {
             group,
             due: Instant::now() + STATE_CHECK_DELAY,
@@ -60,7 +60,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn incomplete_comparisons_back_off_to_the_interval() {
-        let mut schedule = Schedule::new(Group { term: 1, incarnations: BTreeMap::new() });
+        let mut schedule =
+            ComparisonSchedule::new(ReplicaGroup { term: 1, incarnations: BTreeMap::new() });
         let pauses = [false, false, false, false, true, false].map(|is_complete| {
             schedule.ended(is_complete, Duration::from_secs(10));
             (schedule.due - Instant::now()).as_secs()

@@ -22,7 +22,7 @@ pub struct Comparison {
 
 /// The result of a comparison for one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum ComparisonVerdict {
     /// It has the state of a majority of the voters.
     Agreed,
     /// A majority has another state. Holds a description of the difference.
@@ -33,7 +33,7 @@ pub enum Verdict {
     Inconclusive,
 }
 
-impl Verdict {
+impl ComparisonVerdict {
     /// Its label in metrics.
     pub fn label(&self) -> &'static str {
         match self {
@@ -47,31 +47,33 @@ impl Verdict {
 
 impl Comparison {
     /// The result for one broker's replica.
-    pub fn verdict(&self, node: u32) -> Verdict {
+    pub fn verdict(&self, node: u32) -> ComparisonVerdict {
         let majority = self
             .computed()
             .find(|(_, digest)| self.holders(digest).len() >= quorum(self.voters.len()));
         match (self.digests.get(&node), majority) {
             (Some(ReplicaDigest::Computed(own)), Some((_, right))) if own == right => {
-                Verdict::Agreed
+                ComparisonVerdict::Agreed
             }
             (Some(ReplicaDigest::Computed(own)), Some((_, right))) => {
-                Verdict::Diverged(self.difference(own, right, &self.holders(right)))
+                ComparisonVerdict::Diverged(self.difference(own, right, &self.holders(right)))
             }
-            (Some(ReplicaDigest::Broken(reason)), Some((_, right))) => Verdict::Diverged(format!(
-                "{} agree on the state at log entry {}, which this replica cannot reach: {reason}",
-                brokers(&self.holders(right)),
-                self.entry.index
-            )),
+            (Some(ReplicaDigest::Broken(reason)), Some((_, right))) => {
+                ComparisonVerdict::Diverged(format!(
+                    "{} agree on the state at log entry {}, which this replica cannot reach: {reason}",
+                    brokers(&self.holders(right)),
+                    self.entry.index
+                ))
+            }
             (Some(ReplicaDigest::Computed(own)), None) => {
                 let others: Vec<_> = self.computed().filter(|(_, it)| *it != own).collect();
                 let nodes: Vec<_> = others.iter().map(|(node, _)| *node).collect();
-                others.first().map_or(Verdict::Inconclusive, |(_, other)| {
-                    Verdict::Split(self.difference(own, other, &nodes))
+                others.first().map_or(ComparisonVerdict::Inconclusive, |(_, other)| {
+                    ComparisonVerdict::Split(self.difference(own, other, &nodes))
                 })
             }
-            (Some(ReplicaDigest::Broken(reason)), None) => Verdict::Split(reason.clone()),
-            (None, _) => Verdict::Inconclusive,
+            (Some(ReplicaDigest::Broken(reason)), None) => ComparisonVerdict::Split(reason.clone()),
+            (None, _) => ComparisonVerdict::Inconclusive,
         }
     }
 
@@ -159,6 +161,6 @@ mod tests {
     #[test]
     fn the_reason_names_entry_brokers_and_tables() {
         let reason = "its state at log entry 7 differs from that of brokers 0, 2 in jobs";
-        assert_eq!(comparison(3, "aba").verdict(1), Verdict::Diverged(reason.to_owned()));
+        assert_eq!(comparison(3, "aba").verdict(1), ComparisonVerdict::Diverged(reason.to_owned()));
     }
 }

@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 use crate::feed::log::CommittedLog;
 use crate::feed::positions::ReaderPositions;
 use crate::feed::status::{BacklogState, FeedStatus, LostRecords};
-use crate::handle::{Control, Inbox};
+use crate::handle::{ControlMessage, Inbox};
 use crate::limits;
 use crate::state::Store;
 
@@ -28,7 +28,7 @@ pub(super) struct Backfill {
     pub(super) raft: Arc<RaftReplication>,
     pub(super) copy: Arc<LogCopy>,
     pub(super) log: Arc<CommittedLog>,
-    pub(super) places: Arc<ReaderPositions>,
+    pub(super) positions: Arc<ReaderPositions>,
     pub(super) status: Arc<FeedStatus>,
     pub(super) inbox: Arc<Inbox>,
     pub(super) store: Store,
@@ -63,10 +63,10 @@ impl Backfill {
             }
             tokio::task::yield_now().await;
         }
-        let (mut absent, mut last) = (MissingEntries::default(), BacklogState::Complete);
+        let (mut missing, mut last) = (MissingEntries::default(), BacklogState::Complete);
         loop {
             let begins = self.log.begins();
-            let state = self.round(&mut absent).await.unwrap_or_else(|error| {
+            let state = self.round(&mut missing).await.unwrap_or_else(|error| {
                 BacklogState::Failed(format!("{error}; check the disk, or free space on it"))
             });
             self.status.set_backlog(state.clone(), begins);
@@ -93,7 +93,7 @@ impl Backfill {
     }
 
     /// Fetches missing entries, and removes exported ones from the copy.
-    async fn round(&self, absent: &mut MissingEntries) -> io::Result<BacklogState> {
+    async fn round(&self, missing: &mut MissingEntries) -> io::Result<BacklogState> {
         // Read these before the positions: compaction only removes entries before positions that are already committed.
         let (log_start, applied) = (self.status.log_start(), self.log.head().borrow().end.next);
         let exporters = self.committed_positions().await;
@@ -103,14 +103,14 @@ impl Backfill {
         for (place, name) in exporters {
             // Entry 0 has no records.
             while let Some((from, to)) = self.copy.first_missing(place.next.max(1), log_start) {
-                if absent.confirmed.contains(&from) {
+                if missing.confirmed.contains(&from) {
                     self.report_lost(&name, place);
                     break;
                 }
                 match self.raft.remote_log(from, to, skep_env::knob!(FEED_READ_BYTES)).await {
                     RemoteLog::Found(entries) => self.add(from, &entries)?,
                     RemoteLog::NotFound { unreachable } if unreachable.is_empty() => {
-                        if !self.confirm(absent, from, applied).await {
+                        if !self.confirm(missing, from, applied).await {
                             return Ok(BacklogState::Fetching);
                         }
                     }
@@ -129,9 +129,9 @@ impl Backfill {
     async fn committed_positions(&self) -> Vec<(Place, String)> {
         loop {
             let (reply, rows) = oneshot::channel();
-            self.inbox.control(Control::CommittedReaders(reply));
+            self.inbox.control(ControlMessage::CommittedReaders(reply));
             match rows.await {
-                Ok(rows) => return self.places.on_leaders(&rows),
+                Ok(rows) => return self.positions.leader_only(&rows),
                 // The state is being rebuilt.
                 Err(_) => {
                     tokio::time::sleep(Duration::from_millis(limits::BACKFILL_RETRY_MS)).await
@@ -152,15 +152,15 @@ impl Backfill {
 
     /// Whether an entry that no replica has is confirmed as lost. `applied` is the end of the log, read before this
     /// round's exporter positions.
-    async fn confirm(&self, absent: &mut MissingEntries, index: u64, applied: u64) -> bool {
-        if absent.suspected.get(&index).is_some_and(|last| applied > *last) {
-            absent.suspected.clear();
-            absent.confirmed.insert(index);
+    async fn confirm(&self, missing: &mut MissingEntries, index: u64, applied: u64) -> bool {
+        if missing.suspected.get(&index).is_some_and(|last| applied > *last) {
+            missing.suspected.clear();
+            missing.confirmed.insert(index);
             return true;
         }
         if let Some(last) = self.raft.leader_last_index().await {
             // A new leader may have truncated the log.
-            let known = absent.suspected.entry(index).or_insert(last);
+            let known = missing.suspected.entry(index).or_insert(last);
             *known = last.min(*known);
         }
         false

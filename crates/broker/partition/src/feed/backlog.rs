@@ -5,7 +5,7 @@ use std::sync::Arc;
 use skep_feed::{Entry, Place};
 use skep_storage::StreamHandle;
 
-use crate::feed::cursor::{OlderLog, ReadError, accepted, log_start};
+use crate::feed::cursor::{OlderLog, ReadError, accepted_entries, log_start};
 
 /// Reads the backlog from the slowest reader's position.
 pub struct Backlog {
@@ -38,7 +38,7 @@ impl Backlog {
             read = self.journal.read(start.next, to_exclusive, self.begins, false).await?;
         }
         let Some(read) = read else { return Ok(None) };
-        let entries = accepted(self.place, read)?;
+        let entries = accepted_entries(self.place, read)?;
         self.place = entries.last().map_or(self.place, Entry::end);
         Ok(Some(entries))
     }

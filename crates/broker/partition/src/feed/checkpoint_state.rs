@@ -17,7 +17,7 @@ pub(super) struct CheckpointState {
 
 impl CheckpointState {
     /// Pins the last checkpoint; `None` while the store has no complete state.
-    pub(super) fn tell(store: &Store) -> Result<Option<Box<dyn Telling>>, StateError> {
+    pub(super) fn pin(store: &Store) -> Result<Option<Box<dyn Telling>>, StateError> {
         let Some(snapshot) = CheckpointSnapshot::of(store).map_err(unreadable)? else {
             return Ok(None);
         };

@@ -40,7 +40,7 @@ pub(crate) trait OlderLog: Send + Sync {
         from: u64,
         to_exclusive: u64,
         begins: u64,
-        asks_others: bool,
+        try_peers: bool,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError>;
 }
 
@@ -51,7 +51,7 @@ impl<R: Replication> OlderLog for R {
         from: u64,
         to_exclusive: u64,
         begins: u64,
-        asks_others: bool,
+        try_peers: bool,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError> {
         let bytes = skep_env::knob!(FEED_READ_BYTES);
         if from >= begins {
@@ -60,7 +60,7 @@ impl<R: Replication> OlderLog for R {
                 return Ok(read);
             }
         }
-        if !asks_others {
+        if !try_peers {
             return Ok(None);
         }
         match self.log_elsewhere(from, to_exclusive, bytes).await {
@@ -94,8 +94,8 @@ pub(crate) struct Cursor {
     pub(super) head: watch::Receiver<Head>,
     pub(super) journal: Arc<dyn OlderLog>,
     pub(super) store: Store,
-    pub(super) places: Arc<ReaderPositions>,
-    pub(super) given: Arc<Delivered>,
+    pub(super) positions: Arc<ReaderPositions>,
+    pub(super) delivered: Arc<Delivered>,
     pub(super) status: Arc<FeedStatus>,
     pub(super) outage: Outage,
     pub(super) stream: StreamHandle,
@@ -110,25 +110,27 @@ pub(crate) struct Cursor {
 #[derive(Default)]
 pub(super) struct Delivered {
     /// The reader was told to stop.
-    pub(super) is_over: AtomicBool,
+    pub(super) is_stopped: AtomicBool,
     /// The index after the last delivered entry that holds more than reader positions.
-    pub(super) news_to: AtomicU64,
+    pub(super) relevant_until: AtomicU64,
 }
 
 impl Delivered {
     fn note(&self, news: &News) {
-        let news_to = match news {
-            News::Entries(entries) => entries.iter().rfind(|entry| is_news(entry)).map(Entry::end),
+        let relevant_until = match news {
+            News::Entries(entries) => {
+                entries.iter().rfind(|entry| is_relevant(entry)).map(Entry::end)
+            }
             News::Gap(place) => Some(*place),
         };
-        if let Some(place) = news_to {
-            self.news_to.store(place.next, Ordering::Relaxed);
+        if let Some(place) = relevant_until {
+            self.relevant_until.store(place.next, Ordering::Relaxed);
         }
     }
 }
 
 /// Whether an entry holds anything but reader positions.
-fn is_news(entry: &Entry) -> bool {
+fn is_relevant(entry: &Entry) -> bool {
     /// An entry with only the READER commands and events of a few readers is smaller than this.
     const SMALL_BYTES: usize = 1_024;
     if entry.batch.len() > SMALL_BYTES {
@@ -139,7 +141,10 @@ fn is_news(entry: &Entry) -> bool {
 }
 
 /// Decodes the journal entries after a position. Batches that the partition did not accept become empty.
-pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>, DecodeError> {
+pub fn accepted_entries(
+    after: Place,
+    read: Vec<(EntryId, Bytes)>,
+) -> Result<Vec<Entry>, DecodeError> {
     let mut position = after.position;
     let entry = |(id, mut batch): (EntryId, Bytes)| {
         match codec::positions(&batch)? {
@@ -172,7 +177,7 @@ pub(super) async fn log_start(
             start = positions.transpose()?.map(|(first, _)| first - 1);
             reached.position = start.unwrap_or_default();
         }
-        let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
+        let Some(last) = accepted_entries(reached, read)?.pop() else { return Ok(None) };
         reached = last.end();
     }
     // If the first batch was not accepted by the partition, the positions do not lead to the checkpoint.
@@ -183,14 +188,14 @@ pub(super) async fn log_start(
 impl Cursor {
     /// Reads from `after` towards `end`; `None` while a snapshot is being installed.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
-        if let Some(entries) = self.log.newest(after.next) {
+        if let Some(entries) = self.log.cached(after.next) {
             return Ok(Some(News::Entries(entries)));
         }
         // Every replica retains the unread log of leader-only readers, but one that joined later may lack it.
-        let asks_others = self.runs_on == RunsOn::Leaders;
+        let try_peers = self.runs_on == RunsOn::Leaders;
         let (begins, to) = (self.log.begins(), end.next);
-        let mut read = self.journal.read(after.next, to, begins, asks_others).await?;
-        if !asks_others {
+        let mut read = self.journal.read(after.next, to, begins, try_peers).await?;
+        if !try_peers {
             // The log from before a restore is retained for exporters only.
             read = read.filter(|read| !read.iter().any(|(id, _)| id.term == 0 && id.index > 0));
         } else if read.is_none() && after.next == 0 && to > 1 {
@@ -206,7 +211,7 @@ impl Cursor {
                 return Ok(None);
             }
             // A new exporter starts at the checkpoint, and a per-replica reader loads the state there.
-            let resumes = asks_others && after.position > 0;
+            let resumes = try_peers && after.position > 0;
             let start = if resumes {
                 log_start(&*self.journal, &self.stream, begins, after, stored).await?
             } else {
@@ -219,7 +224,7 @@ impl Cursor {
             }
             return Ok(Some(News::Gap(start)));
         };
-        Ok(Some(News::Entries(accepted(after, read)?)))
+        Ok(Some(News::Entries(accepted_entries(after, read)?)))
     }
 
     fn is_deposed(&self, head: Head) -> bool {
@@ -227,7 +232,7 @@ impl Cursor {
     }
 
     /// Waits for entries after a position; `None` when the reader has to stop.
-    pub(super) async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
+    pub(super) async fn next_after(&mut self, after: Place) -> Result<Option<News>, ReadError> {
         loop {
             let head = *self.head.borrow_and_update();
             if self.is_deposed(head) {
@@ -267,18 +272,18 @@ impl Feed for Cursor {
     }
 
     fn acknowledged(&self) -> Place {
-        self.places.of(&self.name)
+        self.positions.of(&self.name)
     }
 
     async fn next(&mut self, after: Place) -> Option<News> {
-        match self.news(after).await {
+        match self.next_after(after).await {
             Ok(None) => {
-                self.given.is_over.store(true, Ordering::Relaxed);
+                self.delivered.is_stopped.store(true, Ordering::Relaxed);
                 None
             }
             Ok(Some(news)) => {
                 if self.runs_on == RunsOn::Leaders {
-                    self.given.note(&news);
+                    self.delivered.note(&news);
                 }
                 Some(news)
             }
@@ -295,19 +300,19 @@ impl Feed for Cursor {
     }
 
     fn state(&self) -> Result<Option<Box<dyn Telling>>, StateError> {
-        CheckpointState::tell(&self.store)
+        CheckpointState::pin(&self.store)
     }
 
     fn acknowledge(&self, place: Place) {
-        self.places.acknowledge(&self.name, place, None);
+        self.positions.acknowledge(&self.name, place, None);
     }
 
     fn noted(&self) -> Bytes {
-        self.places.note_of(&self.name)
+        self.positions.note_of(&self.name)
     }
 
     fn acknowledge_noting(&self, place: Place, note: Bytes) {
-        self.places.acknowledge(&self.name, place, Some(note));
+        self.positions.acknowledge(&self.name, place, Some(note));
     }
 
     fn timelines(&self) -> Timelines {
@@ -338,7 +343,7 @@ impl Feed for Cursor {
         loop {
             let now = *head.borrow_and_update();
             if now.has_ended || self.is_deposed(now) || head.changed().await.is_err() {
-                return self.given.is_over.store(true, Ordering::Relaxed);
+                return self.delivered.is_stopped.store(true, Ordering::Relaxed);
             }
         }
     }

@@ -26,7 +26,7 @@ pub(crate) struct Head {
 
 /// The newest committed entries of a replica. The partition appends, and never waits for a reader.
 pub(crate) struct CommittedLog {
-    newest: Mutex<Newest>,
+    cache: Mutex<Cache>,
     head: watch::Sender<Head>,
     /// Wakes the backfill, which does not watch `head` because that changes with every entry.
     replaced: Notify,
@@ -34,7 +34,7 @@ pub(crate) struct CommittedLog {
 }
 
 #[derive(Default)]
-struct Newest {
+struct Cache {
     entries: VecDeque<Entry>,
     bytes: usize,
     /// The position of the last checkpoint or installed snapshot.
@@ -46,41 +46,41 @@ struct Newest {
 
 impl CommittedLog {
     pub(crate) fn new() -> Self {
-        let (newest, replaced, ended) = Default::default();
-        Self { newest, head: watch::Sender::new(Head::default()), replaced, ended }
+        let (cache, replaced, ended) = Default::default();
+        Self { cache, head: watch::Sender::new(Head::default()), replaced, ended }
     }
 
     /// Appends a committed entry, and evicts the oldest ones beyond the size limit.
     pub(crate) fn push(&self, entry: Entry) {
         let end = entry.end();
-        let mut newest = self.newest.lock();
-        newest.bytes += cost(&entry);
-        newest.entries.push_back(entry);
-        while newest.bytes > skep_env::knob!(limits::FEED_BYTES)
-            && let Some(oldest) = newest.entries.pop_front()
+        let mut cache = self.cache.lock();
+        cache.bytes += cost(&entry);
+        cache.entries.push_back(entry);
+        while cache.bytes > skep_env::knob!(limits::FEED_BYTES)
+            && let Some(oldest) = cache.entries.pop_front()
         {
-            newest.bytes -= cost(&oldest);
+            cache.bytes -= cost(&oldest);
         }
-        drop(newest);
+        drop(cache);
         self.head.send_modify(|head| head.end = end);
     }
 
     /// Sets the position of the checkpoint that the replica starts from.
     pub(crate) fn begin(&self, place: Place) {
-        self.newest.lock().stored = place;
+        self.cache.lock().stored = place;
         self.head.send_modify(|head| head.end = place);
     }
 
     /// Records the position of a new checkpoint or an installed snapshot. A snapshot past the head clears the cache.
     pub(crate) fn stored(&self, place: Place) {
-        let mut newest = self.newest.lock();
-        newest.stored = place;
+        let mut cache = self.cache.lock();
+        cache.stored = place;
         let is_ahead = place > self.head.borrow().end;
         if is_ahead {
-            (newest.entries, newest.bytes) = (VecDeque::new(), 0);
-            newest.begins = place.next;
+            (cache.entries, cache.bytes) = (VecDeque::new(), 0);
+            cache.begins = place.next;
         }
-        drop(newest);
+        drop(cache);
         if is_ahead {
             self.head.send_modify(|head| head.end = place);
             self.replaced.notify_one();
@@ -116,21 +116,21 @@ impl CommittedLog {
 
     /// The position of the last checkpoint or snapshot, where a reader resumes if its log was compacted.
     pub(super) fn last_stored(&self) -> Place {
-        self.newest.lock().stored
+        self.cache.lock().stored
     }
 
     /// The first entry that may be read from the journal.
     pub(super) fn begins(&self) -> u64 {
-        self.newest.lock().begins
+        self.cache.lock().begins
     }
 
     /// A size-limited batch of cached entries from index `next`; `None` if they are only in the journal.
-    pub(super) fn newest(&self, next: u64) -> Option<Vec<Entry>> {
-        let newest = self.newest.lock();
-        let first = newest.entries.front()?.index;
+    pub(super) fn cached(&self, next: u64) -> Option<Vec<Entry>> {
+        let cache = self.cache.lock();
+        let first = cache.entries.front()?.index;
         let skipped = usize::try_from(next.checked_sub(first)?).ok()?;
         let mut bytes = 0;
-        let entries = newest.entries.iter().skip(skipped).take_while(|entry| {
+        let entries = cache.entries.iter().skip(skipped).take_while(|entry| {
             let fits = bytes < FEED_READ_BYTES;
             bytes += cost(entry);
             fits
@@ -157,14 +157,14 @@ mod tests {
     #[test]
     fn the_newest_entries_are_kept_and_the_rest_is_in_the_journal() {
         let log = CommittedLog::new();
-        assert_eq!(log.newest(0), None);
+        assert_eq!(log.cached(0), None);
         // Nearly half of what is read at a time: eight of them are kept, and three are read.
         let bytes = FEED_READ_BYTES / 2 - 100;
         (0..20).for_each(|index| log.push(entry(index, bytes)));
-        assert_eq!(log.newest(11), None);
-        let read = log.newest(12).unwrap();
+        assert_eq!(log.cached(11), None);
+        let read = log.cached(12).unwrap();
         assert_eq!(read.iter().map(|entry| entry.index).collect::<Vec<_>>(), [12, 13, 14]);
-        assert_eq!(log.newest(19).unwrap().len(), 1);
+        assert_eq!(log.cached(19).unwrap().len(), 1);
         assert_eq!(log.head().borrow().end, Place { next: 20, position: 20 });
     }
 
@@ -175,11 +175,11 @@ mod tests {
         log.push(entry(0, 1));
         assert_eq!(log.begins(), 0);
         log.stored(Place { next: 7, position: 20 });
-        assert_eq!((log.newest(0), log.newest(7), log.begins()), (None, None, 7));
+        assert_eq!((log.cached(0), log.cached(7), log.begins()), (None, None, 7));
         assert_eq!(log.head().borrow().end, Place { next: 7, position: 20 });
         // A checkpoint of what was read before changes nothing for readers.
         log.push(entry(7, 1));
         log.stored(Place { next: 7, position: 20 });
-        assert_eq!(log.newest(7).unwrap().len(), 1);
+        assert_eq!(log.cached(7).unwrap().len(), 1);
     }
 }

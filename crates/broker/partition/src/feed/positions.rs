@@ -15,8 +15,8 @@ use skep_feed::{Place, Readers, RunsOn};
 use skep_protocol::{PartitionId, ReaderRecord};
 
 use crate::feed::run::FeedError;
-use crate::metrics::figure;
-use crate::state::{CheckpointedPositions, PLACES_NAME, Store};
+use crate::metrics::metric_value;
+use crate::state::{CheckpointedPositions, POSITIONS_FILE, Store};
 
 /// A position in the file's format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,8 +46,8 @@ impl ReaderPositions {
         readers: &Readers,
         store: &Store,
     ) -> Result<Self, FeedError> {
-        let path = store.home().join(PLACES_NAME);
-        let failed = |error: &dyn std::fmt::Display| FeedError::Places {
+        let path = store.home().join(POSITIONS_FILE);
+        let failed = |error: &dyn std::fmt::Display| FeedError::Positions {
             path: path.clone(),
             reason: error.to_string(),
         };
@@ -82,10 +82,10 @@ impl ReaderPositions {
     /// On becoming leader, moves leader-only readers to their replicated positions. A reader that got further in an
     /// earlier term on this node keeps its position: its acknowledgement may still be queued, and the log is compacted
     /// once that is committed.
-    pub(super) fn take_over(&self, on_leaders: &[ReaderRecord]) {
+    pub(super) fn take_over(&self, leader_rows: &[ReaderRecord]) {
         for (name, reader) in &mut *self.0.lock() {
             if reader.runs_on == RunsOn::Leaders {
-                let known = on_leaders.iter().find(|reader| reader.name == *name);
+                let known = leader_rows.iter().find(|reader| reader.name == *name);
                 let place = known.map_or(Place::default(), |reader| Place {
                     next: reader.next_entry,
                     position: reader.position,
@@ -105,26 +105,26 @@ impl ReaderPositions {
             if let Some(note) = note.filter(|_| reader.runs_on == RunsOn::Leaders) {
                 reader.note = note;
             }
-            reader.position.set(figure(reader.place.position));
+            reader.position.set(metric_value(reader.place.position));
         }
     }
 
     /// The positions of the leader-only readers according to these READER rows, the slowest first.
-    pub(super) fn on_leaders(&self, rows: &[ReaderRecord]) -> Vec<(Place, String)> {
+    pub(super) fn leader_only(&self, rows: &[ReaderRecord]) -> Vec<(Place, String)> {
         let place = |(name, _): (&String, _)| {
             let known = rows.iter().find(|reader| reader.name == *name);
             let place = known.map(|it| Place { next: it.next_entry, position: it.position });
             (place.unwrap_or_default(), name.clone())
         };
         let readers = self.0.lock();
-        let mut places: Vec<_> =
+        let mut positions: Vec<_> =
             readers.iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).collect();
-        places.sort();
-        places
+        positions.sort();
+        positions
     }
 
     /// The positions to store with a checkpoint whose state has these READER rows.
-    pub(crate) fn keep(&self, on_leaders: &[ReaderRecord]) -> CheckpointedPositions {
+    pub(crate) fn for_checkpoint(&self, leader_rows: &[ReaderRecord]) -> CheckpointedPositions {
         let readers = self.0.lock();
         let mut kept = BTreeMap::new();
         let mut needed = u64::MAX;
@@ -138,7 +138,7 @@ impl ReaderPositions {
                     place.next
                 }
                 RunsOn::Leaders => {
-                    let known = on_leaders.iter().find(|reader| reader.name == *name);
+                    let known = leader_rows.iter().find(|reader| reader.name == *name);
                     known.map_or(0, |reader| reader.next_entry)
                 }
             });

@@ -61,7 +61,7 @@ pub struct FeedParts<'a> {
 pub enum FeedError {
     /// The file of reader positions is unreadable.
     #[error("cannot read the log reader positions in {}: {reason}; remove the file to reset them", .path.display())]
-    Places {
+    Positions {
         /// The file.
         path: PathBuf,
         /// The cause.
@@ -90,7 +90,7 @@ pub struct Feeds(Option<Running>);
 
 struct Running {
     log: Arc<CommittedLog>,
-    places: Arc<ReaderPositions>,
+    positions: Arc<ReaderPositions>,
     values: Arc<Mutex<ReaderValues>>,
     journal: Arc<dyn OlderLog>,
     stream: StreamHandle,
@@ -141,16 +141,16 @@ impl Feeds {
             return Ok(Self::none());
         }
         let log = Arc::new(CommittedLog::new());
-        let places = Arc::new(ReaderPositions::open(partition, readers, store)?);
+        let positions = Arc::new(ReaderPositions::open(partition, readers, store)?);
         let values = Arc::<Mutex<ReaderValues>>::default();
         let status = Arc::new(FeedStatus::new(log.clone(), stream.clone()));
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
-            let seat = LogReaderHandle {
+            let handle = LogReaderHandle {
                 partition,
                 reader: reader.clone(),
                 log: log.clone(),
-                places: places.clone(),
+                positions: positions.clone(),
                 journal: journal.clone(),
                 values: values.clone(),
                 status: status.clone(),
@@ -163,16 +163,16 @@ impl Feeds {
                 _alive: alive.clone(),
             };
             let name = format!("skep-read-{partition}");
-            let body = tasks.dedicated(&name, Box::new(move || Box::pin(seat.run())));
+            let body = tasks.dedicated(&name, Box::new(move || Box::pin(handle.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        let running = Running { log, places, values, journal, stream, status, ended };
+        let running = Running { log, positions, values, journal, stream, status, ended };
         if let Some(copy) = copy.filter(|_| has_exporters(readers)) {
             running.status.set_backlog(BacklogState::Fetching, 0);
-            let (log, places, status) =
-                (running.log.clone(), running.places.clone(), running.status.clone());
+            let (log, positions, status) =
+                (running.log.clone(), running.positions.clone(), running.status.clone());
             let store = store.clone();
-            let backfill = Backfill { partition, raft, copy, log, places, status, inbox, store };
+            let backfill = Backfill { partition, raft, copy, log, positions, status, inbox, store };
             let run = async move {
                 backfill.run().await;
                 drop(alive);
@@ -216,10 +216,10 @@ impl Feeds {
     /// Starts the leader-only readers. `state` returns their replicated positions and values.
     pub(crate) fn lead(&self, state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>)) {
         if let Some(running) = &self.0 {
-            let (places, rows) = state();
-            running.places.take_over(&places);
+            let (positions, rows) = state();
+            running.positions.take_over(&positions);
             let as_of = running.log.head().borrow().end;
-            let exported = places.iter().map(|it| it.position).max().unwrap_or(0);
+            let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
             *running.values.lock() = ReaderValues { as_of, rows, exported };
             running.log.set_leading(true);
         }
@@ -233,18 +233,19 @@ impl Feeds {
     }
 
     /// The reader positions to store with a checkpoint. `leader_rows` returns the READER rows of its state.
-    pub(crate) fn keep(
+    pub(crate) fn for_checkpoint(
         &self,
-        on_leaders: impl FnOnce() -> Vec<ReaderRecord>,
+        leader_rows: impl FnOnce() -> Vec<ReaderRecord>,
     ) -> CheckpointedPositions {
-        let places = self.0.as_ref().map(|running| running.places.keep(&on_leaders()));
-        places.unwrap_or_else(CheckpointedPositions::none)
+        let positions =
+            self.0.as_ref().map(|running| running.positions.for_checkpoint(&leader_rows()));
+        positions.unwrap_or_else(CheckpointedPositions::none)
     }
 
     /// The log that leader-only readers still need, according to these READER rows.
-    pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
-        let Running { log, places, journal, stream, .. } = self.0.as_ref()?;
-        let place = places.on_leaders(on_leaders).first()?.0;
+    pub(crate) fn backlog(&self, leader_rows: &[ReaderRecord]) -> Option<Backlog> {
+        let Running { log, positions, journal, stream, .. } = self.0.as_ref()?;
+        let place = positions.leader_only(leader_rows).first()?.0;
         Some(Backlog {
             journal: journal.clone(),
             begins: log.begins(),
@@ -274,7 +275,7 @@ struct LogReaderHandle {
     partition: PartitionId,
     reader: Arc<dyn Reader>,
     log: Arc<CommittedLog>,
-    places: Arc<ReaderPositions>,
+    positions: Arc<ReaderPositions>,
     journal: Arc<dyn OlderLog>,
     store: Store,
     inbox: Arc<Inbox>,
@@ -289,8 +290,8 @@ struct LogReaderHandle {
 
 impl LogReaderHandle {
     async fn run(self) {
-        while let Some(leadership) = self.may_read().await {
-            let given = Arc::new(Delivered::default());
+        while let Some(leadership) = self.wait_until_runnable().await {
+            let delivered = Arc::new(Delivered::default());
             let values = self.values.lock().clone();
             let mut feed = Box::new(Cursor {
                 partition: self.partition,
@@ -300,8 +301,8 @@ impl LogReaderHandle {
                 head: self.log.head(),
                 journal: self.journal.clone(),
                 store: self.store.clone(),
-                places: self.places.clone(),
-                given: given.clone(),
+                positions: self.positions.clone(),
+                delivered: delivered.clone(),
                 status: self.status.clone(),
                 outage: self.outage.clone(),
                 stream: self.stream.clone(),
@@ -324,9 +325,9 @@ impl LogReaderHandle {
             tokio::select! {
                 biased;
                 () = self.reader.read(feed) => {}
-                () = self.tell(&given) => {}
+                () = self.replicate_position(&delivered) => {}
             }
-            if !given.is_over.load(Ordering::Relaxed) {
+            if !delivered.is_stopped.load(Ordering::Relaxed) {
                 tracing::warn!(
                     partition,
                     reader,
@@ -338,9 +339,9 @@ impl LogReaderHandle {
         }
     }
 
-    /// Waits until this reader may run, and returns [`Head::leadership`](super::log::Head); `None` when the replica has
+    /// Waits until this reader may run, and returns `Head::leadership`; `None` when the replica has
     /// stopped.
-    async fn may_read(&self) -> Option<u64> {
+    async fn wait_until_runnable(&self) -> Option<u64> {
         let mut head = self.log.head();
         // Remove the dead-letter file, which would miss another leader's retries and discards. A stopping node keeps
         // it.
@@ -352,8 +353,8 @@ impl LogReaderHandle {
         }
         loop {
             let now = *head.borrow_and_update();
-            let turn = self.reader.runs_on() == RunsOn::Replicas || now.leads;
-            if now.has_ended || turn {
+            let may_run = self.reader.runs_on() == RunsOn::Replicas || now.leads;
+            if now.has_ended || may_run {
                 return (!now.has_ended).then_some(now.leadership);
             }
             head.changed().await.ok()?;
@@ -361,19 +362,21 @@ impl LogReaderHandle {
     }
 
     /// Periodically replicates the acknowledged position of a leader-only reader.
-    async fn tell(&self, given: &Delivered) {
+    async fn replicate_position(&self, delivered: &Delivered) {
         if self.reader.runs_on() == RunsOn::Replicas {
             return std::future::pending().await;
         }
         let name = self.reader.name();
-        let (mut told, mut told_note) = (self.places.of(name), self.places.note_of(name));
+        let (mut replicated, mut replicated_note) =
+            (self.positions.of(name), self.positions.note_of(name));
         loop {
             tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
-            let (place, note) = (self.places.of(name), self.places.note_of(name));
+            let (place, note) = (self.positions.of(name), self.positions.note_of(name));
             // Positions are log entries too. Replicating a position for having read only those would never end.
-            let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;
+            let has_read_relevant =
+                delivered.relevant_until.load(Ordering::Relaxed) > replicated.next;
             // A reader that drops its backlog reads nothing, but records the gap in its note.
-            if place > told && (has_read_news || note != told_note) {
+            if place > replicated && (has_read_relevant || note != replicated_note) {
                 let value = ReaderRecord {
                     name: name.to_owned(),
                     next_entry: place.next,
@@ -382,7 +385,7 @@ impl LogReaderHandle {
                 };
                 let payload = Payload::Reader(ReaderIntent::Acknowledge, value);
                 self.inbox.command(Command::new(NO_KEY, payload));
-                (told, told_note) = (place, note);
+                (replicated, replicated_note) = (place, note);
             }
         }
     }

@@ -72,7 +72,7 @@ impl Cursor {
     ) -> Result<ReaderRecord, StoreError> {
         let failed = |error: &dyn std::fmt::Display| StoreError::Log(error.to_string());
         let search = async {
-            while let Some(news) = self.news(*place).await.map_err(|error| failed(&error))? {
+            while let Some(news) = self.next_after(*place).await.map_err(|error| failed(&error))? {
                 let News::Entries(entries) = news else { return Err(failed(&"it has a gap")) };
                 for entry in entries {
                     *place = entry.end();

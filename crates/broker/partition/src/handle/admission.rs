@@ -21,7 +21,7 @@ pub enum AdmissionLevel {
 
 impl AdmissionLevel {
     /// Whether this level admits a command.
-    pub(crate) fn takes(self, payload: &Payload) -> bool {
+    pub(crate) fn allows(self, payload: &Payload) -> bool {
         let needed = match payload {
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
             | Payload::ResourceDeletion(ResourceDeletionIntent::Delete, _)

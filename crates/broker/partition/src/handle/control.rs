@@ -35,7 +35,7 @@ pub enum CheckpointError {
 }
 
 /// A control message to a partition.
-pub enum Control {
+pub enum ControlMessage {
     /// Replies with the activity counter as soon as the partition is idle.
     Quiesce(oneshot::Sender<u64>),
     /// Requests the committed positions of the leader-only readers. It replaces an earlier request.
@@ -45,7 +45,7 @@ pub enum Control {
     /// Runs a state query.
     Read(StateQuery, ReadReply),
     /// A stream of this job type has credit again, after jobs had to wait.
-    StreamRoom(String),
+    StreamCredit(String),
     /// The leader of another partition has changed, or has become reachable or unreachable.
     Reachable {
         /// The other partition.

@@ -7,12 +7,12 @@ use parking_lot::{Mutex, MutexGuard};
 use skep_protocol::Command;
 use tokio::sync::Notify;
 
-use crate::handle::control::Control;
+use crate::handle::control::ControlMessage;
 use crate::jobs::ResultSender;
 use crate::limits;
 
 /// A client's command, with its reply channel.
-pub struct Request {
+pub struct ClientRequest {
     pub(crate) command: Command,
     pub(crate) reply: ResultSender,
     /// Its size, as charged to the limiter.
@@ -23,9 +23,9 @@ pub struct Request {
 
 #[derive(Default)]
 struct Queues {
-    requests: VecDeque<Box<Request>>,
+    requests: VecDeque<Box<ClientRequest>>,
     commands: VecDeque<Command>,
-    controls: VecDeque<Control>,
+    controls: VecDeque<ControlMessage>,
     closed: bool,
     /// Fewer requests and commands than this do not wake the partition.
     wake_threshold: usize,
@@ -50,7 +50,7 @@ impl Inbox {
     }
 
     /// Enqueues a request that the limiter has accepted. Returns it if the inbox is closed.
-    pub(crate) fn request(&self, request: Box<Request>) -> Result<(), Box<Request>> {
+    pub(crate) fn request(&self, request: Box<ClientRequest>) -> Result<(), Box<ClientRequest>> {
         let mut queues = self.queues.lock();
         if queues.closed {
             return Err(request);
@@ -88,21 +88,21 @@ impl Inbox {
     }
 
     /// Sends a control message. A closed inbox drops it.
-    pub fn control(&self, control: Control) {
+    pub fn control(&self, control: ControlMessage) {
         self.control_later(control);
         self.wake.notify_one();
     }
 
     /// Like [`Self::control`], without waking the partition. It polls at least every
     /// [`crate::limits::DUE_SLEEP_MAX_MS`].
-    pub fn control_later(&self, control: Control) {
+    pub fn control_later(&self, control: ControlMessage) {
         let mut queues = self.queues.lock();
         if !queues.closed {
             queues.controls.push_back(control);
         }
     }
 
-    pub(crate) fn take_control(&self) -> Option<Control> {
+    pub(crate) fn take_control(&self) -> Option<ControlMessage> {
         self.queues.lock().controls.pop_front()
     }
 
@@ -110,7 +110,7 @@ impl Inbox {
     pub(crate) fn take(
         &self,
         max: usize,
-        requests: &mut VecDeque<Box<Request>>,
+        requests: &mut VecDeque<Box<ClientRequest>>,
         commands: &mut VecDeque<Command>,
     ) {
         let mut queues = self.queues.lock();
@@ -120,7 +120,7 @@ impl Inbox {
         commands.extend(queues.commands.drain(..count));
     }
 
-    pub(crate) fn take_requests(&self) -> VecDeque<Box<Request>> {
+    pub(crate) fn take_requests(&self) -> VecDeque<Box<ClientRequest>> {
         std::mem::take(&mut self.queues.lock().requests)
     }
 
@@ -144,7 +144,7 @@ impl Inbox {
     }
 
     /// Closes the inbox, and returns the queued requests.
-    pub fn close(&self) -> VecDeque<Box<Request>> {
+    pub fn close(&self) -> VecDeque<Box<ClientRequest>> {
         let mut queues = self.queues.lock();
         queues.closed = true;
         queues.commands.clear();

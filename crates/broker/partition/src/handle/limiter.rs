@@ -11,30 +11,30 @@ use crate::handle::admission::AdmissionLevel;
 use crate::limits;
 
 /// Counts the requests and bytes of one partition that were accepted and are not committed yet.
-pub struct Limiter(Mutex<State>);
+pub struct RequestLimiter(Mutex<State>);
 
 struct State {
     requests: usize,
     bytes: usize,
     limit: usize,
-    shrunk_at_us: u64,
+    decreased_at_us: u64,
     /// Requests in the queues of heavy commands. They do not count towards `limit`.
-    aside: usize,
+    heavy_requests: usize,
     /// While disk space is low: the admission level, and the error message for rejected commands.
-    short: Option<(AdmissionLevel, String)>,
+    restriction: Option<(AdmissionLevel, String)>,
     /// An operator has fixed the limit.
     fixed: bool,
 }
 
-impl Limiter {
+impl RequestLimiter {
     pub(crate) fn new() -> Self {
         Self(Mutex::new(State {
             requests: 0,
             bytes: 0,
             limit: limits::REQUESTS_INITIAL,
-            shrunk_at_us: 0,
-            aside: 0,
-            short: None,
+            decreased_at_us: 0,
+            heavy_requests: 0,
+            restriction: None,
             fixed: false,
         }))
     }
@@ -45,8 +45,8 @@ impl Limiter {
     /// Exhausted, with the reason.
     pub(crate) fn accept(&self, payload: &Payload, bytes: usize) -> Result<(), BrokerError> {
         let mut state = self.0.lock();
-        if let Some((admits, reason)) = &state.short
-            && !admits.takes(payload)
+        if let Some((admits, reason)) = &state.restriction
+            && !admits.allows(payload)
         {
             return Err(BrokerError::exhausted(reason.clone()));
         }
@@ -79,44 +79,44 @@ impl Limiter {
         state.bytes = state.bytes.saturating_sub(bytes);
         let Some(latency_us) = latency_us.filter(|_| !state.fixed) else { return };
         let in_time = latency_us <= limits::LATENCY_TARGET_US;
-        let since_us = now_us.saturating_sub(state.shrunk_at_us);
+        let since_us = now_us.saturating_sub(state.decreased_at_us);
         if in_time && in_use {
             state.limit = (state.limit + 1).min(limits::REQUESTS_MAX);
         } else if !in_time && since_us >= limits::LATENCY_TARGET_US {
-            state.shrunk_at_us = now_us;
+            state.decreased_at_us = now_us;
             state.limit = (state.limit * 9 / 10).max(limits::REQUESTS_MIN);
         }
     }
 
     /// Restricts admission while disk space is low, with the error message for rejected commands; `None` lifts that.
-    pub(crate) fn set_short(&self, short: Option<(AdmissionLevel, String)>) {
-        self.0.lock().short = short;
+    pub(crate) fn set_restriction(&self, restriction: Option<(AdmissionLevel, String)>) {
+        self.0.lock().restriction = restriction;
     }
 
     /// Moves an accepted request from the ordinary count to that of heavy requests, which take `cost_us` each.
     ///
     /// # Errors
     /// Exhausted, when the queues of heavy commands are full.
-    pub(crate) fn set_aside(&self, cost_us: u64) -> Result<(), BrokerError> {
+    pub(crate) fn move_to_heavy(&self, cost_us: u64) -> Result<(), BrokerError> {
         let mut state = self.0.lock();
-        if state.aside >= limits::HEAVY_REQUESTS_MAX {
+        if state.heavy_requests >= limits::HEAVY_REQUESTS_MAX {
             return Err(BrokerError::exhausted(format!(
                 "backpressure: {} requests are waiting for commands that take about {} ms each \
                  on this partition; make the commands cheaper, or try again later, with \
                  exponential backoff",
-                state.aside,
+                state.heavy_requests,
                 cost_us / 1_000
             )));
         }
-        state.aside += 1;
+        state.heavy_requests += 1;
         state.requests = state.requests.saturating_sub(1);
         Ok(())
     }
 
     /// Moves a request from the heavy count back to the ordinary one.
-    pub(crate) fn take_back(&self) {
+    pub(crate) fn move_from_heavy(&self) {
         let mut state = self.0.lock();
-        state.aside = state.aside.saturating_sub(1);
+        state.heavy_requests = state.heavy_requests.saturating_sub(1);
         state.requests += 1;
     }
 
@@ -165,7 +165,7 @@ mod tests {
 
     #[test]
     fn refuses_beyond_the_limit_but_lets_work_finish() {
-        let limiter = Limiter::new();
+        let limiter = RequestLimiter::new();
         for _ in 0..limits::REQUESTS_INITIAL {
             limiter.accept(&publish(), 1).unwrap();
         }
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn refuses_beyond_the_bytes_but_takes_one_of_any_size() {
-        let limiter = Limiter::new();
+        let limiter = RequestLimiter::new();
         limiter.accept(&publish(), limits::REQUESTS_BYTES_MAX + 1).unwrap();
         assert!(limiter.accept(&publish(), 1).unwrap_err().to_string().contains("bytes"));
         limiter.done(limits::REQUESTS_BYTES_MAX + 1, None, 0);
@@ -187,7 +187,7 @@ mod tests {
 
     #[test]
     fn late_commits_shrink_the_limit_down_to_a_floor() {
-        let limiter = Limiter::new();
+        let limiter = RequestLimiter::new();
         for step in 1..100 {
             limiter.accept(&publish(), 1).unwrap();
             limiter.done(1, Some(limits::LATENCY_TARGET_US + 1), step * limits::LATENCY_TARGET_US);
@@ -203,7 +203,7 @@ mod tests {
 
     #[test]
     fn an_operators_limit_stays_until_it_is_taken_back() {
-        let limiter = Limiter::new();
+        let limiter = RequestLimiter::new();
         limiter.set_limit(Some(2));
         for _ in 0..2 {
             limiter.accept(&publish(), 1).unwrap();
@@ -218,14 +218,14 @@ mod tests {
 
     #[test]
     fn a_disk_without_space_refuses_by_what_it_admits() {
-        let limiter = Limiter::new();
-        let short = |admits| Some((admits, "no space".to_owned()));
-        limiter.set_short(short(AdmissionLevel::Finishing));
+        let limiter = RequestLimiter::new();
+        let restriction = |admits| Some((admits, "no space".to_owned()));
+        limiter.set_restriction(restriction(AdmissionLevel::Finishing));
         assert_eq!(limiter.accept(&publish(), 1).unwrap_err().to_string(), "no space");
         limiter.accept(&complete(), 1).unwrap();
-        limiter.set_short(short(AdmissionLevel::Nothing));
+        limiter.set_restriction(restriction(AdmissionLevel::Nothing));
         assert!(limiter.accept(&complete(), 1).is_err());
-        limiter.set_short(None);
+        limiter.set_restriction(None);
         limiter.accept(&publish(), 1).unwrap();
     }
 }

@@ -9,7 +9,7 @@ mod watchdog;
 
 pub use admission::AdmissionLevel;
 pub(crate) use control::ReadReply;
-pub use control::{CheckpointError, Control, Inspector, PartStep};
-pub use inbox::{Inbox, Request};
-pub use limiter::Limiter;
+pub use control::{CheckpointError, ControlMessage, Inspector, PartStep};
+pub use inbox::{ClientRequest, Inbox};
+pub use limiter::RequestLimiter;
 pub use status::SharedStatus;

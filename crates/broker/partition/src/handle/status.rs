@@ -41,7 +41,7 @@ pub struct SharedStatus {
     /// An operator has paused processing.
     paused: AtomicBool,
     /// A checkpoint was requested.
-    checkpoint_wanted: AtomicBool,
+    checkpoint_requested: AtomicBool,
 }
 
 impl SharedStatus {
@@ -62,7 +62,7 @@ impl SharedStatus {
             broken: Mutex::default(),
             resyncing: Mutex::default(),
             paused: AtomicBool::new(false),
-            checkpoint_wanted: AtomicBool::new(false),
+            checkpoint_requested: AtomicBool::new(false),
         }
     }
 
@@ -77,17 +77,17 @@ impl SharedStatus {
     }
 
     /// Requests a checkpoint, which is taken if the state has changed.
-    pub fn want_checkpoint(&self) {
-        self.checkpoint_wanted.store(true, Ordering::Release);
+    pub fn request_checkpoint(&self) {
+        self.checkpoint_requested.store(true, Ordering::Release);
     }
 
-    pub(crate) fn is_checkpoint_wanted(&self) -> bool {
-        self.checkpoint_wanted.load(Ordering::Acquire)
+    pub(crate) fn is_checkpoint_requested(&self) -> bool {
+        self.checkpoint_requested.load(Ordering::Acquire)
     }
 
     /// Clears the request for a checkpoint.
     pub(crate) fn checkpoint_begun(&self) {
-        self.checkpoint_wanted.store(false, Ordering::Release);
+        self.checkpoint_requested.store(false, Ordering::Release);
     }
 
     /// Sets the term that this replica leads, or `None` on stepping down.

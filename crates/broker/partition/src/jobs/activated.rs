@@ -15,7 +15,7 @@ use crate::transport::Transport;
 pub struct ActivatedJobs {
     jobs: Vec<ActivatedJob>,
     truncated: bool,
-    way_back: JobReturn,
+    return_path: JobReturn,
     /// Stream credit, which is released when the jobs are confirmed or dropped.
     credit: Option<Credit>,
 }
@@ -49,17 +49,17 @@ impl ActivatedJobs {
         transport: Arc<dyn Transport>,
         credit: Option<Credit>,
     ) -> Self {
-        Self { jobs, truncated, way_back: JobReturn::Yield(transport), credit }
+        Self { jobs, truncated, return_path: JobReturn::Yield(transport), credit }
     }
 
     /// Jobs that another node has sent.
     pub fn sent(jobs: Vec<ActivatedJob>, truncated: bool, settle: Arc<dyn DeliveryAck>) -> Self {
-        Self { jobs, truncated, way_back: JobReturn::Settle(settle), credit: None }
+        Self { jobs, truncated, return_path: JobReturn::Settle(settle), credit: None }
     }
 
     /// Whether the node that sent the jobs has disconnected, and so has yielded them.
     pub(crate) fn is_void(&self) -> bool {
-        matches!(&self.way_back, JobReturn::Settle(settle) if settle.is_void())
+        matches!(&self.return_path, JobReturn::Settle(settle) if settle.is_void())
     }
 
     /// Drops the variables and headers, which are not needed to yield the jobs.
@@ -85,14 +85,15 @@ impl ActivatedJobs {
 
     /// Confirms that the worker's transport has taken the jobs. The worker holds them until their deadline.
     pub fn confirm(mut self) -> Vec<ActivatedJob> {
-        if let JobReturn::Settle(settle) = std::mem::replace(&mut self.way_back, JobReturn::None) {
+        if let JobReturn::Settle(settle) = std::mem::replace(&mut self.return_path, JobReturn::None)
+        {
             settle.settle(true);
         }
         std::mem::take(&mut self.jobs)
     }
 
-    fn give_back(&mut self) {
-        let transport = match std::mem::replace(&mut self.way_back, JobReturn::None) {
+    fn release(&mut self) {
+        let transport = match std::mem::replace(&mut self.return_path, JobReturn::None) {
             JobReturn::Yield(transport) => transport,
             JobReturn::Settle(settle) => return settle.settle(false),
             JobReturn::None => return,
@@ -127,9 +128,9 @@ impl Delivery for ActivatedJobs {
 
 impl Drop for ActivatedJobs {
     fn drop(&mut self) {
-        self.give_back();
-        if let Some(Credit(give_back)) = self.credit.take() {
-            give_back();
+        self.release();
+        if let Some(Credit(release)) = self.credit.take() {
+            release();
         }
     }
 }

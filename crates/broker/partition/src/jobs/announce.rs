@@ -92,14 +92,14 @@ pub(crate) struct Parked {
     pub(crate) caller: Caller,
     pub(crate) request: JobBatchRecord,
     /// When the partitions were last queried.
-    asked: Instant,
+    queried_at: Instant,
 }
 
 /// The nodes that are subscribed to one job type.
-type Nodes = BTreeMap<NodeName, Arc<dyn Announce>>;
+type Nodes = BTreeMap<NodeName, Arc<dyn AnnouncementSink>>;
 
 /// A remote subscriber to job announcements.
-pub trait Announce: Send + Sync {
+pub trait AnnouncementSink: Send + Sync {
     /// Notifies it that jobs of this type are available.
     fn announce(&self, job_type: &str);
 }
@@ -138,7 +138,7 @@ impl Announcements {
 
     /// Wakes polls of this type, here and on other nodes.
     pub(crate) fn announce(&self, job_type: &str) {
-        self.announce_here(job_type);
+        self.announce_local(job_type);
         let nodes = self.nodes.lock().remove(job_type);
         for node in nodes.into_iter().flatten() {
             node.1.announce(job_type);
@@ -146,12 +146,12 @@ impl Announcements {
     }
 
     /// Wakes polls of this type on this node.
-    pub fn announce_here(&self, job_type: &str) {
+    pub fn announce_local(&self, job_type: &str) {
         self.change(job_type, |it| it.announce(self.next_id.load(Ordering::Relaxed)));
     }
 
     /// Wakes all polls on this node, after a change that affects every job type.
-    pub fn announce_all_here(&self) {
+    pub fn announce_all_local(&self) {
         let waiting = std::mem::take(&mut *self.waiting.lock());
         drop(waiting);
     }
@@ -162,7 +162,12 @@ impl Announcements {
     }
 
     /// Subscribes another node to a job type.
-    pub fn wait_elsewhere(&self, job_type: String, node: NodeName, who: Arc<dyn Announce>) {
+    pub fn subscribe_remote(
+        &self,
+        job_type: String,
+        node: NodeName,
+        sink: Arc<dyn AnnouncementSink>,
+    ) {
         let mut nodes = self.nodes.lock();
         if nodes.len() >= INTERESTS_MAX && !nodes.contains_key(&job_type) {
             tracing::warn!(
@@ -172,7 +177,7 @@ impl Announcements {
             );
             return;
         }
-        nodes.entry(job_type).or_default().insert(node, who);
+        nodes.entry(job_type).or_default().insert(node, sink);
     }
 
     /// Removes the subscriptions of a disconnected node.
@@ -201,7 +206,7 @@ impl JobsAvailable {
         let mut waiting = self.announcements.waiting.lock();
         if let Some(own) = waiting.get_mut(&self.job_type).and_then(|it| it.polls.get_mut(&self.id))
         {
-            own.parked = Some(Box::new(Parked { caller, request, asked: Instant::now() }));
+            own.parked = Some(Box::new(Parked { caller, request, queried_at: Instant::now() }));
         }
     }
 
@@ -219,11 +224,13 @@ impl JobsAvailable {
         let proof = last.filter(|it| {
             (&it.caller, &it.request.worker, &it.request.tenant_ids)
                 == (&caller, &request.worker, &request.tenant_ids)
-                && it.asked.elapsed() < EMPTY_POLL_TRUSTED
+                && it.queried_at.elapsed() < EMPTY_POLL_TRUSTED
         });
-        let asked = proof.map(|it| it.asked);
-        let Some((asked, own)) = asked.zip(waiters.polls.get_mut(&self.id)) else { return false };
-        own.parked = Some(Box::new(Parked { caller, request: request.clone(), asked }));
+        let queried_at = proof.map(|it| it.queried_at);
+        let Some((queried_at, own)) = queried_at.zip(waiters.polls.get_mut(&self.id)) else {
+            return false;
+        };
+        own.parked = Some(Box::new(Parked { caller, request: request.clone(), queried_at }));
         true
     }
 

@@ -16,7 +16,7 @@ use crate::limits;
 use crate::limits::BROKERS_MAX;
 
 /// Called with a job type when one of its streams has credit again after jobs had to wait.
-pub(crate) type RoomListener = Box<dyn Fn(&str) + Send + Sync>;
+pub(crate) type CreditListener = Box<dyn Fn(&str) + Send + Sync>;
 
 /// Announcements and streams of all partitions of a node.
 pub struct JobHub {
@@ -25,7 +25,7 @@ pub struct JobHub {
     /// Number of streams, to skip the lock while there is none.
     stream_count: AtomicUsize,
     state: Mutex<State>,
-    on_room: RoomListener,
+    on_credit: CreditListener,
     listener: OnceLock<Arc<dyn StreamListener>>,
 }
 
@@ -53,7 +53,7 @@ struct Group {
     id: u64,
     streams: Vec<Arc<StreamSlot>>,
     /// The index of the stream that was served last.
-    turn: usize,
+    cursor: usize,
 }
 
 impl StreamsOfType {
@@ -67,7 +67,7 @@ impl StreamsOfType {
         };
         match self.groups.iter_mut().find(is_alike) {
             Some(group) => group.streams.push(slot),
-            None => self.groups.push(Group { id: slot.id, streams: vec![slot], turn: 0 }),
+            None => self.groups.push(Group { id: slot.id, streams: vec![slot], cursor: 0 }),
         }
     }
 }
@@ -84,9 +84,9 @@ pub trait StreamListener: Send + Sync {
 /// Where the jobs of a stream go.
 enum Sink {
     /// To a client of this node.
-    Here(mpsc::Sender<ActivatedJobs>),
+    Local(mpsc::Sender<ActivatedJobs>),
     /// To the node where the client is.
-    There(Box<dyn Fn(ActivatedJobs) + Send + Sync>),
+    Remote(Box<dyn Fn(ActivatedJobs) + Send + Sync>),
 }
 
 /// The broker's end of a stream.
@@ -103,20 +103,20 @@ impl StreamSlot {
     pub(crate) fn push(&self, jobs: ActivatedJobs) {
         match &self.sink {
             // The channel's capacity covers all credit, on this node and on the others.
-            Sink::Here(sender) => drop(sender.try_send(jobs)),
-            Sink::There(send) => send(jobs),
+            Sink::Local(sender) => drop(sender.try_send(jobs)),
+            Sink::Remote(send) => send(jobs),
         }
     }
 }
 
 impl JobHub {
-    /// A hub without streams. `on_room` is called when a full stream has credit again.
-    pub fn new(on_room: RoomListener) -> Arc<Self> {
+    /// A hub without streams. `on_credit` is called when a full stream has credit again.
+    pub fn new(on_credit: CreditListener) -> Arc<Self> {
         Arc::new(Self {
             announcements: Arc::default(),
             stream_count: AtomicUsize::new(0),
             state: Mutex::default(),
-            on_room,
+            on_credit,
             listener: OnceLock::new(),
         })
     }
@@ -129,7 +129,7 @@ impl JobHub {
     /// Opens a stream of a client of this node.
     pub fn open(self: &Arc<Self>, spec: JobStreamSpec) -> Result<JobStream, BrokerError> {
         let (sender, receiver) = mpsc::channel(limits::STREAM_JOBS_MAX as usize * BROKERS_MAX);
-        let id = self.add(spec.clone(), Sink::Here(sender))?;
+        let id = self.add(spec.clone(), Sink::Local(sender))?;
         if !spec.is_authorized() {
             warn_unauthorized(&spec.caller, &spec.job_type, &spec.worker);
         }
@@ -140,12 +140,12 @@ impl JobHub {
     }
 
     /// Opens a stream whose client is on another node.
-    pub fn open_elsewhere(
+    pub fn open_remote(
         &self,
         spec: JobStreamSpec,
         send: impl Fn(ActivatedJobs) + Send + Sync + 'static,
     ) -> Result<u64, BrokerError> {
-        self.add(spec, Sink::There(Box::new(send)))
+        self.add(spec, Sink::Remote(Box::new(send)))
     }
 
     fn add(&self, spec: JobStreamSpec, sink: Sink) -> Result<u64, BrokerError> {
@@ -185,8 +185,8 @@ impl JobHub {
     }
 
     /// The streams of clients of this node.
-    pub fn streams_here(&self) -> Vec<(u64, JobStreamSpec)> {
-        let here = |slot: &Arc<StreamSlot>| matches!(slot.sink, Sink::Here(_));
+    pub fn local_streams(&self) -> Vec<(u64, JobStreamSpec)> {
+        let here = |slot: &Arc<StreamSlot>| matches!(slot.sink, Sink::Local(_));
         let slots = self.slots().into_iter().filter(here);
         slots.map(|slot| (slot.id, slot.spec.clone())).collect()
     }
@@ -214,7 +214,7 @@ impl JobHub {
     }
 
     /// Closes a stream whose client is on another node.
-    pub fn remove_elsewhere(&self, id: u64) {
+    pub fn remove_remote(&self, id: u64) {
         self.forget(id);
     }
 
@@ -248,14 +248,18 @@ impl JobHub {
 
     /// Picks the next stream of a group that has credit, and reserves credit for the returned number of jobs. Returns
     /// `None` if no stream has any; the [`CreditListener`] is called when that changes.
-    pub(crate) fn take_turn(&self, job_type: &str, group: u64) -> Option<(Arc<StreamSlot>, u32)> {
+    pub(crate) fn reserve_credit(
+        &self,
+        job_type: &str,
+        group: u64,
+    ) -> Option<(Arc<StreamSlot>, u32)> {
         let mut state = self.state.lock();
         let of_type = state.types.get_mut(job_type)?;
         let at = of_type.groups.binary_search_by_key(&group, |group| group.id).ok()?;
         let group = &mut of_type.groups[at];
         for _ in 0..group.streams.len() {
-            group.turn = (group.turn + 1) % group.streams.len();
-            let slot = &group.streams[group.turn];
+            group.cursor = (group.cursor + 1) % group.streams.len();
+            let slot = &group.streams[group.cursor];
             let mut credit = slot.credit.lock();
             let granted = (*credit).min(limits::PUSH_JOBS_MAX);
             if granted > 0 {
@@ -269,7 +273,7 @@ impl JobHub {
     }
 
     /// Releases the credit of jobs that have left the stream, or that were granted and not used.
-    pub(crate) fn give_back(&self, slot: &StreamSlot, jobs: u32) {
+    pub(crate) fn release_credit(&self, slot: &StreamSlot, jobs: u32) {
         if jobs == 0 {
             return;
         }
@@ -282,14 +286,14 @@ impl JobHub {
             .is_some_and(|of_type| std::mem::take(&mut of_type.starving));
         drop(state);
         if starved {
-            (self.on_room)(job_type);
+            (self.on_credit)(job_type);
         }
     }
 
     /// Wraps the credit of `jobs` jobs, to be released when they leave the stream.
     pub(crate) fn credit(self: &Arc<Self>, slot: &Arc<StreamSlot>, jobs: u32) -> Credit {
         let (hub, slot) = (self.clone(), slot.clone());
-        Credit(Box::new(move || hub.give_back(&slot, jobs)))
+        Credit(Box::new(move || hub.release_credit(&slot, jobs)))
     }
 
     /// The open streams.
@@ -298,7 +302,7 @@ impl JobHub {
             id: slot.id,
             spec: slot.spec.clone(),
             jobs_in_flight: limits::STREAM_JOBS_MAX - *slot.credit.lock(),
-            elsewhere: matches!(slot.sink, Sink::There(_)),
+            elsewhere: matches!(slot.sink, Sink::Remote(_)),
         };
         self.slots().into_iter().map(status).collect()
     }

@@ -9,9 +9,9 @@ use crate::limits::{WORKER_GONE_AFTER, WORKERS_KNOWN_MAX};
 
 /// The workers that have polled recently.
 #[derive(Default)]
-pub struct Workers {
+pub struct RecentWorkers {
     /// The time of each worker's last poll, by job type and name.
-    asked: Mutex<LastPolls>,
+    polls: Mutex<LastPolls>,
 }
 
 #[derive(Default)]
@@ -20,31 +20,31 @@ struct LastPolls {
     count: usize,
 }
 
-impl Workers {
+impl RecentWorkers {
     /// Records a poll. Returns whether the worker was added.
-    pub(crate) fn ask(&self, job_type: &str, worker: &str) -> bool {
+    pub(crate) fn record_poll(&self, job_type: &str, worker: &str) -> bool {
         let now = Instant::now();
-        let mut asked = self.asked.lock();
-        if let Some(last) = asked.types.get_mut(job_type).and_then(|it| it.get_mut(worker)) {
+        let mut polls = self.polls.lock();
+        if let Some(last) = polls.types.get_mut(job_type).and_then(|it| it.get_mut(worker)) {
             *last = now;
             return false;
         }
-        if asked.count >= WORKERS_KNOWN_MAX {
-            asked.forget(now);
+        if polls.count >= WORKERS_KNOWN_MAX {
+            polls.expire(now);
         }
-        let has_room = asked.count < WORKERS_KNOWN_MAX;
+        let has_room = polls.count < WORKERS_KNOWN_MAX;
         if has_room {
-            asked.types.entry(job_type.to_owned()).or_default().insert(worker.to_owned(), now);
-            asked.count += 1;
+            polls.types.entry(job_type.to_owned()).or_default().insert(worker.to_owned(), now);
+            polls.count += 1;
         }
         has_room
     }
 
     /// The names of the active workers, by job type.
     pub fn names(&self) -> BTreeMap<String, Vec<String>> {
-        let mut asked = self.asked.lock();
-        asked.forget(Instant::now());
-        let names = asked.types.iter();
+        let mut polls = self.polls.lock();
+        polls.expire(Instant::now());
+        let names = polls.types.iter();
         names
             .map(|(job_type, workers)| (job_type.clone(), workers.keys().cloned().collect()))
             .collect()
@@ -53,10 +53,10 @@ impl Workers {
 
 impl LastPolls {
     /// Removes the workers that have not polled recently.
-    fn forget(&mut self, now: Instant) {
-        let is_there = |last: &Instant| now.saturating_duration_since(*last) < WORKER_GONE_AFTER;
+    fn expire(&mut self, now: Instant) {
+        let is_active = |last: &Instant| now.saturating_duration_since(*last) < WORKER_GONE_AFTER;
         self.types.retain(|_, workers| {
-            workers.retain(|_, last| is_there(last));
+            workers.retain(|_, last| is_active(last));
             !workers.is_empty()
         });
         self.count = self.types.values().map(BTreeMap::len).sum();
@@ -69,12 +69,12 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn who_does_not_ask_any_more_is_gone() {
-        let workers = Workers::default();
-        workers.ask("pay", "ada");
-        workers.ask("pay", "ben");
+        let workers = RecentWorkers::default();
+        workers.record_poll("pay", "ada");
+        workers.record_poll("pay", "ben");
         tokio::time::advance(WORKER_GONE_AFTER / 2).await;
-        workers.ask("pay", "ben");
-        workers.ask("pack", "ada");
+        workers.record_poll("pay", "ben");
+        workers.record_poll("pack", "ada");
         assert_eq!(workers.names()["pay"], ["ada", "ben"]);
         tokio::time::advance(WORKER_GONE_AFTER / 2).await;
         assert_eq!(workers.names()["pay"], ["ben"]);
@@ -84,13 +84,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_crowd_of_workers_has_a_limit() {
-        let workers = Workers::default();
+        let workers = RecentWorkers::default();
         for number in 0..=WORKERS_KNOWN_MAX {
-            workers.ask("pay", &number.to_string());
+            workers.record_poll("pay", &number.to_string());
         }
         assert_eq!(workers.names()["pay"].len(), WORKERS_KNOWN_MAX);
         tokio::time::advance(WORKER_GONE_AFTER).await;
-        workers.ask("pay", "late");
+        workers.record_poll("pay", "late");
         assert_eq!(workers.names()["pay"], ["late"]);
     }
 }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::limits;
 use crate::processor::event_loop::{Partition, Round};
-use crate::state::Processing;
+use crate::state::StateMachine;
 
 /// How the next round waits for more requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl Batching {
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Starts the delay behind a round that is about to be proposed, unless it was long enough to be worth its cost.
     pub(super) fn begin_batching(&mut self, round: &Round, now_us: u64) {
         let round_us = now_us.saturating_sub(round.began_us);

@@ -17,7 +17,7 @@ use crate::feed::Backlog;
 use crate::handle::{Inbox, PartStep};
 use crate::limits;
 use crate::processor::event_loop::Partition;
-use crate::state::Processing;
+use crate::state::StateMachine;
 
 /// Writes the parts of backups for one replica.
 pub trait PartWriter: Send {
@@ -61,37 +61,37 @@ pub(super) struct Captures {
     wanted: VecDeque<(PartRequest, EntryId)>,
     /// The part whose log is being copied, and the start of that in monotonic microseconds.
     copying: Option<(BackupId, u64)>,
-    under_way: BTreeSet<BackupId>,
+    running: BTreeSet<BackupId>,
 }
 
 impl Captures {
     /// Whether checkpoints and log compaction must wait.
-    pub(super) fn hold(&self) -> bool {
+    pub(super) fn blocks_checkpoints(&self) -> bool {
         self.copying.is_some() || !self.wanted.is_empty()
     }
 
     pub(super) fn step(&mut self, step: PartStep) {
         match step {
             PartStep::LogCopied(id) => _ = self.copying.take_if(|(copied, _)| *copied == id),
-            PartStep::Ended(id) => _ = self.under_way.remove(&id),
+            PartStep::Ended(id) => _ = self.running.remove(&id),
         }
     }
 
     /// Abandons the pending parts, because the partition is stopping.
-    pub(super) fn forget(&mut self) {
+    pub(super) fn abandon(&mut self) {
         self.wanted.clear();
         self.copying = None;
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Queues a part after its CHECKPOINT CREATED is committed, or when the request is retried.
-    pub(super) fn want_part(&mut self, wanted: PartRequest) {
+    pub(super) fn request_part(&mut self, wanted: PartRequest) {
         let is_wanted = self.parts.backup.as_ref().is_some_and(|it| it.is_wanted(wanted.id));
         let Some(up_to) = self.applied.entry.filter(|_| is_wanted) else { return };
         let full = self.captures.wanted.len() >= limits::BACKUP_CAPTURES_MAX;
         // If the queue is full, the backup driver retries.
-        if !full && self.captures.under_way.insert(wanted.id) {
+        if !full && self.captures.running.insert(wanted.id) {
             self.parts.status.set_backup_started(wanted.id);
             self.captures.wanted.push_back((wanted, up_to));
         }
@@ -100,7 +100,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Starts the next pending part, once no checkpoint is being written and no other part is copying its log.
     pub(super) fn advance_captures(&mut self, now_us: u64) {
         if self.is_stopping() {
-            return self.captures.forget();
+            return self.captures.abandon();
         }
         if let Some((id, since_us)) = self.captures.copying {
             if now_us.saturating_sub(since_us) <= limits::BACKUP_HOLD_US_MAX {

@@ -11,7 +11,7 @@ use skep_raft::Replication;
 use crate::handle::{CheckpointError, Inbox};
 use crate::metrics::seconds;
 use crate::processor::event_loop::{Partition, Step};
-use crate::state::{Checkpoint, CheckpointedPositions, Committed, Processing, StateChanges};
+use crate::state::{Checkpoint, CheckpointedPositions, Committed, StateChanges, StateMachine};
 
 /// The triggers of checkpoints, and the callbacks that write them.
 pub struct CheckpointSettings {
@@ -20,11 +20,11 @@ pub struct CheckpointSettings {
     /// A checkpoint is due after this many microseconds, if the state has changed.
     pub interval_us: u64,
     /// Returns the store's generation; see [`crate::state::Store::generation`].
-    pub replaced: Box<dyn Fn() -> u64 + Send>,
-    /// Enqueues a write without blocking. [`crate::handle::Control::CheckpointDone`] reports the result.
+    pub generation: Box<dyn Fn() -> u64 + Send>,
+    /// Enqueues a write without blocking. [`crate::handle::ControlMessage::CheckpointDone`] reports the result.
     pub write: Box<dyn Fn(CheckpointJob) + Send>,
     /// Drops written changes on another thread, because freeing a million rows takes a second.
-    pub forget: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
+    pub release: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
 }
 
 /// A checkpoint to write.
@@ -41,7 +41,7 @@ enum State {
     Frozen {
         changes: Arc<dyn StateChanges>,
         at: Option<(EntryId, Committed)>,
-        places: CheckpointedPositions,
+        positions: CheckpointedPositions,
         log_bytes: u64,
     },
     Writing {
@@ -70,7 +70,7 @@ pub(super) struct Checkpoints {
     /// The size of the last frozen changes.
     frozen_bytes: usize,
     /// The last write failed.
-    is_late: bool,
+    has_failed: bool,
     /// The arguments of the last compaction between checkpoints: the checkpoint's entry and the first needed index.
     purged: Option<(EntryId, u64)>,
 }
@@ -79,7 +79,7 @@ pub(super) struct Checkpoints {
 const RETRY_PAUSE_US: u64 = 1_000_000;
 
 /// Pause between two checkpoints while disk space is low, in microseconds: each may free some, but costs flushes.
-const LOW_PAUSE_US: u64 = 200_000;
+const LOW_SPACE_PAUSE_US: u64 = 200_000;
 
 impl Checkpoints {
     pub(super) fn new(last: Option<EntryId>, now_us: u64) -> Self {
@@ -89,7 +89,7 @@ impl Checkpoints {
             last_us: now_us,
             log_bytes: 0,
             frozen_bytes: 0,
-            is_late: false,
+            has_failed: false,
             purged: None,
         }
     }
@@ -121,19 +121,19 @@ impl Checkpoints {
     }
 
     /// Discards the frozen changes, because the engine is being rebuilt.
-    pub(super) fn forget_unwritten(&mut self) {
+    pub(super) fn discard_frozen(&mut self) {
         self.state = State::Idle;
     }
 
     /// Records that a snapshot as of this entry was installed.
-    pub(super) fn replaced(&mut self, entry: EntryId) {
+    pub(super) fn snapshot_installed(&mut self, entry: EntryId) {
         self.state = State::Idle;
         self.last = Some(entry);
         self.log_bytes = 0;
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Freezes a checkpoint when one is due, and passes it to the writer when its last round is committed.
     pub(super) async fn advance_checkpoint(&mut self) -> Step {
         if self.needs_rebuild {
@@ -149,12 +149,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if matches!(self.checkpoints.state, State::Idle) && self.is_checkpoint_due(now_us) {
             self.begin_checkpoint(now_us);
         }
-        if self.captures.hold() {
+        if self.captures.blocks_checkpoints() {
             return Ok(());
         }
         match std::mem::replace(&mut self.checkpoints.state, State::Idle) {
-            State::Frozen { changes, at: Some(at), places, log_bytes } => {
-                self.write_checkpoint(changes, at, places, log_bytes, now_us);
+            State::Frozen { changes, at: Some(at), positions, log_bytes } => {
+                self.write_checkpoint(changes, at, positions, log_bytes, now_us);
             }
             State::Idle if self.is_space_low() => self.purge_behind_readers().await?,
             other => self.checkpoints.state = other,
@@ -167,7 +167,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     async fn purge_behind_readers(&mut self) -> Step {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
-        let needed = self.parts.feeds.keep(|| self.engine.readers()).needed;
+        let needed = self.parts.feeds.for_checkpoint(|| self.engine.readers()).needed;
         if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
             self.parts.replication.checkpointed(entry, needed).await?;
         }
@@ -177,20 +177,20 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn is_checkpoint_due(&self, now_us: u64) -> bool {
         let settings = &self.parts.checkpoints;
         let since_us = now_us.saturating_sub(self.checkpoints.last_us);
-        let news = self.applied.position > Committed::stored(&self.engine);
+        let has_changes = self.applied.position > Committed::stored(&self.engine);
         self.checkpoints.log_bytes >= settings.log_bytes
             || self.engine.dirty_bytes() >= self.parts.memory.dirty_bytes()
-            || (news && since_us >= settings.interval_us)
-            || (news && self.parts.status.is_checkpoint_wanted())
-            || (news && self.checkpoints.is_late)
-            || (news && self.is_space_low() && since_us >= LOW_PAUSE_US)
-            || (news && self.is_stopping() && self.in_flight.is_empty())
+            || (has_changes && since_us >= settings.interval_us)
+            || (has_changes && self.parts.status.is_checkpoint_requested())
+            || (has_changes && self.checkpoints.has_failed)
+            || (has_changes && self.is_space_low() && since_us >= LOW_SPACE_PAUSE_US)
+            || (has_changes && self.is_stopping() && self.in_flight.is_empty())
     }
 
     fn begin_checkpoint(&mut self, now_us: u64) {
         self.parts.status.checkpoint_begun();
         self.checkpoints.last_us = now_us;
-        self.checkpoints.is_late = false;
+        self.checkpoints.has_failed = false;
         self.checkpoints.frozen_bytes = self.engine.dirty_bytes();
         let Some(changes) = self.engine.begin_checkpoint() else {
             self.checkpoints.log_bytes = 0;
@@ -199,16 +199,16 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let position = Some(self.applied.position).filter(|it| it.is_at(changes.position()));
         let at = self.applied.entry.zip(position);
         // These positions may be uncommitted now, but the checkpoint is only written after their commit.
-        let places = self.parts.feeds.keep(|| self.engine.readers());
+        let positions = self.parts.feeds.for_checkpoint(|| self.engine.readers());
         let log_bytes = std::mem::take(&mut self.checkpoints.log_bytes);
-        self.checkpoints.state = State::Frozen { changes, at, places, log_bytes };
+        self.checkpoints.state = State::Frozen { changes, at, positions, log_bytes };
     }
 
     fn write_checkpoint(
         &mut self,
         changes: Arc<dyn StateChanges>,
         (entry, position): (EntryId, Committed),
-        places: CheckpointedPositions,
+        positions: CheckpointedPositions,
         log_bytes: u64,
         now_us: u64,
     ) {
@@ -221,13 +221,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             last <= Some(entry) && Some(entry) <= applied,
             "the checkpoint at {entry:?} is not between the last one at {last:?} and the applied {applied:?}"
         );
-        let needed = places.needed;
+        let needed = positions.needed;
         let checkpoint = Checkpoint {
             changes: changes.clone(),
             entry,
             replication_meta: self.parts.replication.checkpoint_meta(entry),
-            replaced: self.engine_replaced,
-            places,
+            generation: self.engine_generation,
+            positions,
         };
         (self.parts.checkpoints.write)(CheckpointJob {
             checkpoint,
@@ -251,7 +251,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.metrics.checkpoint_failures.increment(1);
             self.checkpoints.state = State::Failed { at_us: now_us };
             self.checkpoints.log_bytes += log_bytes;
-            self.checkpoints.is_late = true;
+            self.checkpoints.has_failed = true;
             drop(changes);
             if !self.needs_rebuild {
                 self.engine.abandon_checkpoint();
@@ -267,7 +267,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.engine.end_checkpoint()?;
         }
         self.parts.feeds.stored(Some(entry), position);
-        (self.parts.checkpoints.forget)(changes);
+        (self.parts.checkpoints.release)(changes);
         self.parts.replication.checkpointed(entry, needed).await?;
         Ok(())
     }

@@ -5,7 +5,7 @@ use skep_raft::Replication;
 use tokio::sync::oneshot;
 
 use crate::processor::event_loop::Partition;
-use crate::state::{Processed, Processing};
+use crate::state::{Processed, StateMachine};
 
 /// Positions that were read from the state, and wait for its commit.
 pub(super) struct PendingReaders {
@@ -14,7 +14,7 @@ pub(super) struct PendingReaders {
     reply: oneshot::Sender<Vec<ReaderRecord>>,
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     pub(super) fn request_readers(&mut self, reply: oneshot::Sender<Vec<ReaderRecord>>) {
         let (as_of, rows) = (self.engine.last_position(), self.engine.readers());
         self.pending_readers = Some(PendingReaders { as_of, rows, reply });

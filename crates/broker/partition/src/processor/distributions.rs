@@ -13,14 +13,14 @@ use skep_protocol::PartitionId;
 use skep_raft::Replication;
 
 use crate::limits::DISTRIBUTION_LOOK_US;
-use crate::metrics::figure;
+use crate::metrics::metric_value;
 use crate::processor::event_loop::Partition;
-use crate::state::Processing;
+use crate::state::StateMachine;
 
 /// The last sample.
 #[derive(Default)]
 pub(super) struct Distributions {
-    looked_us: Option<u64>,
+    sampled_us: Option<u64>,
     any: bool,
     receivers: BTreeMap<PartitionId, ReceiverStatus>,
 }
@@ -41,15 +41,15 @@ impl Distributions {
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Samples the pending distributions, at most once per interval.
-    pub(super) fn show_distributions(&mut self) {
+    pub(super) fn publish_distributions(&mut self) {
         let now_us = self.parts.clock.monotonic_us();
-        let looked_us = self.distributions.looked_us;
-        if looked_us.is_some_and(|at_us| now_us < at_us.saturating_add(DISTRIBUTION_LOOK_US)) {
+        let sampled_us = self.distributions.sampled_us;
+        if sampled_us.is_some_and(|at_us| now_us < at_us.saturating_add(DISTRIBUTION_LOOK_US)) {
             return;
         }
-        self.distributions.looked_us = Some(now_us);
+        self.distributions.sampled_us = Some(now_us);
         let pending = match self.leading {
             Some(_) => self.engine.pending_distributions(),
             None => Vec::new(),
@@ -59,25 +59,25 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         self.distributions.any = !pending.is_empty();
         let now_ms = self.parts.clock.now_ms();
-        for (receiver, shown) in &mut self.distributions.receivers {
+        for (receiver, gauges) in &mut self.distributions.receivers {
             if pending.iter().all(|other| other.receiver != *receiver) {
-                shown.pending.set(0.0);
-                shown.oldest_seconds.set(0.0);
-                shown.late.set(0.0);
-                shown.warned_us = None;
+                gauges.pending.set(0.0);
+                gauges.oldest_seconds.set(0.0);
+                gauges.late.set(0.0);
+                gauges.warned_us = None;
             }
         }
         for one in &pending {
-            self.show_receiver(one, now_ms, now_us);
+            self.publish_receiver(one, now_ms, now_us);
         }
         let id = self.parts.id;
         let statuses = pending.into_iter().map(|one| status(id, one)).collect();
         self.parts.status.set_distributions(statuses);
     }
 
-    fn show_receiver(&mut self, one: &PendingDistributions, now_ms: i64, now_us: u64) {
+    fn publish_receiver(&mut self, one: &PendingDistributions, now_ms: i64, now_us: u64) {
         let (partition, receiver) = (self.parts.id, one.receiver);
-        let shown = self.distributions.receivers.entry(receiver).or_insert_with(|| {
+        let gauges = self.distributions.receivers.entry(receiver).or_insert_with(|| {
             let labels = [("partition", partition.to_string()), ("receiver", receiver.to_string())];
             ReceiverStatus {
                 pending: gauge!("skep_distribution_pending", &labels),
@@ -88,14 +88,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         });
         let age_ms = u64::try_from(now_ms.saturating_sub(one.oldest_since_ms)).unwrap_or(0);
         let late = age_ms >= DISTRIBUTION_LATE_MS;
-        shown.pending.set(figure(one.count as u64));
-        shown.oldest_seconds.set(figure(age_ms / 1_000));
-        shown.late.set(if late { 1.0 } else { 0.0 });
-        let is_time = shown
+        gauges.pending.set(metric_value(one.count as u64));
+        gauges.oldest_seconds.set(metric_value(age_ms / 1_000));
+        gauges.late.set(if late { 1.0 } else { 0.0 });
+        let is_time = gauges
             .warned_us
             .is_none_or(|at_us| now_us >= at_us.saturating_add(DISTRIBUTION_LATE_MS * 1_000));
         if late && is_time {
-            shown.warned_us = Some(now_us);
+            gauges.warned_us = Some(now_us);
             tracing::warn!(
                 partition,
                 receiver,

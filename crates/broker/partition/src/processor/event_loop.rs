@@ -13,10 +13,12 @@ use skep_raft::{Replication, ReplicationEvent};
 use tokio::sync::oneshot;
 
 use crate::feed::Feeds;
-use crate::handle::{Control, Inbox, Inspector, Limiter, Request, SharedStatus};
+use crate::handle::{
+    ClientRequest, ControlMessage, Inbox, Inspector, RequestLimiter, SharedStatus,
+};
 use crate::jobs::{CommandResult, JobHub, ResultSender, StreamSlot};
 use crate::limits;
-use crate::metrics::{PartitionMetrics, figure, seconds};
+use crate::metrics::{PartitionMetrics, metric_value, seconds};
 use crate::processor::batching::Batching;
 use crate::processor::captures::{Captures, PartWriter};
 use crate::processor::checkpoint::{CheckpointSettings, Checkpoints};
@@ -32,7 +34,7 @@ use crate::processor::pacing::Pacing;
 use crate::processor::reads::Reads;
 use crate::processor::scheduler::FairScheduler;
 use crate::processor::space::{DiskBudget, PendingBytes};
-use crate::state::{Committed, EngineFactory, Processed, Processing, StoreError};
+use crate::state::{Committed, EngineFactory, Processed, StateMachine, StoreError};
 use crate::transport::Transport;
 
 /// The dependencies of a stream processor.
@@ -44,7 +46,7 @@ pub struct PartitionParts<E, R> {
     /// The replica's inbox.
     pub inbox: Arc<Inbox>,
     /// Backpressure for the replica's requests.
-    pub limiter: Arc<Limiter>,
+    pub limiter: Arc<RequestLimiter>,
     /// Publishes role, health and position.
     pub status: Arc<SharedStatus>,
     /// The node's job streams and long polls.
@@ -76,7 +78,7 @@ pub struct PartitionParts<E, R> {
     /// Called if the state shows that the cluster has run with authentication.
     pub on_protected_state: Box<dyn Fn() + Send>,
     /// Returns the disk budget, given the bytes that this replica has yet to write.
-    pub room: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
+    pub disk_budget: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
 }
 
 /// The recipient of a response.
@@ -128,7 +130,7 @@ pub struct Partition<E, R> {
     pub(super) parts: PartitionParts<E, R>,
     pub(super) engine: E,
     /// The store's generation when the engine was built.
-    pub(super) engine_replaced: u64,
+    pub(super) engine_generation: u64,
     pub(super) metrics: PartitionMetrics,
     /// The term that this replica leads.
     pub(super) leading: Option<u64>,
@@ -155,7 +157,7 @@ pub struct Partition<E, R> {
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
     /// Job types whose streams have credit again.
-    pub(super) stream_room: Vec<String>,
+    pub(super) streams_with_credit: Vec<String>,
     pub(super) checkpoints: Checkpoints,
     pub(super) distributions: Distributions,
     pub(super) captures: Captures,
@@ -167,7 +169,7 @@ pub struct Partition<E, R> {
     pub(super) stalled: Option<String>,
     /// A leadership transfer is in progress, and processing is paused.
     handing_over: bool,
-    pub(super) room: DiskBudget,
+    pub(super) disk_budget: DiskBudget,
     /// The activity counter. Two equal readings of an idle partition mean that nothing happened in between.
     pub(super) activity: u64,
     quiesce: Vec<oneshot::Sender<u64>>,
@@ -181,28 +183,28 @@ pub struct Partition<E, R> {
 }
 
 /// Why the event loop exits.
-pub(super) enum End {
+pub(super) enum Exit {
     /// A graceful stop.
     Stopped,
     /// A fatal failure.
     Failed(ReplicaFailure),
 }
 
-impl<E: Into<ReplicaFailure>> From<E> for End {
+impl<E: Into<ReplicaFailure>> From<E> for Exit {
     fn from(failure: E) -> Self {
         Self::Failed(failure.into())
     }
 }
 
-pub(super) type Step = Result<(), End>;
+pub(super) type Step = Result<(), Exit>;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Builds the engine from the last checkpoint.
     ///
     /// # Errors
     /// When the store cannot be read.
     pub fn new(parts: PartitionParts<E, R>) -> Result<Self, BackingError> {
-        let engine_replaced = (parts.checkpoints.replaced)();
+        let engine_generation = (parts.checkpoints.generation)();
         let engine = (parts.factory)()?;
         let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
         engine.has_run_protected().then(&parts.on_protected_state);
@@ -215,7 +217,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(Self {
             metrics: PartitionMetrics::new(parts.id),
             engine,
-            engine_replaced,
+            engine_generation,
             leading: None,
             key_floor: 0,
             first_command: None,
@@ -233,7 +235,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             pacing: Pacing::default(),
             contention: CpuContention::default(),
             thread_time: (0, 0),
-            stream_room: Vec::new(),
+            streams_with_credit: Vec::new(),
             checkpoints,
             distributions: Distributions::default(),
             captures: Captures::default(),
@@ -242,7 +244,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             incidents_counted: false,
             stalled: None,
             handing_over: false,
-            room: DiskBudget::default(),
+            disk_budget: DiskBudget::default(),
             activity: 0,
             quiesce: Vec::new(),
             inspections: Vec::new(),
@@ -264,8 +266,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         };
         let reason = match end {
-            End::Stopped => "the broker has stopped".to_owned(),
-            End::Failed(failure) => {
+            Exit::Stopped => "the broker has stopped".to_owned(),
+            Exit::Failed(failure) => {
                 let reason = failure.to_string();
                 tracing::error!(partition = self.parts.id, %reason, "the partition has stopped");
                 reason
@@ -275,7 +277,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.status.set_health(PartitionHealth::Dead { reason: reason.clone() });
         self.abandon(&reason);
         for request in self.parts.inbox.close() {
-            self.hand_back(request);
+            self.return_request(request);
         }
         self.parts.feeds.end().await;
         self.parts.replication.shutdown().await;
@@ -306,7 +308,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.engine.set_feature_level((self.parts.feature_level)());
         self.answer_readers();
         self.watch_space();
-        self.show_distributions();
+        self.publish_distributions();
         self.return_misrouted();
         if self.may_process() && self.batching_delay().is_none() {
             self.round().await?;
@@ -315,7 +317,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.incident_log.end_period(self.parts.id, self.parts.clock.monotonic_us());
         self.advance_checkpoint().await?;
         if self.stopping && self.has_drained() {
-            return Err(End::Stopped);
+            return Err(Exit::Stopped);
         }
         let delay = self.batching_delay();
         if self.has_work(delay.is_some()) {
@@ -336,20 +338,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     async fn take_controls(&mut self) -> Step {
         while let Some(control) = self.parts.inbox.take_control() {
             match control {
-                Control::Quiesce(reply) => self.quiesce.push(reply),
-                Control::Inspect(reply) => self.inspections.push(reply),
-                Control::Reachable { partition, reachable } => {
+                ControlMessage::Quiesce(reply) => self.quiesce.push(reply),
+                ControlMessage::Inspect(reply) => self.inspections.push(reply),
+                ControlMessage::Reachable { partition, reachable } => {
                     self.engine.set_reachable(partition, reachable);
                     self.nothing_due_at_ms = None;
                 }
-                Control::Read(question, reply) => self.ask(question, reply),
-                Control::StreamRoom(job_type) => self.stream_room.push(job_type),
-                Control::CheckpointDone(result) => self.checkpoint_done(result).await?,
-                Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
-                Control::Diverged(reason) => return Err(ReplicaFailure::Stopped(reason).into()),
-                Control::Backup(step) => self.captures.step(step),
-                Control::CommittedReaders(reply) => self.request_readers(reply),
-                Control::Stop => self.stopping = true,
+                ControlMessage::Read(query, reply) => self.start_query(query, reply),
+                ControlMessage::StreamCredit(job_type) => self.streams_with_credit.push(job_type),
+                ControlMessage::CheckpointDone(result) => self.checkpoint_done(result).await?,
+                ControlMessage::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
+                ControlMessage::Diverged(reason) => {
+                    return Err(ReplicaFailure::Stopped(reason).into());
+                }
+                ControlMessage::Backup(step) => self.captures.step(step),
+                ControlMessage::CommittedReaders(reply) => self.request_readers(reply),
+                ControlMessage::Stop => self.stopping = true,
             }
         }
         Ok(())
@@ -472,12 +476,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     let _ = reply.send(Err(BrokerError::interrupted(reason)));
                 }
                 PendingResponse::Push { stream, granted } => {
-                    self.parts.hub.give_back(&stream, granted)
+                    self.parts.hub.release_credit(&stream, granted)
                 }
             }
         }
         for request in self.scheduler.take_all() {
-            self.hand_back(request);
+            self.return_request(request);
         }
         self.commands.clear();
         self.due.clear();
@@ -488,26 +492,26 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn return_misrouted(&mut self) {
         if self.leading.is_none() {
             for request in self.parts.inbox.take_requests() {
-                self.hand_back(request);
+                self.return_request(request);
             }
         }
         if self.stopping {
             // They would delay the shutdown. The next leader can process them.
             for request in self.scheduler.take_heavy() {
-                self.hand_back(request);
+                self.return_request(request);
             }
         }
     }
 
     /// Returns an unprocessed request to its caller, with the command, so that it can be resent.
-    fn hand_back(&self, request: Box<Request>) {
+    fn return_request(&self, request: Box<ClientRequest>) {
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
-        let Request { command, reply, .. } = *request;
+        let ClientRequest { command, reply, .. } = *request;
         let _ = reply.send(Ok(CommandResult::Returned(Box::new(command))));
     }
 
     /// Rejects an unprocessed request.
-    pub(super) fn refuse(&self, request: Box<Request>, error: BrokerError) {
+    pub(super) fn refuse(&self, request: Box<ClientRequest>, error: BrokerError) {
         metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
         let _ = request.reply.send(Err(error));
@@ -538,7 +542,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     || self.first_command.is_some()
                     || !self.commands.is_empty()
                     || !self.due.is_empty()
-                    || !self.stream_room.is_empty()
+                    || !self.streams_with_credit.is_empty()
                     || !self.parts.inbox.is_empty()
                     || self.is_due()))
     }
@@ -546,7 +550,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Whether the engine may have something that is due now.
     pub(super) fn is_due(&mut self) -> bool {
         let now_ms = self.parts.clock.now_ms();
-        self.nothing_due_at_ms.is_none_or(|asked_ms| now_ms > asked_ms)
+        self.nothing_due_at_ms.is_none_or(|polled_ms| now_ms > polled_ms)
             && self.engine.next_due_ms().is_some_and(|due_ms| due_ms <= now_ms)
     }
 
@@ -574,12 +578,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn answer_inspections(&mut self) {
         if self.in_flight.is_empty() && !self.needs_rebuild {
             for inspector in std::mem::take(&mut self.inspections) {
-                self.show(inspector);
+                self.inspect(inspector);
             }
         }
     }
 
-    fn show(&self, inspector: Inspector) {
+    fn inspect(&self, inspector: Inspector) {
         let (entry, position) = (self.applied.entry, self.applied.position.get());
         match inspector {
             Inspector::Rows(reply) => {
@@ -630,12 +634,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.metrics.incidents(&incidents);
         let (in_flight, limit) = self.parts.limiter.usage();
         let metrics = &self.metrics;
-        metrics.requests_queued.set(figure(self.parts.inbox.requests() as u64));
-        metrics.requests_in_flight.set(figure(in_flight as u64));
-        metrics.requests_limit.set(figure(limit as u64));
-        metrics.rounds_in_flight.set(figure(self.in_flight.len() as u64));
-        metrics.last_position.set(figure(self.applied.position.get()));
-        metrics.dirty_bytes.set(figure(self.engine.dirty_bytes() as u64));
+        metrics.requests_queued.set(metric_value(self.parts.inbox.requests() as u64));
+        metrics.requests_in_flight.set(metric_value(in_flight as u64));
+        metrics.requests_limit.set(metric_value(limit as u64));
+        metrics.rounds_in_flight.set(metric_value(self.in_flight.len() as u64));
+        metrics.last_position.set(metric_value(self.applied.position.get()));
+        metrics.dirty_bytes.set(metric_value(self.engine.dirty_bytes() as u64));
     }
 }
 

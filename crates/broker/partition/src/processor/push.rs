@@ -12,13 +12,13 @@ use skep_raft::Replication;
 use crate::handle::AdmissionLevel;
 use crate::jobs::{Parked, StreamSlot};
 use crate::processor::event_loop::{Partition, PendingResponse, Round};
-use crate::state::Processing;
+use crate::state::StateMachine;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Pushes the jobs that the round made available, and those that waited for stream credit.
     pub(super) fn push_jobs(&mut self, now_ms: i64, round: &mut Round) {
         let mut types: BTreeSet<String> =
-            std::mem::take(&mut self.stream_room).into_iter().collect();
+            std::mem::take(&mut self.streams_with_credit).into_iter().collect();
         let mut announced = BTreeSet::new();
         round.effects.retain(|effect| match effect {
             Effect::JobsAvailable { job_type } => {
@@ -43,7 +43,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn serve_polls(&mut self, job_type: &str, now_ms: i64, round: &mut Round) -> bool {
         let mut outcome = Outcome::default();
         while self.failure.is_none()
-            && self.room.admits >= AdmissionLevel::Finishing
+            && self.disk_budget.admits >= AdmissionLevel::Finishing
             && !self.is_stopping()
             && !self.is_full(round)
         {
@@ -77,7 +77,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn push_group(&mut self, job_type: &str, group: u64, now_ms: i64, round: &mut Round) -> bool {
         let mut outcome = Outcome::default();
         while self.failure.is_none() && round.batch.len() < self.parts.round_bytes_max {
-            let Some((stream, granted)) = self.parts.hub.take_turn(job_type, group) else {
+            let Some((stream, granted)) = self.parts.hub.reserve_credit(job_type, group) else {
                 return false;
             };
             let command = activate(&stream, granted);
@@ -92,7 +92,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.slots
                     .insert(id.0, PendingResponse::Push { stream: stream.clone(), granted: count });
             }
-            self.parts.hub.give_back(&stream, granted - count);
+            self.parts.hub.release_credit(&stream, granted - count);
             if count < granted && !truncated {
                 return !stream.spec.is_restricted();
             }
@@ -102,7 +102,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         }
         // Continue in the next round.
-        self.stream_room.push(job_type.to_owned());
+        self.streams_with_credit.push(job_type.to_owned());
         false
     }
 }

@@ -12,45 +12,45 @@ use skep_raft::Replication;
 use crate::handle::ReadReply;
 use crate::limits::{READ_SLICE_ROWS, READS_MAX};
 use crate::processor::event_loop::{Partition, Step};
-use crate::state::{Processed, Processing};
+use crate::state::{Processed, StateMachine};
 
 /// The queries of one partition.
 #[derive(Default)]
 pub(super) struct Reads {
     /// Running queries, served round-robin.
-    under_way: VecDeque<(Reading, ReadReply)>,
+    running: VecDeque<(Reading, ReadReply)>,
     /// Results, each with the position that must be committed before it is sent.
-    answered: VecDeque<(Processed, StateResult, ReadReply)>,
+    finished: VecDeque<(Processed, StateResult, ReadReply)>,
 }
 
 impl Reads {
     pub(super) fn has_work(&self) -> bool {
-        !self.under_way.is_empty()
+        !self.running.is_empty()
     }
 
     /// Fails all queries, because the state that they read may never be committed. Callers retry.
     pub(super) fn abandon(&mut self, reason: &str) {
-        let answered = self.answered.drain(..).map(|(_, _, reply)| reply);
-        for reply in self.under_way.drain(..).map(|(_, reply)| reply).chain(answered) {
+        let finished = self.finished.drain(..).map(|(_, _, reply)| reply);
+        for reply in self.running.drain(..).map(|(_, reply)| reply).chain(finished) {
             let _ = reply.send(Err(BrokerError::unavailable(reason)));
         }
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Starts a query, or rejects it if this replica is not the leader or has too many.
-    pub(super) fn ask(&mut self, question: StateQuery, reply: ReadReply) {
+    pub(super) fn start_query(&mut self, query: StateQuery, reply: ReadReply) {
         let refused = if self.leading.is_none() || self.needs_rebuild {
             let reason = format!("this node is not the leader of partition {}", self.parts.id);
             BrokerError::unavailable(reason)
-        } else if self.reads.under_way.len() >= READS_MAX {
+        } else if self.reads.running.len() >= READS_MAX {
             BrokerError::exhausted(format!(
                 "{READS_MAX} searches are running on partition {}, which is the limit; try again \
                  later",
                 self.parts.id
             ))
         } else {
-            self.reads.under_way.push_back((Reading::new(question), reply));
+            self.reads.running.push_back((Reading::new(query), reply));
             return;
         };
         let _ = reply.send(Err(refused));
@@ -62,22 +62,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             return Ok(());
         }
         self.incidents_counted = self.engine.count_incidents(READ_SLICE_ROWS);
-        if let Some((mut reading, reply)) = self.reads.under_way.pop_front()
+        if let Some((mut reading, reply)) = self.reads.running.pop_front()
             && !reply.is_closed()
         {
             match self.engine.read(&mut reading, READ_SLICE_ROWS)? {
-                Some(finding) => {
+                Some(result) => {
                     let seen = self.engine.last_position();
-                    self.reads.answered.push_back((seen, finding, reply));
+                    self.reads.finished.push_back((seen, result, reply));
                 }
-                None => self.reads.under_way.push_back((reading, reply)),
+                None => self.reads.running.push_back((reading, reply)),
             }
         }
         let committed = self.applied.position;
-        while let Some((_, finding, reply)) =
-            self.reads.answered.pop_front_if(|(seen, ..)| committed.covers(*seen))
+        while let Some((_, result, reply)) =
+            self.reads.finished.pop_front_if(|(seen, ..)| committed.covers(*seen))
         {
-            let _ = reply.send(Ok(finding));
+            let _ = reply.send(Ok(result));
         }
         Ok(())
     }

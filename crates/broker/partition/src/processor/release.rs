@@ -11,7 +11,7 @@ use crate::limits;
 use crate::metrics::seconds;
 use crate::processor::captures::PartRequest;
 use crate::processor::event_loop::{Partition, PendingResponse, ProcessedRequest, Round};
-use crate::state::{Committed, Processing};
+use crate::state::{Committed, StateMachine};
 
 /// The crash points before a command is sent to another partition.
 fn pass_crash_points(command: &Command) {
@@ -26,7 +26,7 @@ fn pass_crash_points(command: &Command) {
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Handles the commit of this leader's own entry: releases the oldest round, and the rounds without records that
     /// follow it.
     pub(super) fn committed(&mut self, entry: EntryId, bytes: usize) {
@@ -120,7 +120,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     let checkpoint = Some((id, position));
                     let is_repeated = self.parts.status.backup_checkpoint() == checkpoint;
                     self.parts.status.set_backup_checkpoint(checkpoint);
-                    self.want_part(PartRequest { id, position, is_repeated });
+                    self.request_part(PartRequest { id, position, is_repeated });
                 }
             }
         }
@@ -149,7 +149,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 stream.push(ActivatedJobs::new(jobs, truncated, transport, Some(credit)));
             }
             (Some(PendingResponse::Push { stream, granted }), _) => {
-                self.parts.hub.give_back(&stream, granted);
+                self.parts.hub.release_credit(&stream, granted);
             }
             (None, Response::Jobs { jobs, truncated }) => {
                 // There is no recipient, so yield the jobs.

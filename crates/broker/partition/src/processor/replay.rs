@@ -8,9 +8,9 @@ use skep_raft::limits::REPLAY_READ_BYTES;
 
 use crate::processor::event_loop::{Applied, Partition, Step};
 use crate::processor::failure::ReplicaFailure;
-use crate::state::{Committed, Processing};
+use crate::state::{Committed, StateMachine};
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Applies a committed entry that this engine did not produce. On a leader these are Raft's own entries, such as
     /// membership changes, and the engine may be ahead of them.
     pub(super) fn replay(&mut self, entry: EntryId, batch: Bytes) -> Step {
@@ -65,8 +65,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if self.checkpoints.is_writing() {
             return Ok(());
         }
-        self.checkpoints.forget_unwritten();
-        self.engine_replaced = (self.parts.checkpoints.replaced)();
+        self.checkpoints.discard_frozen();
+        self.engine_generation = (self.parts.checkpoints.generation)();
         self.engine = (self.parts.factory)()?;
         self.nothing_due_at_ms = None;
         self.incidents_counted = false;
@@ -97,7 +97,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Handles the installation of a snapshot from the leader.
     pub(super) fn state_replaced(&mut self, entry: EntryId) {
         skep_env::simulation::probe("snapshot.installed", self.parts.id, entry.index);
-        self.checkpoints.replaced(entry);
+        self.checkpoints.snapshot_installed(entry);
         self.applied = Applied { entry: Some(entry), position: Committed::default() };
         self.needs_rebuild = true;
     }

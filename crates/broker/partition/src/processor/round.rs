@@ -8,17 +8,17 @@ use skep_engine::{Outcome, RequestId};
 use skep_protocol::{Command, DeploymentIntent, IncidentIntent, Payload, PurgeIntent, codec};
 use skep_raft::Replication;
 
-use crate::handle::Request;
+use crate::handle::ClientRequest;
 use crate::limits;
-use crate::metrics::{figure, seconds};
+use crate::metrics::{metric_value, seconds};
 use crate::processor::event_loop::{
     Partition, PendingResponse, ProcessedRequest, Round, SLOTS_SWEEP_MIN, Step,
 };
 use crate::processor::pacing;
 use crate::processor::scheduler::Refused;
-use crate::state::Processing;
+use crate::state::StateMachine;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Processes queued commands up to the limits of a round, and proposes their records.
     pub(super) async fn round(&mut self) -> Step {
         let Some(term) = self.leading else { return Ok(()) };
@@ -50,7 +50,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.nothing_due_at_ms = None;
         let now_us = self.parts.clock.monotonic_us();
         self.metrics.processing.record(seconds(now_us.saturating_sub(started_us)));
-        self.metrics.round_commands.record(figure(round.commands as u64));
+        self.metrics.round_commands.record(metric_value(round.commands as u64));
         self.finish_round(term, round, now_us).await
     }
 
@@ -62,7 +62,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let effects_before = round.effects.len();
         let mut due = self.engine.due(now_ms, &mut round.effects);
         // The engine lists the commands that are not admitted again next time.
-        due.retain(|command| self.room.admits.takes(&command.payload));
+        due.retain(|command| self.disk_budget.admits.allows(&command.payload));
         self.due.refill(due, &|command| self.engine.subject_of(command));
         if self.due.is_empty() && round.effects.len() == effects_before {
             self.nothing_due_at_ms = Some(now_ms);
@@ -86,7 +86,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     /// Queues a request, or rejects it if the queues of heavy commands are full.
-    pub(super) fn add_request(&mut self, request: Box<Request>) {
+    pub(super) fn add_request(&mut self, request: Box<ClientRequest>) {
         let engine = &self.engine;
         if let Err(refused) = self.scheduler.add(request, &|command| engine.subject_of(command)) {
             self.refuse_all(vec![refused]);
@@ -103,7 +103,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
         let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
-        self.scheduler.forget(round.at_us);
+        self.scheduler.expire_queues(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
             if self.scheduler.is_heavy_next() {
                 if self.scheduler.take_internal_slot() {
@@ -114,15 +114,17 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
                 return;
             }
-            let own_turn = self.scheduler.is_even();
+            let may_run_internal = self.scheduler.may_run_internal();
             let any_request = self.process_next_request(now_ms, &mut outcome, round);
             let round_us = round.at_us.saturating_sub(round.began_us);
             let is_spent = round.due_commands > 0
                 && self.scheduler.is_empty()
                 && pacing::is_spent(round_us, round.requests.len());
-            let command = if own_turn { self.commands.pop_front() } else { None };
-            let has_due =
-                own_turn && round.due_commands < due_max && !is_spent && !self.due.is_empty();
+            let command = if may_run_internal { self.commands.pop_front() } else { None };
+            let has_due = may_run_internal
+                && round.due_commands < due_max
+                && !is_spent
+                && !self.due.is_empty();
             if !any_request && command.is_none() && !has_due {
                 return;
             }
@@ -251,7 +253,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.engine.set_key_floor(self.key_floor);
         self.engine.process(command, request, now_ms, outcome);
         round.commands += 1;
-        self.take_time(outcome, round);
+        self.charge_time(outcome, round);
         if let Some(failure) = outcome.failure.take() {
             self.failure = Some(failure);
             return;
@@ -282,7 +284,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// Charges the last command's processing time to the schedulers. A heavy command gives its subject a queue of its
     /// own.
-    fn take_time(&mut self, outcome: &Outcome, round: &mut Round) {
+    fn charge_time(&mut self, outcome: &Outcome, round: &mut Round) {
         let now_us = self.parts.clock.monotonic_us();
         let mut spent_us = now_us.saturating_sub(round.at_us);
         if spent_us >= limits::HEAVY_COMMAND_US {
@@ -295,11 +297,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.at_us = now_us;
         self.due.charge(spent_us);
         let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
-        let is_asked = is_heavy || self.scheduler.knows_heavy();
-        let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };
-        if self.scheduler.spent(spent_us, subject.as_deref(), now_us) {
+        let needs_subject = is_heavy || self.scheduler.has_heavy_queues();
+        let subject = if needs_subject { skep_engine::subject(&outcome.records) } else { None };
+        if self.scheduler.charge(spent_us, subject.as_deref(), now_us) {
             let engine = &self.engine;
-            let refused = self.scheduler.sort(&|command| engine.subject_of(command));
+            let refused = self.scheduler.requeue(&|command| engine.subject_of(command));
             self.refuse_all(refused);
         }
     }
@@ -319,7 +321,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         round.bytes = round.batch.len();
         round.proposed = true;
-        self.metrics.append_bytes.record(figure(round.bytes as u64));
+        self.metrics.append_bytes.record(metric_value(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
         self.begin_batching(&round, now_us);
         self.in_flight_bytes += round.bytes;

@@ -11,19 +11,19 @@ use std::sync::Arc;
 use skep_broker_api::BrokerError;
 use skep_protocol::{Command, Payload, ProcessInstanceIntent};
 
-use crate::handle::{Limiter, Request};
+use crate::handle::{ClientRequest, RequestLimiter};
 use crate::limits;
 
 /// Returns the subject of a command.
 pub(super) type Subject<'a> = &'a dyn Fn(&Command) -> Option<String>;
 
 /// A rejected request, with its error.
-pub(super) type Refused = (Box<Request>, BrokerError);
+pub(super) type Refused = (Box<ClientRequest>, BrokerError);
 
 /// Requests that wait for processing.
 pub(super) struct FairScheduler {
-    limiter: Arc<Limiter>,
-    ordinary: VecDeque<Box<Request>>,
+    limiter: Arc<RequestLimiter>,
+    ordinary: VecDeque<Box<ClientRequest>>,
     queues: BTreeMap<String, Queue>,
     /// The number of requests in all heavy queues.
     queued: usize,
@@ -40,17 +40,17 @@ pub(super) struct FairScheduler {
 /// The requests of one heavy subject.
 #[derive(Default)]
 struct Queue {
-    waiting: VecDeque<Box<Request>>,
+    waiting: VecDeque<Box<ClientRequest>>,
     /// The moving average of its commands' processing time.
     cost_us: u64,
     /// Its virtual time: the time that its commands have used, starting at the minimum of the other queues.
     used_us: u64,
     /// When its last command was processed.
-    seen_us: u64,
+    last_run_us: u64,
 }
 
 impl FairScheduler {
-    pub(super) fn new(limiter: Arc<Limiter>) -> Self {
+    pub(super) fn new(limiter: Arc<RequestLimiter>) -> Self {
         Self {
             limiter,
             ordinary: VecDeque::new(),
@@ -79,7 +79,7 @@ impl FairScheduler {
     }
 
     /// Whether internal work may run. It may be heavy too, so it yields while ordinary requests are owed time.
-    pub(super) fn is_even(&self) -> bool {
+    pub(super) fn may_run_internal(&self) -> bool {
         self.ahead_us == 0 || self.ordinary.is_empty()
     }
 
@@ -92,7 +92,7 @@ impl FairScheduler {
     /// Appends a request to the queue of its subject, or else to the ordinary queue.
     pub(super) fn add(
         &mut self,
-        request: Box<Request>,
+        request: Box<ClientRequest>,
         subject: Subject<'_>,
     ) -> Result<(), Refused> {
         // A cancellation must not wait behind the work that it ends, or be rejected because of it.
@@ -108,7 +108,7 @@ impl FairScheduler {
             self.ordinary.push_back(request);
             return Ok(());
         };
-        if let Err(error) = self.limiter.set_aside(queue.cost_us) {
+        if let Err(error) = self.limiter.move_to_heavy(queue.cost_us) {
             return Err((request, error));
         }
         queue.waiting.push_back(request);
@@ -117,7 +117,7 @@ impl FairScheduler {
     }
 
     /// Dequeues the next request.
-    pub(super) fn next(&mut self) -> Option<Box<Request>> {
+    pub(super) fn next(&mut self) -> Option<Box<ClientRequest>> {
         self.current = None;
         if !self.is_heavy_next() {
             return self.ordinary.pop_front();
@@ -128,19 +128,19 @@ impl FairScheduler {
         self.current = Some(name.clone());
         self.queued -= 1;
         self.has_internal_slot = true;
-        self.limiter.take_back();
+        self.limiter.move_from_heavy();
         Some(request)
     }
 
     /// Charges a command's processing time; `subject` is that of its records. Returns true if this created a heavy
     /// queue, so that the caller must call [`FairScheduler::requeue`].
-    pub(super) fn spent(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
+    pub(super) fn charge(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
         let current = self.current.take();
         if us < limits::HEAVY_COMMAND_US && current.is_none() {
             self.ahead_us = self.ahead_us.saturating_sub(us);
             // Due work bypasses the queues, but still updates the cost of its subject.
             if let Some(name) = subject {
-                self.learn(name, us, now_us);
+                self.update_cost(name, us, now_us);
             }
             return false;
         }
@@ -155,42 +155,42 @@ impl FairScheduler {
             if may_overflow && gap_us > us * limits::HEAVY_OUTLIER_FACTOR {
                 return false;
             }
-            if self.queues.len() >= limits::HEAVY_QUEUES_MAX && !self.forget_one() {
+            if self.queues.len() >= limits::HEAVY_QUEUES_MAX && !self.evict_idle_queue() {
                 return false;
             }
             let used_us = self.queues.values().map(|queue| queue.used_us).min().unwrap_or(0);
             let queue = Queue { cost_us: us, used_us, ..Queue::default() };
             self.queues.insert(name.to_owned(), queue);
         }
-        self.learn(name, us, now_us);
+        self.update_cost(name, us, now_us);
         is_new
     }
 
     /// Updates the cost of a subject's queue, if it has one, and removes the queue if its commands have become cheap.
-    fn learn(&mut self, name: &str, us: u64, now_us: u64) {
+    fn update_cost(&mut self, name: &str, us: u64, now_us: u64) {
         let Some(queue) = self.queues.get_mut(name) else { return };
         queue.cost_us = (queue.cost_us * 3 + us) / 4;
         queue.used_us += us;
-        queue.seen_us = now_us;
+        queue.last_run_us = now_us;
         if queue.cost_us < limits::HEAVY_COMMAND_US / 2 {
             self.remove_queue(name);
         }
     }
 
     /// Whether any heavy queue exists.
-    pub(super) fn knows_heavy(&self) -> bool {
+    pub(super) fn has_heavy_queues(&self) -> bool {
         !self.queues.is_empty()
     }
 
     fn remove_queue(&mut self, name: &str) {
         let Some(queue) = self.queues.remove(name) else { return };
         self.queued -= queue.waiting.len();
-        queue.waiting.iter().for_each(|_| self.limiter.take_back());
+        queue.waiting.iter().for_each(|_| self.limiter.move_from_heavy());
         self.ordinary.extend(queue.waiting);
     }
 
     /// Moves ordinary requests to the heavy queues of their subjects, and returns those that do not fit.
-    pub(super) fn sort(&mut self, subject: Subject<'_>) -> Vec<Refused> {
+    pub(super) fn requeue(&mut self, subject: Subject<'_>) -> Vec<Refused> {
         let waiting = std::mem::take(&mut self.ordinary);
         waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
     }
@@ -201,33 +201,34 @@ impl FairScheduler {
     }
 
     /// Removes the queues that have been idle for too long.
-    pub(super) fn forget(&mut self, now_us: u64) {
+    pub(super) fn expire_queues(&mut self, now_us: u64) {
         let is_used = |queue: &Queue| {
             !queue.waiting.is_empty()
-                || now_us.saturating_sub(queue.seen_us) < limits::HEAVY_REMEMBERED_US
+                || now_us.saturating_sub(queue.last_run_us) < limits::HEAVY_REMEMBERED_US
         };
         self.queues.retain(|_, queue| is_used(queue));
     }
 
     /// Evicts the least recently used empty queue. Returns false if none is empty.
-    fn forget_one(&mut self) -> bool {
+    fn evict_idle_queue(&mut self) -> bool {
         let unused = self.queues.iter().filter(|(_, queue)| queue.waiting.is_empty());
-        let oldest = unused.min_by_key(|(_, queue)| queue.seen_us).map(|(name, _)| name.clone());
+        let oldest =
+            unused.min_by_key(|(_, queue)| queue.last_run_us).map(|(name, _)| name.clone());
         oldest.is_some_and(|name| self.queues.remove(&name).is_some())
     }
 
     /// Drains the heavy queues.
-    pub(super) fn take_heavy(&mut self) -> VecDeque<Box<Request>> {
+    pub(super) fn take_heavy(&mut self) -> VecDeque<Box<ClientRequest>> {
         let queues = self.queues.values_mut();
         let heavy: VecDeque<_> =
             queues.flat_map(|queue| std::mem::take(&mut queue.waiting)).collect();
-        heavy.iter().for_each(|_| self.limiter.take_back());
+        heavy.iter().for_each(|_| self.limiter.move_from_heavy());
         self.queued = 0;
         heavy
     }
 
     /// Drains all queues, in order of arrival.
-    pub(super) fn take_all(&mut self) -> VecDeque<Box<Request>> {
+    pub(super) fn take_all(&mut self) -> VecDeque<Box<ClientRequest>> {
         let names: Vec<String> = self.queues.keys().cloned().collect();
         names.iter().for_each(|name| self.remove_queue(name));
         let mut all = std::mem::take(&mut self.ordinary);
@@ -252,11 +253,11 @@ mod tests {
         }
     }
 
-    fn request(name: &str, at_us: u64) -> Box<Request> {
+    fn request(name: &str, at_us: u64) -> Box<ClientRequest> {
         let value = MessageRecord { name: name.to_owned(), ..MessageRecord::default() };
         let command = Command::new(NO_KEY, Payload::Message(MessageIntent::Publish, value));
         let (reply, _) = oneshot::channel();
-        Box::new(Request { command, reply, bytes: 1, accepted_us: at_us })
+        Box::new(ClientRequest { command, reply, bytes: 1, accepted_us: at_us })
     }
 
     /// Processes everything that waits; says who had their turn, in which order.
@@ -271,8 +272,8 @@ mod tests {
         {
             let name = name_of(&request.command).unwrap();
             let cost = costs.iter().find(|(other, _)| *other == name).unwrap().1;
-            if scheduler.spent(cost, Some(&name), 0) {
-                assert!(scheduler.sort(&name_of).is_empty());
+            if scheduler.charge(cost, Some(&name), 0) {
+                assert!(scheduler.requeue(&name_of).is_empty());
             }
             served.push((name, request.accepted_us));
         }
@@ -280,7 +281,7 @@ mod tests {
     }
 
     fn waiting(requests: impl IntoIterator<Item = &'static str>) -> FairScheduler {
-        let limiter = Arc::new(Limiter::new());
+        let limiter = Arc::new(RequestLimiter::new());
         let mut scheduler = FairScheduler::new(limiter);
         for (at_us, name) in requests.into_iter().enumerate() {
             let request = request(name, at_us as u64);
@@ -358,9 +359,9 @@ mod tests {
     fn a_new_heavy_process_takes_the_queue_of_one_that_is_not_used() {
         let mut scheduler = waiting([]);
         for number in 0..limits::HEAVY_QUEUES_MAX as u64 {
-            scheduler.spent(HEAVY_US, Some(&number.to_string()), number + 1);
+            scheduler.charge(HEAVY_US, Some(&number.to_string()), number + 1);
         }
-        assert!(scheduler.spent(HEAVY_US, Some("new"), 1_000));
+        assert!(scheduler.charge(HEAVY_US, Some("new"), 1_000));
         assert_eq!(scheduler.queues.len(), limits::HEAVY_QUEUES_MAX);
         assert!(scheduler.queues.contains_key("new") && !scheduler.queues.contains_key("0"));
         assert!(scheduler.was_delayed(999) && !scheduler.was_delayed(1_000));
@@ -375,11 +376,11 @@ mod tests {
             assert!(scheduler.add(request("a", 0), &name_of).is_ok());
         }
         for now_us in [10 * HEAVY_US, 20 * HEAVY_US] {
-            assert!(!scheduler.spent(HEAVY_US, Some("a"), now_us));
-            assert!(scheduler.sort(&name_of).is_empty());
+            assert!(!scheduler.charge(HEAVY_US, Some("a"), now_us));
+            assert!(scheduler.requeue(&name_of).is_empty());
         }
-        assert!(scheduler.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
-        assert_eq!(scheduler.sort(&name_of).len(), 7);
+        assert!(scheduler.charge(HEAVY_US, Some("a"), 22 * HEAVY_US));
+        assert_eq!(scheduler.requeue(&name_of).len(), 7);
     }
 
     #[test]
@@ -392,7 +393,7 @@ mod tests {
                 assert!(reason.contains("200 ms"), "{reason}");
                 assert_eq!(scheduler.queued, limits::HEAVY_REQUESTS_MAX);
                 scheduler.take_all();
-                scheduler.forget(limits::HEAVY_REMEMBERED_US);
+                scheduler.expire_queues(limits::HEAVY_REMEMBERED_US);
                 assert!(scheduler.queues.is_empty());
                 return;
             }

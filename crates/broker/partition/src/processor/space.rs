@@ -9,7 +9,7 @@ use skep_raft::Replication;
 
 use crate::handle::AdmissionLevel;
 use crate::processor::event_loop::Partition;
-use crate::state::Processing;
+use crate::state::StateMachine;
 
 /// The bytes that a partition has accepted and not yet written to its state store or its log.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,7 +29,7 @@ pub struct DiskBudget {
     pub reason: String,
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
+impl<E: StateMachine, R: Replication> Partition<E, R> {
     /// Records why the log cannot be written; `None` when it can again.
     pub(super) fn set_stalled(&mut self, reason: Option<String>) {
         let text = |reason| {
@@ -47,21 +47,21 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             state_bytes: (self.engine.dirty_bytes() + self.checkpoints.unwritten_bytes()) as u64,
             log_bytes: self.in_flight_bytes as u64,
         };
-        let room = (self.parts.room)(pending);
-        if room != self.room {
-            self.room = room;
+        let disk_budget = (self.parts.disk_budget)(pending);
+        if disk_budget != self.disk_budget {
+            self.disk_budget = disk_budget;
             self.publish_space();
         }
     }
 
     fn publish_space(&mut self) {
-        let short = match (&self.stalled, self.room.admits) {
+        let restriction = match (&self.stalled, self.disk_budget.admits) {
             (Some(reason), _) => Some((AdmissionLevel::Nothing, reason.clone())),
             (None, AdmissionLevel::Everything) => None,
-            (None, admits) => Some((admits, self.room.reason.clone())),
+            (None, admits) => Some((admits, self.disk_budget.reason.clone())),
         };
-        self.parts.limiter.set_short(short.clone());
-        let Some((admits, reason)) = short else {
+        self.parts.limiter.set_restriction(restriction.clone());
+        let Some((admits, reason)) = restriction else {
             self.parts.status.set_health(PartitionHealth::Healthy);
             return;
         };
@@ -69,7 +69,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut waiting = self.scheduler.take_all();
         waiting.extend(self.parts.inbox.take_requests());
         for request in waiting {
-            if admits.takes(&request.command.payload) {
+            if admits.allows(&request.command.payload) {
                 self.add_request(request);
             } else {
                 self.refuse(request, BrokerError::exhausted(reason.clone()));
@@ -78,7 +78,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     pub(super) fn is_space_low(&self) -> bool {
-        self.room.admits < AdmissionLevel::Everything
+        self.disk_budget.admits < AdmissionLevel::Everything
     }
 }
 
@@ -102,7 +102,7 @@ mod tests {
             );
             let execute =
                 Payload::BatchOperationExecution(BatchOperationExecutionIntent::Execute, batch);
-            AdmissionLevel::Freeing.takes(&create) && AdmissionLevel::Freeing.takes(&execute)
+            AdmissionLevel::Freeing.allows(&create) && AdmissionLevel::Freeing.allows(&execute)
         };
         assert!(admits(BatchOperationType::CancelProcessInstance));
         assert!(admits(BatchOperationType::DeleteProcessInstance));

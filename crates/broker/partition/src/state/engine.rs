@@ -29,7 +29,7 @@ pub trait StateChanges: Send + Sync {
 }
 
 /// The methods of [`Engine`] that a partition calls. The defaults are for test engines.
-pub trait Processing {
+pub trait StateMachine {
     /// Processes a command into records and effects, and applies its events.
     fn process(
         &mut self,
@@ -138,7 +138,7 @@ impl StateChanges for Checkpoint {
     }
 }
 
-impl Processing for Engine {
+impl StateMachine for Engine {
     fn process(
         &mut self,
         command: Command,

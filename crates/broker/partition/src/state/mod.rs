@@ -7,10 +7,10 @@ mod snapshot;
 mod store;
 mod stored_meta;
 
-pub use engine::{EngineFactory, Processing, StateChanges};
+pub use engine::{EngineFactory, StateChanges, StateMachine};
 pub(crate) use position::Committed;
 pub use position::Processed;
-pub(crate) use reader_positions::{CheckpointedPositions, PLACES_NAME};
+pub(crate) use reader_positions::{CheckpointedPositions, POSITIONS_FILE};
 pub(crate) use snapshot::CheckpointSnapshot;
 pub use store::{Checkpoint, Store};
 pub use stored_meta::{StoreError, StoredMeta};

@@ -4,7 +4,7 @@
 //! distinct types without a conversion: a [`Committed`] comes only from the store or from a
 //! committed entry, and checkpoints, log readers and the status accept nothing else.
 
-use crate::state::engine::Processing;
+use crate::state::engine::StateMachine;
 
 /// Position of the last record in an engine's state. A leader change may still undo it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) struct Committed(u64);
 
 impl Committed {
     /// Position of the engine's last checkpoint: the store holds committed state only.
-    pub(crate) fn stored(engine: &impl Processing) -> Self {
+    pub(crate) fn stored(engine: &impl StateMachine) -> Self {
         Self(engine.stored_position())
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use skep_env::{Disk, replace_file};
 
 /// The file of reader positions, in the replica's folder.
-pub(crate) const PLACES_NAME: &str = "readers.json";
+pub(crate) const POSITIONS_FILE: &str = "readers.json";
 
 /// The reader positions as of a checkpoint.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +26,6 @@ impl CheckpointedPositions {
     pub(crate) fn write(&self, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
         let Some(bytes) = &self.bytes else { return Ok(()) };
         disk.create_dir(folder)?;
-        replace_file(disk, folder, PLACES_NAME, bytes)
+        replace_file(disk, folder, POSITIONS_FILE, bytes)
     }
 }

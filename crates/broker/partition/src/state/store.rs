@@ -29,7 +29,7 @@ pub struct Store {
     snapshots: PathBuf,
     /// The generation. The lock is held during every write, so that a checkpoint of an older generation cannot
     /// overwrite an installed snapshot.
-    replaced: Arc<Mutex<u64>>,
+    generation: Arc<Mutex<u64>>,
     /// Numbers the exported snapshot files.
     exports: Arc<AtomicU64>,
 }
@@ -37,13 +37,13 @@ pub struct Store {
 impl Store {
     /// The store over these tables, with snapshots in this folder of the disk.
     pub fn new(tables: Arc<dyn StateStore>, disk: Arc<dyn Disk>, snapshots: PathBuf) -> Self {
-        let (replaced, exports) = Default::default();
-        Self { tables, disk, snapshots, replaced, exports }
+        let (generation, exports) = Default::default();
+        Self { tables, disk, snapshots, generation, exports }
     }
 
     /// The number of snapshot installations since the store was opened.
-    pub fn replaced(&self) -> u64 {
-        *self.replaced.lock()
+    pub fn generation(&self) -> u64 {
+        *self.generation.lock()
     }
 
     /// Crash recovery: repeats an interrupted snapshot installation, and removes leftover snapshot files. Call it
@@ -88,8 +88,8 @@ impl Store {
 
     /// Writes a checkpoint. Blocks, so it runs on the checkpoint writer's thread.
     pub fn write(&self, checkpoint: &Checkpoint) -> Result<(), StateError> {
-        let replaced = self.replaced.lock();
-        if *replaced != checkpoint.replaced {
+        let generation = self.generation.lock();
+        if *generation != checkpoint.generation {
             // A snapshot was installed since, so this checkpoint is obsolete.
             return Ok(());
         }
@@ -99,7 +99,7 @@ impl Store {
             engine: checkpoint.changes.meta().to_vec(),
         };
         skep_env::crash_point!("checkpoint.begin");
-        self.keep_places(&checkpoint.places)?;
+        self.write_positions(&checkpoint.positions)?;
         self.tables.commit(self.batch(&*checkpoint.changes)?, &meta.encode())?;
         skep_env::crash_point!("checkpoint.written");
         Ok(())
@@ -119,9 +119,9 @@ impl Store {
         LogCopy::open(self.disk.clone(), self.home())
     }
 
-    fn keep_places(&self, places: &CheckpointedPositions) -> Result<(), StateError> {
+    fn write_positions(&self, positions: &CheckpointedPositions) -> Result<(), StateError> {
         let action = "write the log reader positions next to";
-        let written = places.write(self.disk(), self.home());
+        let written = positions.write(self.disk(), self.home());
         written.map_err(|error| StateError::of_disk(self.home(), action, error))
     }
 
@@ -201,8 +201,8 @@ impl SnapshotStore for Store {
 
     fn install(&self) -> io::Result<()> {
         skep_env::crash_point!("snapshot.received");
-        let mut replaced = self.replaced.lock();
-        *replaced += 1;
+        let mut generation = self.generation.lock();
+        *generation += 1;
         let path = self.snapshots.join(RECEIVED);
         snapshot::import(&*self.disk, &path, &*self.tables).map_err(|error| match &error {
             SnapshotError::State(StateError::Full { .. }) => {
@@ -246,9 +246,9 @@ pub struct Checkpoint {
     /// Raft's metadata as of that entry.
     pub(crate) replication_meta: Vec<u8>,
     /// The store's generation when the engine that made these changes was built.
-    pub(crate) replaced: u64,
+    pub(crate) generation: u64,
     /// The positions of the log readers.
-    pub(crate) places: CheckpointedPositions,
+    pub(crate) positions: CheckpointedPositions,
 }
 
 #[cfg(test)]
@@ -356,8 +356,8 @@ mod tests {
             changes: Arc::new(NoChanges),
             entry: EntryId { term: 1, index: 2 },
             replication_meta: Vec::new(),
-            replaced: there.replaced(),
-            places: CheckpointedPositions::none(),
+            generation: there.generation(),
+            positions: CheckpointedPositions::none(),
         };
         receive(&there, here.view().unwrap().unwrap());
         there.install().unwrap();

@@ -9,7 +9,7 @@ use skep_broker_api::{
 use skep_env::{Random, SeededRandom};
 
 use crate::metadata::fake::FakeCluster;
-use crate::metadata::planner::{Plan, plan};
+use crate::metadata::planner::{ChangePlan, plan};
 use crate::metadata::step::{Step, step};
 use crate::metadata::transition;
 use crate::metadata::zones::Zones;
@@ -78,7 +78,7 @@ impl Run {
         self.cluster.check(&self.config);
     }
 
-    async fn change(&mut self, plan: Plan) {
+    async fn change(&mut self, plan: ChangePlan) {
         self.config = transition::start(&self.config, plan.operations, 5);
         for node in plan.expected.brokers.keys() {
             self.cluster.connect(*node);

@@ -113,8 +113,8 @@ async fn a_lost_leadership_loses_what_was_not_decided() {
     let replication = Arc::new(MemoryReplication::held(wake.clone()));
     let known = KnownConfig::new(None);
     known.learn(Arc::new(initial()));
-    let (group, ends) = handle(known.clone());
-    let replica = MetadataReplica::new(replication.clone(), wake, ends, store, known).unwrap();
+    let (group, channels) = handle(known.clone());
+    let replica = MetadataReplica::new(replication.clone(), wake, channels, store, known).unwrap();
     let running = tokio::spawn(replica.run());
     let mut leading = group.leading();
     leading.wait_for(Option::is_some).await.unwrap();

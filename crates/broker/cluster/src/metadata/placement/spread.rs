@@ -19,7 +19,7 @@ use crate::metadata::placement::{Draft, chain, rebalanced};
 use crate::metadata::zones::Zones;
 
 /// How many replicas of one partition each zone may have.
-pub struct Spread {
+pub struct ZoneSpread {
     replicas: usize,
     /// The index of each broker's zone in `quotas`.
     zone_of: BTreeMap<u32, usize>,
@@ -31,7 +31,7 @@ struct Quota {
     max: usize,
 }
 
-impl Spread {
+impl ZoneSpread {
     /// The even spread of so many replicas over these brokers.
     pub fn new(zones: &Zones, nodes: &[u32], replicas: usize) -> Self {
         let (mut indexes, mut zone_of, mut sizes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
@@ -91,8 +91,8 @@ impl Spread {
                 draft.add(partition, to);
             }
         }
-        draft.rank(0);
-        draft.rank(1);
+        draft.balance_rank(0);
+        draft.balance_rank(1);
         draft.placement
     }
 

@@ -5,7 +5,7 @@ use skep_broker_api::{BrokerSelection, RefusalKind, TopologyChange};
 use super::*;
 use crate::metadata::transition;
 
-fn plan(config: &ClusterConfig, wanted: &TopologyChange) -> Result<Plan, Refusal> {
+fn plan(config: &ClusterConfig, wanted: &TopologyChange) -> Result<ChangePlan, Refusal> {
     crate::metadata::planner::plan(config, wanted, &Zones::default())
 }
 

@@ -4,7 +4,7 @@ use bytes::{BufMut, BytesMut};
 use skep_broker_api::{NodeName, Protection, Zone};
 use skep_protocol::FeatureLevel;
 
-use crate::features::Levels;
+use crate::features::FeatureLevels;
 use crate::incarnation::Claim;
 use crate::network::frame::wire::{FrameError, Reader, put_text};
 
@@ -25,7 +25,7 @@ pub(crate) const PROTOCOL_VERSION_MIN: u16 = 1;
 
 /// What a connection is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum ConnectionPurpose {
     /// A lasting link.
     Link,
     /// Only a handshake, to learn whether the peer rejects this node and to make it dial back.
@@ -44,7 +44,7 @@ pub struct Hello {
     pub name: NodeName,
     /// A random id of the node's process; not the cluster's incarnation, which is in `claim`.
     pub(crate) incarnation: u64,
-    pub(crate) purpose: Purpose,
+    pub(crate) purpose: ConnectionPurpose,
     /// The address at which a broker is dialled; empty for gateways.
     pub address: String,
     /// Where clients reach this node.
@@ -58,7 +58,7 @@ pub struct Hello {
     /// A hash of the broker ids in that configuration.
     pub(crate) members: u64,
     /// The feature levels that it supports and uses.
-    pub levels: Levels,
+    pub levels: FeatureLevels,
     /// The node that the dialling side wants to reach. Earlier releases do not send it.
     pub(crate) destination: Option<Destination>,
     /// Its cluster's incarnation. Earlier releases do not send it, and skip it.
@@ -116,14 +116,14 @@ impl Hello {
             }
         }
         out.put_u64_le(self.incarnation);
-        out.put_u8(u8::from(self.purpose == Purpose::Introduction));
+        out.put_u8(u8::from(self.purpose == ConnectionPurpose::Introduction));
         put_text(out, &self.address);
         put_text(out, &self.client_address);
         out.put_u64_le(self.config_version);
         out.put_u32_le(self.partition_count);
         out.put_u32_le(self.replication_factor);
         out.put_u64_le(self.members);
-        let Levels { supported, allowed, current } = self.levels;
+        let FeatureLevels { supported, allowed, current } = self.levels;
         out.put_slice(&[
             supported.number(),
             allowed.number(),
@@ -168,7 +168,11 @@ impl Hello {
             cluster_id,
             name,
             incarnation: reader.u64()?,
-            purpose: if reader.bool()? { Purpose::Introduction } else { Purpose::Link },
+            purpose: if reader.bool()? {
+                ConnectionPurpose::Introduction
+            } else {
+                ConnectionPurpose::Link
+            },
             address: reader.text()?,
             client_address: reader.text()?,
             config_version: reader.u64()?,
@@ -176,7 +180,7 @@ impl Hello {
             replication_factor: reader.u32()?,
             members: reader.u64()?,
             levels: if protocol < PROTOCOL_VERSION_OF_LEVELS {
-                Levels::LEGACY
+                FeatureLevels::LEGACY
             } else {
                 levels(reader)?
             },
@@ -190,11 +194,11 @@ impl Hello {
     }
 }
 
-fn levels(reader: &mut Reader) -> Result<Levels, FrameError> {
+fn levels(reader: &mut Reader) -> Result<FeatureLevels, FrameError> {
     let level = |number| {
         FeatureLevel::from_number(number).ok_or(FrameError::Malformed("a feature level is 0"))
     };
-    Ok(Levels {
+    Ok(FeatureLevels {
         supported: level(reader.u8()?)?,
         allowed: level(reader.u8()?)?,
         current: FeatureLevel::from_number(reader.u8()?),

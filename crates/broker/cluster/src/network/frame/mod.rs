@@ -19,11 +19,11 @@ use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId
 
 use crate::network::frame::wire::{FrameError, Reader, put_bytes, put_len, put_text};
 
+pub use hello::{ConnectionPurpose, Hello};
 pub(crate) use hello::{
     Destination, HandshakeRejection, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN,
     PROTOCOL_VERSION_OF_LEASES, PROTOCOL_VERSION_OF_RIGHTS,
 };
-pub use hello::{Hello, Purpose};
 pub(crate) use response::{RemoteJobs, RemoteResponse};
 pub(crate) use status::NodeStatus;
 pub use status::ReplicaState;

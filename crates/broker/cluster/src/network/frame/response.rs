@@ -73,11 +73,11 @@ pub(super) fn encode_delivery(
     put_len(out, jobs.len());
     for job in jobs {
         out.put_u64_le(job.key);
-        let beside = JobMetadata { user_task: job.user_task.clone() };
-        put_len(out, job.job.encoded_len() + beside.encoded_len());
+        let metadata = JobMetadata { user_task: job.user_task.clone() };
+        put_len(out, job.job.encoded_len() + metadata.encoded_len());
         // Writing to a growable buffer cannot fail.
         job.job.encode_raw(out);
-        beside.encode_raw(out);
+        metadata.encode_raw(out);
         put_bytes(out, &job.variables);
     }
 }

@@ -7,9 +7,9 @@ use skep_protocol::{
 };
 
 use super::*;
-use crate::features::Levels;
+use crate::features::FeatureLevels;
 
-fn hello(name: NodeName, purpose: Purpose) -> Hello {
+fn hello(name: NodeName, purpose: ConnectionPurpose) -> Hello {
     Hello {
         protocol: PROTOCOL_VERSION,
         protocol_min: PROTOCOL_VERSION_MIN,
@@ -25,7 +25,11 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         partition_count: 3,
         replication_factor: 2,
         members: 7,
-        levels: Levels { supported: FeatureLevel::V2, allowed: FeatureLevel::V1, current: None },
+        levels: FeatureLevels {
+            supported: FeatureLevel::V2,
+            allowed: FeatureLevel::V1,
+            current: None,
+        },
         destination: None,
         claim: None,
         protection: skep_broker_api::Protection::Open,
@@ -117,8 +121,8 @@ fn every_frame() -> Vec<Frame> {
     let with_lease = JobStreamSpec { with_lease: true, ..spec.clone() };
     let bytes = Bytes::from_static(b"document");
     let mut frames = vec![
-        Frame::Hello(hello(NodeName::Broker(2), Purpose::Link)),
-        Frame::Hello(hello(NodeName::Gateway(9), Purpose::Introduction)),
+        Frame::Hello(hello(NodeName::Broker(2), ConnectionPurpose::Link)),
+        Frame::Hello(hello(NodeName::Gateway(9), ConnectionPurpose::Introduction)),
         Frame::Refused(HandshakeRejection::fatal("another cluster")),
         Frame::Heartbeat,
         Frame::Status(status()),
@@ -206,25 +210,28 @@ fn what_is_unknown_or_left_over_is_an_error() {
 
 #[test]
 fn the_hello_of_a_release_without_feature_levels_is_at_level_1() {
-    let hello = Hello { protocol: 2, zone: None, ..hello(NodeName::Broker(2), Purpose::Link) };
+    let hello =
+        Hello { protocol: 2, zone: None, ..hello(NodeName::Broker(2), ConnectionPurpose::Link) };
     let bytes = Frame::Hello(hello.clone()).encode();
     let read = Frame::decode(bytes.slice(..bytes.len() - 3));
-    assert_eq!(read, Ok(Frame::Hello(Hello { levels: Levels::LEGACY, ..hello })));
+    assert_eq!(read, Ok(Frame::Hello(Hello { levels: FeatureLevels::LEGACY, ..hello })));
 }
 
 #[test]
 fn a_hello_may_name_its_destination() {
     for node in [None, Some(0), Some(u32::MAX)] {
         let destination = Some(Destination { address: "skep-1:1".to_owned(), node });
-        let frame =
-            Frame::Hello(Hello { destination, ..hello(NodeName::Broker(2), Purpose::Link) });
+        let frame = Frame::Hello(Hello {
+            destination,
+            ..hello(NodeName::Broker(2), ConnectionPurpose::Link)
+        });
         assert_eq!(Frame::decode(frame.encode()), Ok(frame));
     }
 }
 
 #[test]
 fn a_later_version_may_say_more_in_its_hello() {
-    let hello = hello(NodeName::Broker(2), Purpose::Link);
+    let hello = hello(NodeName::Broker(2), ConnectionPurpose::Link);
     let mut bytes = Frame::Hello(hello.clone()).encode().to_vec();
     bytes.extend_from_slice(b"more");
     assert_eq!(Frame::decode(bytes.into()), Ok(Frame::Hello(hello)));
@@ -234,7 +241,7 @@ fn a_later_version_may_say_more_in_its_hello() {
 fn hello_and_status_carry_the_protection() {
     let protection = skep_broker_api::Protection::MultiTenancy;
     for frame in [
-        Frame::Hello(Hello { protection, ..hello(NodeName::Broker(2), Purpose::Link) }),
+        Frame::Hello(Hello { protection, ..hello(NodeName::Broker(2), ConnectionPurpose::Link) }),
         Frame::Status(NodeStatus { protection, ..status() }),
         Frame::Status(NodeStatus { protection, level: None, ..status() }),
     ] {

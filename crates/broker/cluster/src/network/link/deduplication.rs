@@ -100,19 +100,19 @@ mod tests {
 
     #[test]
     fn a_request_is_served_once_and_so_are_jobs() {
-        let arrived = ReceivedIds::default();
+        let received = ReceivedIds::default();
         let manage = |request| Frame::Manage { request, document: Bytes::new() };
-        assert!(!arrived.is_repeated(&manage(1)));
-        assert!(!arrived.is_repeated(&manage(2)));
-        assert!(arrived.is_repeated(&manage(1)));
+        assert!(!received.is_repeated(&manage(1)));
+        assert!(!received.is_repeated(&manage(2)));
+        assert!(received.is_repeated(&manage(1)));
         let jobs = RemoteJobs { delivery: 1, ..RemoteJobs::default() };
         let answer = Box::new(Ok(RemoteResponse::Jobs(jobs.clone())));
         let answer = Frame::Answer { request: 1, answer };
-        assert!(!arrived.is_repeated(&answer), "deliveries have numbers of their own");
-        assert!(arrived.is_repeated(&answer));
-        assert!(arrived.is_repeated(&Frame::StreamJobs { stream: 3, jobs }));
+        assert!(!received.is_repeated(&answer), "deliveries have numbers of their own");
+        assert!(received.is_repeated(&answer));
+        assert!(received.is_repeated(&Frame::StreamJobs { stream: 3, jobs }));
         let append = Frame::RaftRequest { request: 1, partition: 1, bytes: Bytes::new() };
-        assert!(!arrived.is_repeated(&append) && !arrived.is_repeated(&append));
+        assert!(!received.is_repeated(&append) && !received.is_repeated(&append));
     }
 
     #[test]

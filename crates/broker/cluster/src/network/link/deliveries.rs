@@ -12,7 +12,7 @@ pub(crate) struct Deliveries(Mutex<State>);
 #[derive(Default)]
 struct State {
     last: u64,
-    unsettled: BTreeMap<u64, ActivatedJobs>,
+    unacknowledged: BTreeMap<u64, ActivatedJobs>,
     closed: bool,
 }
 
@@ -30,13 +30,13 @@ impl Deliveries {
         if state.closed {
             return Err(jobs);
         }
-        state.unsettled.insert(delivery, jobs);
+        state.unacknowledged.insert(delivery, jobs);
         Ok(())
     }
 
     /// Confirms a delivery if a worker has taken it, and yields its jobs otherwise.
     pub(crate) fn settle(&self, delivery: u64, taken: bool) {
-        let jobs = self.0.lock().unsettled.remove(&delivery);
+        let jobs = self.0.lock().unacknowledged.remove(&delivery);
         match jobs {
             Some(jobs) if taken => drop(jobs.confirm()),
             // Dropped outside the lock, because yielding may send on other links.
@@ -48,8 +48,8 @@ impl Deliveries {
     pub(crate) fn close(&self) {
         let mut state = self.0.lock();
         state.closed = true;
-        let unsettled = std::mem::take(&mut state.unsettled);
+        let unacknowledged = std::mem::take(&mut state.unacknowledged);
         drop(state);
-        drop(unsettled);
+        drop(unacknowledged);
     }
 }

@@ -18,9 +18,9 @@ pub(crate) struct LinkFaults {
     /// The peer's name in fault specifications.
     peer: String,
     /// Delayed outbound frames.
-    pub(super) leaving: DelayQueue<(FrameKind, Bytes)>,
+    pub(super) delayed_out: DelayQueue<(FrameKind, Bytes)>,
     /// Delayed inbound frames.
-    pub(super) arriving: DelayQueue<Bytes>,
+    pub(super) delayed_in: DelayQueue<Bytes>,
     /// Outbound frames to corrupt, each with the bit to flip.
     damaged: Mutex<Vec<(Bytes, u64)>>,
 }
@@ -38,7 +38,7 @@ pub(super) enum InboundFault {
 }
 
 /// A node's name in fault specifications.
-pub fn name_of(node: NodeName) -> String {
+pub fn fault_name(node: NodeName) -> String {
     match node {
         NodeName::Broker(id) => format!("broker-{id}"),
         NodeName::Gateway(_) => "gateway".to_owned(),
@@ -49,9 +49,9 @@ impl LinkFaults {
     pub(crate) fn new(points: Arc<FaultPoints>, peer: NodeName) -> Self {
         Self {
             points,
-            peer: name_of(peer),
-            leaving: DelayQueue::default(),
-            arriving: DelayQueue::default(),
+            peer: fault_name(peer),
+            delayed_out: DelayQueue::default(),
+            delayed_in: DelayQueue::default(),
             damaged: Mutex::default(),
         }
     }
@@ -85,7 +85,7 @@ impl LinkFaults {
                 outgoing.push(kind, frame)
             }
             Verdict::Delay { by, in_order } => {
-                self.leaving.hold(by, in_order, frame.len(), (kind, frame));
+                self.delayed_out.hold(by, in_order, frame.len(), (kind, frame));
                 Ok(())
             }
             Verdict::Damage(bit) => {
@@ -102,7 +102,7 @@ impl LinkFaults {
     }
 
     /// Applies the faults to an inbound frame.
-    pub(super) fn hear(&self, frame: Bytes) -> InboundFault {
+    pub(super) fn inbound(&self, frame: Bytes) -> InboundFault {
         if !self.points.has_messages() {
             return InboundFault::Once(frame);
         }
@@ -115,7 +115,7 @@ impl LinkFaults {
             Verdict::Drop => InboundFault::Nothing,
             Verdict::Duplicate => InboundFault::Twice(frame),
             Verdict::Delay { by, in_order } => {
-                self.arriving.hold(by, in_order, frame.len(), frame);
+                self.delayed_in.hold(by, in_order, frame.len(), frame);
                 InboundFault::Nothing
             }
             Verdict::Damage(_) => InboundFault::Damaged,

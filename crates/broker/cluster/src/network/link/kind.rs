@@ -12,7 +12,7 @@ use skep_raft::message_kind;
 use crate::network::frame::FrameKind;
 
 /// A command that one partition sends to another.
-pub struct BetweenPartitions {
+pub struct InterPartitionCommand {
     value_type: ValueType,
     intent: u8,
     /// Its name in faults.
@@ -20,16 +20,16 @@ pub struct BetweenPartitions {
     kind: MessageKind,
 }
 
-const fn request(value_type: ValueType, intent: u8, name: &'static str) -> BetweenPartitions {
-    BetweenPartitions { value_type, intent, name, kind: MessageKind::Request }
+const fn request(value_type: ValueType, intent: u8, name: &'static str) -> InterPartitionCommand {
+    InterPartitionCommand { value_type, intent, name, kind: MessageKind::Request }
 }
 
-const fn answer(value_type: ValueType, intent: u8, name: &'static str) -> BetweenPartitions {
-    BetweenPartitions { value_type, intent, name, kind: MessageKind::Acknowledgement }
+const fn answer(value_type: ValueType, intent: u8, name: &'static str) -> InterPartitionCommand {
+    InterPartitionCommand { value_type, intent, name, kind: MessageKind::Acknowledgement }
 }
 
 /// All commands between partitions: requests and their acknowledgements.
-pub const BETWEEN_PARTITIONS: [BetweenPartitions; 11] = {
+pub const INTER_PARTITION_COMMANDS: [InterPartitionCommand; 11] = {
     use MessageSubscriptionIntent as MessageSide;
     use ProcessMessageSubscriptionIntent as InstanceSide;
     use ValueType::*;
@@ -123,9 +123,10 @@ pub(super) fn of(kind: FrameKind, bytes: &[u8]) -> FrameClass {
 fn of_command(bytes: &[u8]) -> FrameClass {
     let numbers = bytes.get(COMMAND_AT + 1).zip(bytes.get(COMMAND_AT + 2));
     let found = numbers.and_then(|(value_type, intent)| {
-        let is_it =
-            |it: &&BetweenPartitions| it.value_type as u8 == *value_type && it.intent == *intent;
-        BETWEEN_PARTITIONS.iter().find(is_it)
+        let is_it = |it: &&InterPartitionCommand| {
+            it.value_type as u8 == *value_type && it.intent == *intent
+        };
+        INTER_PARTITION_COMMANDS.iter().find(is_it)
     });
     FrameClass {
         kind: found.map_or(MessageKind::Request, |found| found.kind),
@@ -179,7 +180,7 @@ mod tests {
 
     #[test]
     fn names_say_what_they_name() {
-        for one in &BETWEEN_PARTITIONS {
+        for one in &INTER_PARTITION_COMMANDS {
             let payload = Payload::decode(one.value_type as u8, one.intent, Bytes::new());
             let payload = payload.unwrap().unwrap();
             let name = format!("{}.{}", payload.value_type().name(), payload.intent_name());

@@ -25,12 +25,12 @@ use crate::network::frame::{Frame, FrameKind, Hello};
 use crate::network::link::calls::Calls;
 use crate::network::link::deduplication::ReceivedIds;
 use crate::network::link::deliveries::Deliveries;
-use crate::network::link::outgoing::{Outgoing, OverflowPolicy, need};
+use crate::network::link::outgoing::{Outgoing, OverflowPolicy, overflow_policy};
 
 pub(crate) use calls::Reply;
 pub(crate) use faults::LinkFaults;
-pub use faults::name_of;
-pub use kind::{BETWEEN_PARTITIONS, BetweenPartitions};
+pub use faults::fault_name;
+pub use kind::{INTER_PARTITION_COMMANDS, InterPartitionCommand};
 pub(crate) use outgoing::SendError;
 pub(crate) use run::run;
 
@@ -43,15 +43,15 @@ pub struct Link {
     faults: Option<LinkFaults>,
     calls: Calls,
     /// Detects duplicate frames.
-    pub(crate) arrived: ReceivedIds,
+    pub(crate) received: ReceivedIds,
     /// The jobs that were sent to the peer and are not acknowledged.
     pub(crate) deliveries: Deliveries,
     /// The peer's job streams on this node, as pairs of its id and the local id.
     pub(crate) streams: Mutex<Vec<(u64, u64)>>,
     /// The job types that this node has subscribed to on the peer, until they are announced.
-    asked: Mutex<BTreeSet<String>>,
+    subscriptions: Mutex<BTreeSet<String>>,
     /// The number of received frames, which shows that the peer is alive.
-    heard: AtomicU64,
+    frames_received: AtomicU64,
     /// The newest configuration version that the peer is known to have.
     config_version: AtomicU64,
     /// Why the link closed, once it has.
@@ -66,11 +66,11 @@ impl Link {
             outgoing: Outgoing::default(),
             faults,
             calls: Calls::default(),
-            arrived: ReceivedIds::default(),
+            received: ReceivedIds::default(),
             deliveries: Deliveries::default(),
             streams: Mutex::default(),
-            asked: Mutex::default(),
-            heard: AtomicU64::new(0),
+            subscriptions: Mutex::default(),
+            frames_received: AtomicU64::new(0),
             broken: watch::Sender::new(None),
         })
     }
@@ -102,8 +102,9 @@ impl Link {
     /// too.
     pub(crate) fn send(&self, frame: &Frame) -> Result<(), SendError> {
         let sent = self.push(frame.kind(), frame.encode());
-        if sent == Err(SendError::Full) && need(frame.kind()) == OverflowPolicy::Required {
-            self.give_up("the send queue is full: the peer is not reading");
+        if sent == Err(SendError::Full) && overflow_policy(frame.kind()) == OverflowPolicy::Required
+        {
+            self.close("the send queue is full: the peer is not reading");
         }
         sent
     }
@@ -136,35 +137,37 @@ impl Link {
     }
 
     /// Subscribes to a job type on the peer, if that is a broker and there is no subscription yet.
-    pub(crate) fn ask_for(&self, job_type: &str) {
-        if self.peer.name.broker().is_none() || !self.asked.lock().insert(job_type.to_owned()) {
+    pub(crate) fn subscribe(&self, job_type: &str) {
+        if self.peer.name.broker().is_none()
+            || !self.subscriptions.lock().insert(job_type.to_owned())
+        {
             return;
         }
         if self.send(&Frame::Interest { job_type: job_type.to_owned() }).is_err() {
-            self.asked.lock().remove(job_type);
+            self.subscriptions.lock().remove(job_type);
         }
     }
 
     /// Resends all open subscriptions.
-    pub(crate) fn ask_again(&self) {
-        let asked: Vec<_> = self.asked.lock().iter().cloned().collect();
-        for job_type in asked {
+    pub(crate) fn resubscribe(&self) {
+        let subscriptions: Vec<_> = self.subscriptions.lock().iter().cloned().collect();
+        for job_type in subscriptions {
             let _ = self.send(&Frame::Interest { job_type });
         }
     }
 
     /// Ends a subscription after its announcement. The next long poll subscribes again.
-    pub(crate) fn told_of(&self, job_type: &str) {
-        self.asked.lock().remove(job_type);
+    pub(crate) fn end_subscription(&self, job_type: &str) {
+        self.subscriptions.lock().remove(job_type);
     }
 
     /// The number of received frames.
-    pub(crate) fn heard(&self) -> u64 {
-        self.heard.load(Ordering::Acquire)
+    pub(crate) fn frames_received(&self) -> u64 {
+        self.frames_received.load(Ordering::Acquire)
     }
 
     /// Closes the link: fails its pending requests, and yields its unacknowledged jobs.
-    pub(crate) fn give_up(&self, reason: &str) {
+    pub(crate) fn close(&self, reason: &str) {
         let first = self.broken.send_if_modified(|broken| {
             let first = broken.is_none();
             if first {

@@ -93,23 +93,23 @@ impl Outgoing {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OverflowPolicy {
     /// It is rejected, and its sender handles the error.
-    Refusable,
+    Rejectable,
     /// It may be dropped: the next one has the same content, or it never waits in a queue.
-    Missable,
+    Droppable,
     /// The link is closed: without the frame the two sides would disagree, or a caller would wait in vain.
     Required,
 }
 
 /// The overflow policy of a frame kind.
-pub(super) fn need(kind: FrameKind) -> OverflowPolicy {
+pub(super) fn overflow_policy(kind: FrameKind) -> OverflowPolicy {
     match kind {
         FrameKind::Submit
         | FrameKind::Command
         | FrameKind::RaftRequest
         | FrameKind::Manage
         | FrameKind::StreamJobs
-        | FrameKind::Interest => OverflowPolicy::Refusable,
-        FrameKind::Hello | FrameKind::Refused | FrameKind::Heartbeat => OverflowPolicy::Missable,
+        | FrameKind::Interest => OverflowPolicy::Rejectable,
+        FrameKind::Hello | FrameKind::Refused | FrameKind::Heartbeat => OverflowPolicy::Droppable,
         FrameKind::Status
         | FrameKind::RaftReply
         | FrameKind::Answer
@@ -124,9 +124,9 @@ pub(super) fn need(kind: FrameKind) -> OverflowPolicy {
 
 /// Responses and control frames have a higher limit than frames that can be rejected.
 fn limit(kind: FrameKind) -> usize {
-    match need(kind) {
-        OverflowPolicy::Refusable => LINK_QUEUE_BYTES_MAX,
-        OverflowPolicy::Missable | OverflowPolicy::Required => {
+    match overflow_policy(kind) {
+        OverflowPolicy::Rejectable => LINK_QUEUE_BYTES_MAX,
+        OverflowPolicy::Droppable | OverflowPolicy::Required => {
             LINK_QUEUE_BYTES_MAX * LINK_ANSWERS_FACTOR
         }
     }

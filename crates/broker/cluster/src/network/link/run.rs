@@ -34,37 +34,37 @@ pub(crate) async fn run(
     connection: Connection,
     early: Vec<Bytes>,
     silence: Duration,
-    heard: impl Fn(Frame) + Send + Sync + 'static,
+    on_frame: impl Fn(Frame) + Send + Sync + 'static,
 ) {
     let Connection { sender, receiver, .. } = connection;
-    let heard = Arc::new(heard);
+    let on_frame = Arc::new(on_frame);
     let _writer = AbortOnDrop(task::spawn(write(link.clone(), sender)));
     // Only a node with fault points delays frames.
     let _later = link.faults.is_some().then(|| {
-        let leaving = AbortOnDrop(task::spawn(leave_later(link.clone())));
-        (leaving, AbortOnDrop(task::spawn(hear_later(link.clone(), heard.clone()))))
+        let delayed_out = AbortOnDrop(task::spawn(send_delayed(link.clone())));
+        (delayed_out, AbortOnDrop(task::spawn(dispatch_delayed(link.clone(), on_frame.clone()))))
     });
-    if hear(&link, early, &*heard) {
-        read(&link, receiver, silence, &*heard).await;
+    if dispatch(&link, early, &*on_frame) {
+        read(&link, receiver, silence, &*on_frame).await;
     }
 }
 
 /// Sends the outbound frames that a fault has delayed.
-async fn leave_later(link: Arc<Link>) {
+async fn send_delayed(link: Arc<Link>) {
     let Some(faults) = &link.faults else { return };
     loop {
-        let (kind, frame) = faults.leaving.next().await;
+        let (kind, frame) = faults.delayed_out.next().await;
         // A full queue drops it.
         let _ = link.outgoing.push(kind, frame);
     }
 }
 
 /// Dispatches the inbound frames that a fault has delayed.
-async fn hear_later(link: Arc<Link>, heard: Arc<impl Fn(Frame)>) {
+async fn dispatch_delayed(link: Arc<Link>, on_frame: Arc<impl Fn(Frame)>) {
     let Some(faults) = &link.faults else { return };
     loop {
-        let frame = faults.arriving.next().await;
-        if !hear_one(&link, frame, &*heard) {
+        let frame = faults.delayed_in.next().await;
+        if !dispatch_one(&link, frame, &*on_frame) {
             return;
         }
     }
@@ -80,13 +80,17 @@ impl Drop for AbortOnDrop {
 }
 
 /// Dispatches received frames. Returns false if one is corrupt.
-fn hear(link: &Link, frames: impl IntoIterator<Item = Bytes>, heard: &impl Fn(Frame)) -> bool {
+fn dispatch(
+    link: &Link,
+    frames: impl IntoIterator<Item = Bytes>,
+    on_frame: &impl Fn(Frame),
+) -> bool {
     for bytes in frames {
-        let goes_on = match &link.faults {
-            None => hear_one(link, bytes, heard),
-            Some(faults) => hear_faulty(link, faults.hear(bytes), heard),
+        let is_open = match &link.faults {
+            None => dispatch_one(link, bytes, on_frame),
+            Some(faults) => dispatch_faulty(link, faults.inbound(bytes), on_frame),
         };
-        if !goes_on {
+        if !is_open {
             return false;
         }
     }
@@ -94,31 +98,31 @@ fn hear(link: &Link, frames: impl IntoIterator<Item = Bytes>, heard: &impl Fn(Fr
 }
 
 /// Dispatches what remains of a frame after fault injection.
-fn hear_faulty(link: &Link, what: InboundFault, heard: &impl Fn(Frame)) -> bool {
+fn dispatch_faulty(link: &Link, what: InboundFault, on_frame: &impl Fn(Frame)) -> bool {
     match what {
-        InboundFault::Once(frame) => hear_one(link, frame, heard),
+        InboundFault::Once(frame) => dispatch_one(link, frame, on_frame),
         InboundFault::Twice(frame) => {
-            hear_one(link, frame.clone(), heard) && hear_one(link, frame, heard)
+            dispatch_one(link, frame.clone(), on_frame) && dispatch_one(link, frame, on_frame)
         }
         InboundFault::Nothing => true,
         InboundFault::Damaged => {
-            link.give_up("the connection is broken: received a corrupt frame");
+            link.close("the connection is broken: received a corrupt frame");
             false
         }
     }
 }
 
 /// Decodes and dispatches a frame. Closes the link and returns false if it cannot be decoded.
-fn hear_one(link: &Link, bytes: Bytes, heard: &impl Fn(Frame)) -> bool {
-    link.heard.fetch_add(1, Ordering::AcqRel);
+fn dispatch_one(link: &Link, bytes: Bytes, on_frame: &impl Fn(Frame)) -> bool {
+    link.frames_received.fetch_add(1, Ordering::AcqRel);
     match Frame::decode(bytes) {
         Ok(Frame::Heartbeat) => true,
         Ok(frame) => {
-            heard(frame);
+            on_frame(frame);
             true
         }
         Err(error) => {
-            link.give_up(&error.to_string());
+            link.close(&error.to_string());
             false
         }
     }
@@ -132,7 +136,7 @@ async fn write(link: Arc<Link>, mut sender: Box<dyn FrameSender>) {
         if let Some(faults) = &link.faults
             && let Err(error) = send_damaged(faults, &mut *sender).await
         {
-            link.give_up(&format!("the connection is broken: {error}"));
+            link.close(&format!("the connection is broken: {error}"));
             return;
         }
         if !link.outgoing.take(&mut frames) {
@@ -153,7 +157,7 @@ async fn write(link: Arc<Link>, mut sender: Box<dyn FrameSender>) {
             _ = &mut broken => return,
         };
         if let Err(error) = sent {
-            link.give_up(&format!("the connection is broken: {error}"));
+            link.close(&format!("the connection is broken: {error}"));
             return;
         }
         frames.clear();
@@ -172,7 +176,7 @@ async fn read(
     link: &Link,
     mut receiver: Box<dyn FrameReceiver>,
     silence: Duration,
-    heard: &(impl Fn(Frame) + Sync),
+    on_frame: &(impl Fn(Frame) + Sync),
 ) {
     let mut frames = Vec::new();
     let mut broken = pin!(link.broken());
@@ -183,10 +187,10 @@ async fn read(
             _ = &mut broken => return,
         };
         if let Err(ended) = received {
-            link.give_up(&ended.to_string());
+            link.close(&ended.to_string());
             return;
         }
-        if !hear(link, frames.drain(..), heard) {
+        if !dispatch(link, frames.drain(..), on_frame) {
             return;
         }
     }

@@ -10,7 +10,7 @@ use skep_env::net::{Connection, FrameReceiver, FrameSender};
 use tokio::sync::mpsc;
 
 use super::*;
-use crate::network::frame::Purpose;
+use crate::network::frame::ConnectionPurpose;
 
 /// What was sent, in order.
 #[derive(Clone, Default)]
@@ -44,14 +44,14 @@ fn peer() -> Hello {
         cluster_id: "c".to_owned(),
         name: NodeName::Broker(1),
         incarnation: 1,
-        purpose: Purpose::Link,
+        purpose: ConnectionPurpose::Link,
         address: String::new(),
         client_address: String::new(),
         zone: None,
         config_version: 1,
         partition_count: 1,
         replication_factor: 1,
-        levels: crate::features::Levels::LEGACY,
+        levels: crate::features::FeatureLevels::LEGACY,
         members: 1,
         destination: None,
         claim: None,
@@ -63,24 +63,24 @@ struct Bench {
     link: Arc<Link>,
     sent: Sent,
     arrive: mpsc::Sender<Bytes>,
-    heard: Arc<Mutex<Vec<Frame>>>,
+    frames_received: Arc<Mutex<Vec<Frame>>>,
     running: tokio::task::JoinHandle<()>,
 }
 
 fn start(early: Vec<Bytes>) -> Bench {
     let link = Link::new(peer(), None);
     let sent = Sent::default();
-    let (arrive, arriving) = mpsc::channel(8);
-    let heard = Arc::<Mutex<Vec<Frame>>>::default();
+    let (arrive, delayed_in) = mpsc::channel(8);
+    let frames_received = Arc::<Mutex<Vec<Frame>>>::default();
     let connection = Connection {
         peer: "there".to_owned(),
         sender: Box::new(sent.clone()),
-        receiver: Box::new(Arriving(arriving)),
+        receiver: Box::new(Arriving(delayed_in)),
     };
-    let note = heard.clone();
+    let note = frames_received.clone();
     let note = move |frame| note.lock().push(frame);
     let running = tokio::spawn(run(link.clone(), connection, early, SILENCE_MAX, note));
-    Bench { link, sent, arrive, heard, running }
+    Bench { link, sent, arrive, frames_received, running }
 }
 
 fn interest() -> Frame {
@@ -110,8 +110,8 @@ async fn an_idle_link_says_that_it_lives() {
     assert!(!bench.link.is_broken());
     let beats = bench.sent.0.lock().len();
     assert!((25..=35).contains(&beats), "{beats} heartbeats in three seconds");
-    assert!(bench.heard.lock().is_empty(), "heartbeats are nobody's business");
-    assert!(bench.link.heard() >= 25);
+    assert!(bench.frames_received.lock().is_empty(), "heartbeats are nobody's business");
+    assert!(bench.link.frames_received() >= 25);
 }
 
 #[tokio::test(start_paused = true)]
@@ -121,9 +121,9 @@ async fn frames_are_heard_in_order_beginning_with_those_of_the_handshake() {
         bench.arrive.send(Frame::StreamClose { stream }.encode()).await.unwrap();
     }
     tokio::time::sleep(Duration::from_millis(1)).await;
-    let heard: Vec<_> = std::mem::take(&mut *bench.heard.lock());
+    let frames_received: Vec<_> = std::mem::take(&mut *bench.frames_received.lock());
     let expected: Vec<_> = (1..5).map(|stream| Frame::StreamClose { stream }).collect();
-    assert_eq!(heard, expected);
+    assert_eq!(frames_received, expected);
 }
 
 #[tokio::test(start_paused = true)]
@@ -147,12 +147,12 @@ async fn the_end_of_the_connection_is_noticed_at_once() {
 #[tokio::test(start_paused = true)]
 async fn a_job_type_is_asked_for_once_until_it_was_told() {
     let bench = start(Vec::new());
-    bench.link.ask_for("pay");
-    bench.link.ask_for("pay");
+    bench.link.subscribe("pay");
+    bench.link.subscribe("pay");
     tokio::time::sleep(Duration::from_millis(1)).await;
     assert_eq!(bench.sent.0.lock().as_slice(), [interest().encode()]);
-    bench.link.told_of("pay");
-    bench.link.ask_for("pay");
+    bench.link.end_subscription("pay");
+    bench.link.subscribe("pay");
     tokio::time::sleep(Duration::from_millis(1)).await;
     assert_eq!(bench.sent.0.lock().len(), 2);
 }

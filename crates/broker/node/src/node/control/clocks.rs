@@ -6,9 +6,9 @@ use std::sync::{Arc, Weak};
 use metrics::gauge;
 use parking_lot::Mutex;
 use skep_broker_api::ClockOffset;
-use skep_cluster::{ClockFilter, Cluster, Exchange};
+use skep_cluster::{ClockExchange, ClockFilter, Cluster};
 use skep_env::Clock;
-use skep_partition::metrics::figure;
+use skep_partition::metrics::metric_value;
 use skep_protocol::FeatureLevel;
 
 use crate::limits::{CLOCK_POLL_INTERVAL, CLOCK_POLL_TIMEOUT};
@@ -33,13 +33,13 @@ impl RunningNode {
     pub(crate) fn publish_clock_offsets(&self) {
         let offsets = self.clock_offsets();
         let skew_ms = offsets.iter().map(ClockOffset::skew_ms).max().unwrap_or(0);
-        gauge!("skep_clock_skew_seconds").set(figure(skew_ms) / 1e3);
+        gauge!("skep_clock_skew_seconds").set(metric_value(skew_ms) / 1e3);
         let mut published = self.0.control.clocks.published.lock();
         published.extend(offsets.iter().map(|it| it.node_id));
         for node in published.iter() {
             let offset_ms =
                 offsets.iter().find(|it| it.node_id == *node).map_or(0, |it| it.offset_ms);
-            let seconds = figure(offset_ms.unsigned_abs()) / 1e3;
+            let seconds = metric_value(offset_ms.unsigned_abs()) / 1e3;
             gauge!("skep_clock_offset_seconds", "broker" => node.to_string())
                 .set(if offset_ms < 0 { -seconds } else { seconds });
         }
@@ -78,5 +78,5 @@ async fn measure(cluster: &Cluster, clock: &Arc<dyn Clock>, broker: u32) -> Opti
     let response = cluster.manage(broker, request, CLOCK_POLL_TIMEOUT).await.ok()?;
     let (received_ms, round_trip_us) = (clock.now_ms(), clock.monotonic_us() - started_us);
     let peer_ms = decode(&response).ok()?;
-    Some(Exchange { sent_ms, received_ms, peer_ms, round_trip_us }.offset(broker))
+    Some(ClockExchange { sent_ms, received_ms, peer_ms, round_trip_us }.offset(broker))
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use skep_broker_api::RpcError;
-use skep_cluster::{BacklogReport, Obstacle};
+use skep_cluster::{BacklogReport, RemovalObstacle};
 use skep_partition::BacklogState;
 use skep_protocol::PartitionId;
 use skep_raft::RaftReplication;
@@ -16,8 +16,8 @@ use crate::node::NodeState;
 impl NodeState {
     /// On the leader: whether it holds the log after the exporters' committed positions.
     pub(super) fn backlog_report(&self, partition: PartitionId) -> BacklogReport {
-        let Some(member) = self.members.get(partition) else { return BacklogReport::default() };
-        let state = match member.feeds.get() {
+        let Some(replica) = self.registry.get(partition) else { return BacklogReport::default() };
+        let state = match replica.feeds.get() {
             Some(feeds) => feeds.as_ref().map_or(BacklogState::Complete, |it| it.backlog()),
             None => BacklogState::Fetching,
         };
@@ -27,16 +27,16 @@ impl NodeState {
         let obstacle = match state {
             BacklogState::Complete => None,
             BacklogState::Fetching => {
-                Some(Obstacle::Copying(format!("{lacks}, and is fetching them")))
+                Some(RemovalObstacle::Copying(format!("{lacks}, and is fetching them")))
             }
-            BacklogState::Unreachable(nodes) => Some(Obstacle::Stuck(format!(
+            BacklogState::Unreachable(nodes) => Some(RemovalObstacle::Stuck(format!(
                 "{lacks}, and only the brokers {nodes:?} may have them; start those"
             ))),
             BacklogState::Failed(reason) => {
-                Some(Obstacle::Stuck(format!("{lacks}, and cannot store them: {reason}")))
+                Some(RemovalObstacle::Stuck(format!("{lacks}, and cannot store them: {reason}")))
             }
         };
-        BacklogReport { obstacle, position: member.status.read().last_position }
+        BacklogReport { obstacle, position: replica.status.read().last_position }
     }
 
     /// On the leader: rejects a change to these voters that could drop unsent records. The coordinator has checked
@@ -60,7 +60,9 @@ impl NodeState {
         match self.backlog_report(partition).obstacle {
             None => Ok(()),
             Some(
-                Obstacle::Copying(reason) | Obstacle::Redundancy(reason) | Obstacle::Stuck(reason),
+                RemovalObstacle::Copying(reason)
+                | RemovalObstacle::Redundancy(reason)
+                | RemovalObstacle::Stuck(reason),
             ) => Err(RpcError::refused(reason)),
         }
     }

@@ -18,11 +18,11 @@ const HAND_OVER_MAX: Duration = Duration::from_millis(2_500);
 impl NodeState {
     /// Transfers the leadership of every partition that this node leads, and of the metadata group.
     pub(crate) async fn hand_over(&self) {
-        let members = self.members.all();
-        let replicas = members.iter().filter_map(|member| member.raft());
+        let members = self.registry.all();
+        let replicas = members.iter().filter_map(|replica| replica.raft());
         let replicas = replicas.chain(self.raft(METADATA_PARTITION));
         let transfers = replicas.map(|raft| async move {
-            let Some(heir) = self.heir(&raft).await else { return };
+            let Some(heir) = self.transfer_target(&raft).await else { return };
             if let Err(error) = raft.transfer_leader(heir).await {
                 tracing::info!(heir, %error, "leadership transfer failed; the other replicas will hold an election");
             }
@@ -38,7 +38,7 @@ impl NodeState {
     /// The target of a leadership transfer: the connected voter with the least lag, preferably one that may vote
     /// already. A broker whose clock disagrees with the majority comes last, because it would fire timers at the wrong
     /// time.
-    async fn heir(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
+    async fn transfer_target(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
         let cluster = self.cluster.as_ref()?;
         let status = raft.look();
         if !status.is_leader {
@@ -46,12 +46,12 @@ impl NodeState {
         }
         let is_there = |node: u64| u32::try_from(node).is_ok_and(|node| cluster.is_linked(node));
         let lags = status.lag.iter().filter(|(node, _)| status.voters.contains(*node));
-        let mut heirs: Vec<(u64, u64)> =
+        let mut candidates: Vec<(u64, u64)> =
             lags.filter(|(node, _)| is_there(**node)).map(|(node, lag)| (*lag, *node)).collect();
         let outliers = self.control.clocks.filter.lock().outliers();
         let is_outlier = |node: u64| outliers.iter().any(|it| u64::from(*it) == node);
-        heirs.sort_unstable_by_key(|(lag, node)| (is_outlier(*node), *lag, *node));
-        let nodes: Vec<u64> = heirs.into_iter().map(|(_, node)| node).collect();
+        candidates.sort_unstable_by_key(|(lag, node)| (is_outlier(*node), *lag, *node));
+        let nodes: Vec<u64> = candidates.into_iter().map(|(_, node)| node).collect();
         let voting = raft.voting(&nodes).await;
         let ready = nodes.iter().find(|node| voting.contains(node));
         ready.or(nodes.first()).copied()

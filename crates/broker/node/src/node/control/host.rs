@@ -18,7 +18,7 @@ use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
 /// Timeout of a request to a leader. A leadership transfer first waits for its target to catch up.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Timeout of a command to partition 1.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
@@ -41,7 +41,8 @@ impl ClusterHost {
         if let Some((_, position)) = known.filter(|(version, _)| *version == as_of) {
             return Ok(position);
         }
-        let position = decode(&self.ask(partition, NodeRequest::Committed { partition }).await?)?;
+        let position =
+            decode(&self.request_leader(partition, NodeRequest::Committed { partition }).await?)?;
         *self.history_target.lock() = Some((as_of, position));
         Ok(position)
     }
@@ -51,7 +52,11 @@ impl ClusterHost {
     }
 
     /// Sends a request to the leader of a partition.
-    async fn ask(&self, partition: PartitionId, request: NodeRequest) -> Result<Bytes, HostError> {
+    async fn request_leader(
+        &self,
+        partition: PartitionId,
+        request: NodeRequest,
+    ) -> Result<Bytes, HostError> {
         let inner = self.inner()?;
         let Some(cluster) = &inner.cluster else {
             return Err(HostError("this node is a standalone broker".to_owned()));
@@ -59,10 +64,10 @@ impl ClusterHost {
         let leader = cluster.view.leader(partition);
         let leader = leader
             .ok_or_else(|| HostError(format!("partition {partition} has no known leader")))?;
-        if Some(leader) == inner.shape.node_id {
-            return Ok(inner.answer(request).await?);
+        if Some(leader) == inner.layout.node_id {
+            return Ok(inner.serve(request).await?);
         }
-        Ok(cluster.manage(leader, encode(&request)?, ANSWER_TIMEOUT).await?)
+        Ok(cluster.manage(leader, encode(&request)?, RESPONSE_TIMEOUT).await?)
     }
 }
 
@@ -86,7 +91,7 @@ impl ReplicaHost for ClusterHost {
     fn broker_address(&self, node: u32) -> Option<String> {
         let inner = self.inner.upgrade()?;
         let cluster = inner.cluster.as_ref()?;
-        if inner.shape.node_id == Some(node) {
+        if inner.layout.node_id == Some(node) {
             return Some(cluster.parts.address.clone());
         }
         // A broker that this one has dialled has not introduced itself, so fall back to its hello.
@@ -99,7 +104,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError> {
-        let answer = self.ask(partition, NodeRequest::Status { partition }).await?;
+        let answer = self.request_leader(partition, NodeRequest::Status { partition }).await?;
         Ok(decode(&answer)?)
     }
 
@@ -110,7 +115,8 @@ impl ReplicaHost for ClusterHost {
         change: &Reconfiguration,
     ) -> Result<(), HostError> {
         let change = change.clone();
-        self.ask(partition, NodeRequest::Reconfigure { as_of, partition, change }).await?;
+        self.request_leader(partition, NodeRequest::Reconfigure { as_of, partition, change })
+            .await?;
         Ok(())
     }
 
@@ -122,7 +128,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn backlog(&self, partition: PartitionId) -> Result<BacklogReport, HostError> {
-        match self.ask(partition, NodeRequest::Backlog { partition }).await {
+        match self.request_leader(partition, NodeRequest::Backlog { partition }).await {
             Ok(answer) => Ok(decode(&answer)?),
             // The leader may run an earlier release, which checks only when it changes the voters.
             Err(_) if self.feature_level() < FeatureLevel::V3 => Ok(BacklogReport::default()),
@@ -132,7 +138,7 @@ impl ReplicaHost for ClusterHost {
 
     async fn missing_data(&self, partition: PartitionId, node: u32) -> Option<String> {
         let inner = self.inner.upgrade()?;
-        if inner.shape.node_id == Some(node) {
+        if inner.layout.node_id == Some(node) {
             return inner.data_obstacle(partition);
         }
         let request = encode(&NodeRequest::MissingData { partition }).ok()?;

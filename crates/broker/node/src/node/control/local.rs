@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use skep_broker_api::ClusterConfig;
 use skep_cluster::{HostError, LocalReplicas, ReplicaStart};
-use skep_partition::{Control, ReplicaHandle};
+use skep_partition::{ControlMessage, ReplicaHandle};
 use skep_protocol::PartitionId;
 
 use crate::node::{NodeState, history};
@@ -24,15 +24,15 @@ fn failed(error: impl std::fmt::Display) -> HostError {
 
 impl NodeState {
     /// Stops a replica with this control message, and waits for its thread.
-    pub(crate) async fn stop_replica(&self, member: &ReplicaHandle, control: Control) {
-        member.inbox.control(control);
-        let bodies: Vec<_> = {
-            let mut bodies = self.bodies.lock();
-            bodies.extract_if(.., |(id, _)| *id == Some(member.id)).collect()
+    pub(crate) async fn stop_replica(&self, replica: &ReplicaHandle, control: ControlMessage) {
+        replica.inbox.control(control);
+        let threads: Vec<_> = {
+            let mut threads = self.threads.lock();
+            threads.extract_if(.., |(id, _)| *id == Some(replica.id)).collect()
         };
-        for (_, body) in bodies {
+        for (_, body) in threads {
             if !body.join().await {
-                tracing::error!(partition = member.id, "a stopped replica panicked");
+                tracing::error!(partition = replica.id, "a stopped replica panicked");
             }
         }
     }
@@ -41,7 +41,7 @@ impl NodeState {
 #[async_trait]
 impl LocalReplicas for LocalHost<'_> {
     fn running(&self) -> BTreeSet<PartitionId> {
-        self.inner.members.all().iter().map(|member| member.id).collect()
+        self.inner.registry.all().iter().map(|replica| replica.id).collect()
     }
 
     async fn start(&self, partition: PartitionId, start: ReplicaStart) -> Result<(), HostError> {
@@ -49,26 +49,26 @@ impl LocalReplicas for LocalHost<'_> {
         let Some(replicas) = replicas.as_ref() else {
             return Err(failed("this node is stopping"));
         };
-        let member = self.inner.members.add(partition);
+        let replica = self.inner.registry.add(partition);
         let node = replicas.parts.config.node_id;
-        match replicas.start(&member, InitialMembership::of(self.config, partition, node, start)) {
+        match replicas.start(&replica, InitialMembership::of(self.config, partition, node, start)) {
             Ok(body) => {
-                self.inner.bodies.lock().push((Some(partition), body));
+                self.inner.threads.lock().push((Some(partition), body));
                 Ok(())
             }
             Err(error) => {
-                self.inner.members.remove(partition);
+                self.inner.registry.remove(partition);
                 Err(failed(error))
             }
         }
     }
 
     async fn remove(&self, partition: PartitionId) -> Result<(), HostError> {
-        let Some(member) = self.inner.members.get(partition) else { return Ok(()) };
-        self.inner.stop_replica(&member, Control::Stop).await;
-        self.inner.findings.clear(partition);
+        let Some(replica) = self.inner.registry.get(partition) else { return Ok(()) };
+        self.inner.stop_replica(&replica, ControlMessage::Stop).await;
+        self.inner.divergences.clear(partition);
         // Unregister it only after it has stopped, so that an interrupted removal is repeated.
-        self.inner.members.remove(partition);
+        self.inner.registry.remove(partition);
         let replicas = self.inner.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
         replicas.divide_memory();

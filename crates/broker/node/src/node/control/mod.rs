@@ -24,7 +24,7 @@ use skep_broker_api::{
 };
 use skep_cluster::{
     Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, Reconfiguration,
-    ReplicaState, follow, start_of,
+    ReplicaState, reconcile_replicas, replica_start,
 };
 use skep_env::task;
 use skep_env::task::Dedicated;
@@ -47,7 +47,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 const TAKEOVER_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// How long a request waits for a coordinator to be elected, and then for its response.
-const COORDINATOR_PATIENCE: Duration = Duration::from_secs(5);
+const COORDINATOR_WAIT: Duration = Duration::from_secs(5);
 
 const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(12);
 
@@ -101,26 +101,26 @@ impl ControlPlane {
 pub(super) fn start(inner: &Arc<NodeState>) {
     let Some(cluster) = &inner.cluster else { return };
     let weak = Arc::downgrade(inner);
-    let (serve, tell) = (weak.clone(), weak.clone());
-    cluster.on_manage(Box::new(move |document| answer_node(&serve, &document)));
-    cluster.tell_metadata(Box::new(move || tell.upgrade()?.metadata_state()));
+    let (serve, status) = (weak.clone(), weak.clone());
+    cluster.on_manage(Box::new(move |document| serve_node(&serve, &document)));
+    cluster.set_metadata_status(Box::new(move || status.upgrade()?.metadata_state()));
     cluster.spawn(clocks::poll(weak.clone()));
-    if inner.shape.node_id.is_some() {
+    if inner.layout.node_id.is_some() {
         zones::start(inner, cluster);
-        cluster.spawn(follow_configs(weak));
+        cluster.spawn(reconcile_loop(weak));
     }
 }
 
-fn answer_node(
+fn serve_node(
     inner: &Weak<NodeState>,
     document: &Bytes,
 ) -> BoxFuture<'static, Result<Bytes, RpcError>> {
     let request = decode::<NodeRequest>(document);
     let inner = inner.upgrade().ok_or_else(|| RpcError::refused("this node is stopping"));
-    Box::pin(async move { inner?.answer(request?).await })
+    Box::pin(async move { inner?.serve(request?).await })
 }
 
-async fn follow_configs(inner: Weak<NodeState>) {
+async fn reconcile_loop(inner: Weak<NodeState>) {
     let Some(cluster) = inner.upgrade().and_then(|inner| inner.cluster.clone()) else { return };
     let (mut known, mut stored) =
         (cluster.parts.known.subscribe(), cluster.parts.local.subscribe());
@@ -129,9 +129,10 @@ async fn follow_configs(inner: Weak<NodeState>) {
         known.borrow_and_update();
         stored.borrow_and_update();
         let Some(inner) = inner.upgrade() else { return };
-        let error = inner.follow_config().await.err().map(|error| error.to_string());
+        let error = inner.reconcile().await.err().map(|error| error.to_string());
         let before = std::mem::replace(&mut *inner.control.last_error.lock(), error.clone());
-        let is_forcing = inner.shape.node_id.is_some_and(|it| inner.local.stored().awaits_plan(it));
+        let is_forcing =
+            inner.layout.node_id.is_some_and(|it| inner.local.stored().awaits_plan(it));
         drop(inner);
         if let Some(error) = error.as_ref().filter(|_| before != error) {
             tracing::warn!(error, "this node cannot apply the cluster configuration yet");
@@ -148,9 +149,9 @@ async fn follow_configs(inner: Weak<NodeState>) {
 
 impl NodeState {
     /// Starts and removes local replicas, and sets their priorities, to match the configuration.
-    pub(super) async fn follow_config(self: &Arc<Self>) -> Result<(), HostError> {
+    pub(super) async fn reconcile(self: &Arc<Self>) -> Result<(), HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
-        let (Some(node), Some(cluster)) = (self.shape.node_id, &self.cluster) else {
+        let (Some(node), Some(cluster)) = (self.layout.node_id, &self.cluster) else {
             return Ok(());
         };
         let stored = self.local.stored();
@@ -159,9 +160,9 @@ impl NodeState {
         }
         let config = cluster.config().filter(|_| self.local.stored().is_active(node));
         let Some(config) = &config else { return Ok(()) };
-        let metadata = self.follow_metadata(config, node).await;
-        let replicas = follow(config, node, &LocalHost { inner: self, config }).await;
-        self.members.each(|member| {
+        let metadata = self.reconcile_metadata_group(config, node).await;
+        let replicas = reconcile_replicas(config, node, &LocalHost { inner: self, config }).await;
+        self.registry.each(|member| {
             if let Some(raft) = member.raft() {
                 raft.set_priorities(priorities(config, member.id));
             }
@@ -173,7 +174,7 @@ impl NodeState {
     }
 
     /// Starts or removes this node's replica of the metadata group.
-    async fn follow_metadata(
+    async fn reconcile_metadata_group(
         self: &Arc<Self>,
         config: &Arc<ClusterConfig>,
         node: u32,
@@ -210,9 +211,10 @@ impl NodeState {
         let Some(cluster) = &self.cluster else { return Ok(()) };
         let replicas = self.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
-        let start = start_of(config, METADATA_PARTITION, member);
-        let beginning = InitialMembership::of(config, METADATA_PARTITION, member.node, start);
-        let InitialMembership { members, joins } = replicas.restrict(METADATA_PARTITION, beginning);
+        let start = replica_start(config, METADATA_PARTITION, member);
+        let membership = InitialMembership::of(config, METADATA_PARTITION, member.node, start);
+        let InitialMembership { members, joins } =
+            replicas.restrict(METADATA_PARTITION, membership);
         let settings = MetadataSettings {
             node_id: member.node,
             stream: replicas.parts.data.stream(METADATA_PARTITION),
@@ -232,7 +234,8 @@ impl NodeState {
             task::spawn(addresses::run(group.clone(), Arc::downgrade(cluster))).abort_handle(),
             task::spawn(coordinator.clone().run()).abort_handle(),
             task::spawn(attach(group.clone(), Arc::downgrade(cluster))).abort_handle(),
-            task::spawn(tell_leading(group.clone(), Arc::downgrade(&self.members))).abort_handle(),
+            task::spawn(broadcast_leadership(group.clone(), Arc::downgrade(&self.registry)))
+                .abort_handle(),
         ];
         *self.control.running.lock() = Some(Running { group, coordinator, tasks, body });
         Ok(())
@@ -252,10 +255,10 @@ impl NodeState {
     }
 
     /// Handles a request of another node.
-    async fn answer(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, RpcError> {
+    async fn serve(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, RpcError> {
         match request {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
-            NodeRequest::Backups(call) => encode(&self.answer_backups(call).await),
+            NodeRequest::Backups(call) => encode(&self.serve_backups(call).await),
             NodeRequest::BackupFailures { id, url } => {
                 encode(&self.part_failures_here(id, url.as_deref()))
             }
@@ -310,7 +313,7 @@ impl NodeState {
     fn raft(&self, partition: PartitionId) -> Option<Arc<RaftReplication>> {
         match partition {
             METADATA_PARTITION => self.control.group()?.replica().borrow().clone(),
-            _ => self.members.get(partition)?.raft(),
+            _ => self.registry.get(partition)?.raft(),
         }
     }
 
@@ -323,7 +326,7 @@ impl NodeState {
 
     fn group_status(&self, partition: PartitionId) -> Result<GroupStatus, RpcError> {
         let status = self.leading_raft(partition)?.look();
-        let leader = self.shape.node_id;
+        let leader = self.layout.node_id;
         let leader = leader
             .ok_or_else(|| RpcError::refused("a gateway is not the leader of any partition"))?;
         let heard = |node: &u32| self.cluster.as_ref().is_some_and(|it| it.is_linked(*node));
@@ -343,7 +346,7 @@ impl NodeState {
         partition: PartitionId,
         change: Reconfiguration,
     ) -> Result<(), RpcError> {
-        self.check_newest(as_of, partition)?;
+        self.check_fencing_token(as_of, partition)?;
         let raft = self.leading_raft(partition)?;
         let done = match change {
             Reconfiguration::AddLearner(node) => raft.add_learner(u64::from(node)).await,
@@ -359,7 +362,7 @@ impl NodeState {
     }
 
     /// Fences a reconfiguration that is based on an older configuration than this node has seen.
-    fn check_newest(&self, as_of: u64, partition: PartitionId) -> Result<(), RpcError> {
+    fn check_fencing_token(&self, as_of: u64, partition: PartitionId) -> Result<(), RpcError> {
         let known = self.cluster.as_ref().and_then(|cluster| cluster.config());
         let known = known.map_or(0, |config| config.version);
         let mut seen = self.control.seen.lock();
@@ -375,7 +378,7 @@ impl NodeState {
 
     /// Routes a management request to the coordinator.
     pub(super) async fn manage(self: &Arc<Self>, request: ManageRequest) -> ManageResult {
-        let Some(cluster) = &self.cluster else { return self.manage_alone(request) };
+        let Some(cluster) = &self.cluster else { return self.manage_standalone(request) };
         let mut leaders = cluster.view.leaders();
         let found = async {
             loop {
@@ -388,10 +391,10 @@ impl NodeState {
                 }
             }
         };
-        let Ok(leader) = tokio::time::timeout(COORDINATOR_PATIENCE, found).await else {
+        let Ok(leader) = tokio::time::timeout(COORDINATOR_WAIT, found).await else {
             return self.without_coordinator(&request);
         };
-        if self.shape.node_id == Some(leader) {
+        if self.layout.node_id == Some(leader) {
             return self.coordinate(request).await;
         }
         let document = encode(&NodeRequest::Manage(request))?;
@@ -425,10 +428,10 @@ async fn attach(group: MetadataGroup, cluster: Weak<Cluster>) {
 }
 
 /// Triggers a status broadcast when this node becomes or stops being the coordinator.
-async fn tell_leading(group: MetadataGroup, members: Weak<ReplicaRegistry>) {
+async fn broadcast_leadership(group: MetadataGroup, registry: Weak<ReplicaRegistry>) {
     let mut leading = group.leading();
     while leading.changed().await.is_ok() {
-        let Some(members) = members.upgrade() else { return };
-        members.notify_changed();
+        let Some(registry) = registry.upgrade() else { return };
+        registry.notify_changed();
     }
 }

@@ -14,9 +14,9 @@ use serde_json::{Value, json};
 use skep_broker_api::{
     CLUSTER_FOLDER, ClusterConfig, METADATA_PARTITION, ManageRequest, TopologyChange,
 };
-use skep_cluster::{Cluster, Spread, Zones, plan};
+use skep_cluster::{Cluster, ZoneSpread, Zones, plan};
 use skep_env::{Disk, read_file, replace_file};
-use skep_partition::metrics::figure;
+use skep_partition::metrics::metric_value;
 
 use crate::limits::ZONE_BOOTSTRAP_POLL;
 use crate::node::NodeState;
@@ -46,7 +46,7 @@ struct Watcher {
 /// whose empty log marks a new cluster.
 pub(super) fn start(inner: &Arc<NodeState>, cluster: &Cluster) {
     let replicas = inner.replicas.lock();
-    let (Some(replicas), Some(node)) = (replicas.as_ref(), inner.shape.node_id) else { return };
+    let (Some(replicas), Some(node)) = (replicas.as_ref(), inner.layout.node_id) else { return };
     let data = &replicas.parts.data;
     let (disk, folder) = (data.disk.clone(), data.folder.join(CLUSTER_FOLDER));
     let stored = read_file(&*disk, &folder.join(FILE_NAME)).and_then(|bytes| match bytes {
@@ -83,7 +83,7 @@ impl Watcher {
                 let Some(inner) = inner.upgrade() else { return };
                 self.bootstrap(&inner, &cluster, &config, &zones).await;
                 if zones.are_used() || self.stored != StoredZones::default() {
-                    self.report(inner.shape.node_id, &config, &zones);
+                    self.report(inner.layout.node_id, &config, &zones);
                     self.store(&zones);
                 }
             }
@@ -116,13 +116,13 @@ impl Watcher {
         let nodes: Vec<u32> = config.brokers.keys().copied().collect();
         let is_up = |node: &u32| {
             zones.0.contains_key(node)
-                && (Some(*node) == inner.shape.node_id || cluster.is_linked(*node))
+                && (Some(*node) == inner.layout.node_id || cluster.is_linked(*node))
         };
         if !self.is_bootstrapping || !nodes.iter().all(is_up) {
             return;
         }
         let wanted = TopologyChange::SAME_SHAPE;
-        self.is_bootstrapping = Spread::new(zones, &nodes, 1).is_constraining()
+        self.is_bootstrapping = ZoneSpread::new(zones, &nodes, 1).is_constraining()
             && plan(config, &wanted, zones).is_ok_and(|plan| !plan.operations.is_empty());
         // Only on the coordinator: a forwarded request could reach a release that ignores zones.
         let request = ManageRequest::Change { wanted, dry_run: false, force: false };
@@ -139,7 +139,7 @@ impl Watcher {
 
     fn report(&mut self, node: Option<u32>, config: &ClusterConfig, zones: &Zones) {
         let critical: BTreeSet<_> = zones.critical(config).into_values().flatten().collect();
-        metrics::gauge!("skep_zone_critical_partitions").set(figure(critical.len() as u64));
+        metrics::gauge!("skep_zone_critical_partitions").set(metric_value(critical.len() as u64));
         // Only members of the metadata group know whether the replicas are about to be spread.
         let may_coordinate = node.is_some_and(|it| config.member(METADATA_PARTITION, it).is_some());
         if !may_coordinate || self.is_bootstrapping || config.pending.is_some() {

@@ -9,7 +9,7 @@ use skep_feed::{DeadLetterAction, DeadLetterRequest};
 use skep_protocol::PartitionId;
 
 use crate::node::NodeState;
-use crate::node::exporting::{ANSWER_TIMEOUT, unknown_exporter};
+use crate::node::exporting::{RESPONSE_TIMEOUT, unknown_exporter};
 use crate::rpc::{NodeRequest, decode, encode};
 
 /// The response of one partition's leader.
@@ -48,7 +48,7 @@ impl NodeState {
             let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
             let responses = others.map(async |node| {
                 let request = encode(&NodeRequest::DeadLetters(request.clone())).ok()?;
-                let response = cluster.manage(node, request, ANSWER_TIMEOUT).await.ok()?;
+                let response = cluster.manage(node, request, RESPONSE_TIMEOUT).await.ok()?;
                 decode::<Vec<Served>>(&response).ok()
             });
             served

@@ -10,8 +10,8 @@ use skep_broker_api::{
 };
 use skep_cluster::planned_view;
 use skep_cluster::{
-    Claim, ClaimStatus, Cluster, FolderId, Incarnation, Plan, PossibleLoss, StoredIncarnation,
-    forced_config,
+    ChangePlan, Claim, ClaimStatus, Cluster, FolderId, Incarnation, PossibleLoss,
+    StoredIncarnation, forced_config,
 };
 use skep_protocol::{Feature, FeatureLevel};
 use skep_raft::LogTail;
@@ -37,7 +37,7 @@ impl NodeState {
         // Without a quorum, an ordinary change would not say what is wrong with the request.
         let is_led = is_led(cluster, &config);
         let stays = if is_led { stays.unwrap_or_default() } else { stays? };
-        let here = |id: u32| self.shape.node_id == Some(id);
+        let here = |id: u32| self.layout.node_id == Some(id);
         let Some(&first) = stays.iter().find(|id| here(**id) || supports_force(cluster, **id))
         else {
             let is_gone = !is_led && stays.iter().all(|id| !cluster.is_linked(*id));
@@ -133,7 +133,7 @@ impl NodeState {
         for &id in stays {
             let (claim, levels) = match cluster.link(NodeName::Broker(id)) {
                 Some(link) => (link.peer.claim(), link.peer.levels),
-                None if self.shape.node_id == Some(id) => {
+                None if self.layout.node_id == Some(id) => {
                     (before.claim.clone(), self.features.levels())
                 }
                 None => return Err(changed()),
@@ -152,7 +152,7 @@ impl NodeState {
         self.features.decide(FeatureLevel::V3).map_err(failed)?;
         let (now_ms, random) = (self.clock.clock().now_ms(), &*cluster.parts.random);
         let own = before.claim.incarnation().ok_or_else(changed)?;
-        if self.shape.node_id.is_some_and(|node| before.awaits_plan(node)) {
+        if self.layout.node_id.is_some_and(|node| before.awaits_plan(node)) {
             possible_losses.extend(&own.possible_losses);
         }
         let forced = own.forced(folders, config.version, now_ms, random);
@@ -168,7 +168,7 @@ impl NodeState {
         cluster: &Cluster,
         config: &ClusterConfig,
     ) -> (Reports, BTreeMap<u32, String>) {
-        let here = |id: u32| self.shape.node_id == Some(id);
+        let here = |id: u32| self.layout.node_id == Some(id);
         let report = async |id: u32| {
             if here(id) {
                 return self.running_logs();
@@ -203,7 +203,7 @@ impl NodeState {
             return Ok(logs);
         }
         let mut logs = BrokerLogs::new();
-        for member in self.members.all() {
+        for member in self.registry.all() {
             let stream = self.replicas.lock().as_ref().map(|it| it.parts.data.stream(member.id));
             let Some((stream, (_, store))) = stream.zip(member.parts()) else {
                 // A dead replica is reported as empty.
@@ -290,7 +290,7 @@ fn check_shape(
 
 /// The response of an ordinary change, and what may be lost.
 fn response(config: &ClusterConfig, next: &ClusterConfig, reports: &Reports) -> Value {
-    let plan = Plan { operations: Vec::new(), expected: next.clone() };
+    let plan = ChangePlan { operations: Vec::new(), expected: next.clone() };
     let mut response = planned_view(config, &plan, config.next_change_id());
     let reconfigure = next.partitions.iter().map(|(id, members)| {
         let brokers: Vec<u32> = members.iter().map(|member| member.node).collect();

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, NodeName, RpcError};
 use skep_cluster::{Cluster, HostError, Incarnation, StoredIncarnation, TakeoverPlan};
 use skep_data_folder::DataFolder;
-use skep_partition::Control;
+use skep_partition::ControlMessage;
 use skep_raft::flush;
 
 use crate::limits::FORCE_REPORT_TIMEOUT;
@@ -34,22 +34,22 @@ impl NodeState {
             stored.claim.incarnation().ok_or_else(|| failed("it has no incarnation"))?;
         cluster.remove_replica(METADATA_PARTITION);
         self.control.stop().await;
-        let running = self.members.all();
-        for member in &running {
-            member.inbox.control(Control::Stop);
+        let running = self.registry.all();
+        for replica in &running {
+            replica.inbox.control(ControlMessage::Stop);
         }
-        for member in &running {
-            self.stop_replica(member, Control::Stop).await;
+        for replica in &running {
+            self.stop_replica(replica, ControlMessage::Stop).await;
         }
         let config = cluster.config().filter(|it| it.version >= incarnation.config_version);
         let config = config.ok_or_else(|| failed("waiting for the forced configuration"))?;
-        for member in running {
+        for replica in running {
             // Only partitions that were being added are dropped, and no command has reached them.
-            if config.member(member.id, node).is_none() {
-                self.with_data(|data| data.forget(member.id))?;
+            if config.member(replica.id, node).is_none() {
+                self.with_data(|data| data.forget(replica.id))?;
             }
-            self.findings.clear(member.id);
-            self.members.remove(member.id);
+            self.divergences.clear(replica.id);
+            self.registry.remove(replica.id);
         }
         let logs = match self.stopped_logs() {
             Some(logs) => logs,
@@ -136,7 +136,7 @@ impl NodeState {
 
     /// This broker's logs, while its replicas are stopped for the current incarnation.
     pub(super) fn stopped_logs(&self) -> Option<BrokerLogs> {
-        let (stored, node) = (self.local.stored(), self.shape.node_id?);
+        let (stored, node) = (self.local.stored(), self.layout.node_id?);
         let stopped = self.control.stopped_logs.lock();
         let (id, logs) = stopped.as_ref()?;
         (stored.claim.id() == Some(*id) && stored.awaits_plan(node)).then(|| logs.clone())

@@ -16,7 +16,7 @@ use skep_protocol::{
 };
 
 use crate::processor::tests::group::Look;
-use crate::state::{Processed, Processing, StateChanges, Store};
+use crate::state::{Processed, StateChanges, StateMachine, Store};
 
 /// State: how often each message name was published. Every third publication tells partition 2.
 pub(super) struct Counter {
@@ -137,7 +137,7 @@ impl StateChanges for Changes {
     }
 }
 
-impl Processing for Counter {
+impl StateMachine for Counter {
     fn process(
         &mut self,
         command: Command,

@@ -18,7 +18,9 @@ use tokio::task::{JoinHandle, LocalSet};
 use tokio::time::Instant;
 
 use crate::feed::Feeds;
-use crate::handle::{CheckpointError, Control, Inbox, Limiter, Request, SharedStatus};
+use crate::handle::{
+    CheckpointError, ClientRequest, ControlMessage, Inbox, RequestLimiter, SharedStatus,
+};
 use crate::jobs::{CommandResult, JobHub};
 use crate::processor::checkpoint::{CheckpointJob, CheckpointSettings};
 use crate::processor::event_loop::{Partition, PartitionParts};
@@ -58,7 +60,7 @@ pub(super) struct Node {
     pub(super) store: Store,
     stream: StreamHandle,
     inbox: Arc<Inbox>,
-    limiter: Arc<Limiter>,
+    limiter: Arc<RequestLimiter>,
     sent: Arc<Sent>,
     /// The engine's counts and position, as of the last look.
     state: Arc<Mutex<Look>>,
@@ -316,7 +318,7 @@ impl Node {
             return receiver;
         }
         let command = Command::new(NO_KEY, payload);
-        let request = Box::new(Request { command, reply, bytes: 1, accepted_us: 0 });
+        let request = Box::new(ClientRequest { command, reply, bytes: 1, accepted_us: 0 });
         if let Err(request) = self.inbox.request(request) {
             let _ = request.reply.send(Err(BrokerError::unavailable("ended")));
         }
@@ -334,7 +336,7 @@ impl Node {
     /// The engine as it is when nothing is under way.
     pub(super) async fn state(&self) -> Look {
         let (reply, quiet) = oneshot::channel();
-        self.inbox.control(Control::Quiesce(reply));
+        self.inbox.control(ControlMessage::Quiesce(reply));
         quiet.await.unwrap();
         self.state.lock().clone()
     }
@@ -404,7 +406,7 @@ async fn start_node(start: Start) -> Node {
     });
     let replica = Arc::new(replica.await.unwrap());
     let (limiter, status) =
-        (Arc::new(Limiter::new()), Arc::new(SharedStatus::new(1, Arc::default())));
+        (Arc::new(RequestLimiter::new()), Arc::new(SharedStatus::new(1, Arc::default())));
     let (sent, state) = (Arc::new(Sent::default()), Arc::new(Mutex::default()));
     let (of_engine, of_checks, of_writer, shared) =
         (store.clone(), store.clone(), store.clone(), Arc::clone(&state));
@@ -421,12 +423,12 @@ async fn start_node(start: Start) -> Node {
         checkpoints: CheckpointSettings {
             log_bytes: start.checkpoint_log_bytes,
             interval_us: u64::MAX,
-            replaced: Box::new(move || of_checks.replaced()),
+            generation: Box::new(move || of_checks.generation()),
             write: Box::new(move |job: CheckpointJob| {
                 let result = of_writer.write(&job.checkpoint).map_err(CheckpointError::from);
-                job.inbox.control(Control::CheckpointDone(result));
+                job.inbox.control(ControlMessage::CheckpointDone(result));
             }),
-            forget: Box::new(drop),
+            release: Box::new(drop),
         },
         checkpoint: stored.map(|meta| meta.entry),
         backup: None,
@@ -437,7 +439,7 @@ async fn start_node(start: Start) -> Node {
         keys: crate::processor::keys::KeyPolicy::default(),
         first_command: None,
         on_protected_state: Box::new(|| {}),
-        room: Box::new(|_| DiskBudget::default()),
+        disk_budget: Box::new(|_| DiskBudget::default()),
     };
     let partition = Partition::new(parts).unwrap();
     let watched = replica.clone();

@@ -17,7 +17,9 @@ use skep_storage::{MemoryStore, WriteBatch};
 use tokio::sync::oneshot;
 
 use crate::feed::Feeds;
-use crate::handle::{CheckpointError, Control, Inbox, Limiter, Request, SharedStatus};
+use crate::handle::{
+    CheckpointError, ClientRequest, ControlMessage, Inbox, RequestLimiter, SharedStatus,
+};
 use crate::jobs::{CommandResult, JobHub};
 use crate::limits::{ROUND_BYTES_MAX, ROUND_VALUE_BYTES_MAX};
 use crate::processor::checkpoint::{CheckpointJob, CheckpointSettings};
@@ -40,7 +42,7 @@ impl Transport for Sent {
 /// A partition that a test drives: it runs whenever the test yields.
 struct Bench {
     inbox: Arc<Inbox>,
-    limiter: Arc<Limiter>,
+    limiter: Arc<RequestLimiter>,
     status: Arc<SharedStatus>,
     replication: Arc<MemoryReplication>,
     sent: Arc<Sent>,
@@ -65,7 +67,7 @@ impl Bench {
         let disk = Arc::new(MemoryDisk::new());
         let store = Store::new(Arc::new(MemoryStore::new()), disk, PathBuf::from("/snapshots"));
         let (limiter, status, sent) = (
-            Arc::new(Limiter::new()),
+            Arc::new(RequestLimiter::new()),
             Arc::new(SharedStatus::new(1, Arc::default())),
             Arc::new(Sent::default()),
         );
@@ -85,15 +87,15 @@ impl Bench {
             checkpoints: CheckpointSettings {
                 log_bytes: checkpoint_log_bytes,
                 interval_us: u64::MAX,
-                replaced: Box::new(|| 0),
+                generation: Box::new(|| 0),
                 write: Box::new(move |job: CheckpointJob| {
                     let result = match failing.load(Ordering::Relaxed) {
                         true => Err(CheckpointError::WriterEnded),
                         false => of_writer.write(&job.checkpoint).map_err(CheckpointError::from),
                     };
-                    job.inbox.control(Control::CheckpointDone(result));
+                    job.inbox.control(ControlMessage::CheckpointDone(result));
                 }),
-                forget: Box::new(drop),
+                release: Box::new(drop),
             },
             checkpoint: None,
             backup: None,
@@ -104,7 +106,7 @@ impl Bench {
             keys: crate::processor::keys::KeyPolicy::default(),
             first_command: None,
             on_protected_state: Box::new(|| {}),
-            room: Box::new(|_| DiskBudget::default()),
+            disk_budget: Box::new(|_| DiskBudget::default()),
         };
         let running = tokio::task::spawn_local(Partition::new(parts).unwrap().run());
         Self { inbox, limiter, status, replication, sent, store, fails, running }
@@ -119,7 +121,7 @@ impl Bench {
         self.limiter.accept(&payload, 1).unwrap();
         let (reply, receiver) = oneshot::channel();
         let command = Command::new(NO_KEY, payload);
-        let request = Request { command, reply, bytes: 1, accepted_us: 0 };
+        let request = ClientRequest { command, reply, bytes: 1, accepted_us: 0 };
         assert!(self.inbox.request(Box::new(request)).is_ok());
         receiver
     }
@@ -132,7 +134,7 @@ impl Bench {
     }
 
     async fn stop(self) -> Store {
-        self.inbox.control(Control::Stop);
+        self.inbox.control(ControlMessage::Stop);
         while !self.running.is_finished() {
             self.replication.commit(usize::MAX);
             tokio::task::yield_now().await;

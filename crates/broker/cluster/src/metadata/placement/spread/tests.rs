@@ -30,7 +30,7 @@ impl Case {
     }
 
     fn place(&self, current: &Placement) -> Placement {
-        Spread::new(&self.zones, &self.nodes, self.replicas).place(current, self.partitions)
+        ZoneSpread::new(&self.zones, &self.nodes, self.replicas).place(current, self.partitions)
     }
 
     fn first(&self) -> Placement {
@@ -88,7 +88,7 @@ fn no_placement_survives_more_or_is_balanced_better() {
         let subsets = case.subsets();
         let can_survive = subsets.iter().any(|members| case.survives(members));
         assert!(placement.values().all(|it| case.survives(it) == can_survive), "{case:?}");
-        let spread = Spread::new(&case.zones, &case.nodes, case.replicas);
+        let spread = ZoneSpread::new(&case.zones, &case.nodes, case.replicas);
         assert_eq!(spread.survives_a_zone(), can_survive, "{case:?}");
 
         let with = |loads: &Vec<usize>, members: &Vec<u32>| {
