@@ -6,81 +6,81 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_protocol::PartitionId;
 
-/// What one exporter shall do, on all brokers.
+/// The desired state of one exporter, on all brokers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredExporterState {
-    /// It exports nothing, and no log is kept for it.
+    /// It exports nothing, and no log is retained for it.
     pub disabled: bool,
-    /// It stands still, and the log is kept.
+    /// It is paused, and the log is retained.
     pub paused: bool,
-    /// It stands still until this time, epoch milliseconds.
+    /// It is paused until this time, in epoch milliseconds.
     pub paused_until_ms: Option<i64>,
-    /// Records up to these positions are left out.
+    /// Records up to these positions are skipped.
     pub skip_to: BTreeMap<PartitionId, u64>,
-    /// How often it was told to export again what the log holds.
+    /// The number of resets, each of which exports the retained log again.
     pub resets: u64,
 }
 
-/// Something else that an exporter shall do.
+/// A change of an exporter's desired state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum ExporterChange {
-    /// Export, from what comes next.
+    /// Export, starting with the next record.
     Enable,
     /// Export nothing.
     Disable,
-    /// Stand still.
+    /// Pause.
     Pause {
-        /// Until then, epoch milliseconds; without it until it is resumed.
+        /// The end of the pause, in epoch milliseconds; `None` pauses until it is resumed.
         until_ms: Option<i64>,
     },
-    /// Go on after a pause.
+    /// Resume after a pause.
     Resume,
-    /// Leave out records up to these positions; without any, those that cannot be sent now.
+    /// Skip the records up to these positions; without any, skip those that are failing now.
     Skip {
         /// The positions.
         to: BTreeMap<PartitionId, u64>,
     },
-    /// Export again what the log still holds.
+    /// Export the retained log again.
     Reset,
 }
 
 impl DesiredExporterState {
-    /// The wish after a change.
+    /// The desired state after a change.
     #[must_use]
     pub fn after(&self, change: &ExporterChange) -> Self {
-        let mut wish = self.clone();
+        let mut desired = self.clone();
         match change {
-            ExporterChange::Enable => wish.disabled = false,
-            ExporterChange::Disable => wish.disabled = true,
+            ExporterChange::Enable => desired.disabled = false,
+            ExporterChange::Disable => desired.disabled = true,
             ExporterChange::Pause { until_ms } => {
-                (wish.paused, wish.paused_until_ms) = (until_ms.is_none(), *until_ms);
+                (desired.paused, desired.paused_until_ms) = (until_ms.is_none(), *until_ms);
             }
-            ExporterChange::Resume => (wish.paused, wish.paused_until_ms) = (false, None),
+            ExporterChange::Resume => (desired.paused, desired.paused_until_ms) = (false, None),
             ExporterChange::Skip { to } => {
                 for (partition, position) in to {
-                    let known = wish.skip_to.entry(*partition).or_default();
+                    let known = desired.skip_to.entry(*partition).or_default();
                     *known = (*known).max(*position);
                 }
             }
-            ExporterChange::Reset => wish.resets += 1,
+            ExporterChange::Reset => desired.resets += 1,
         }
-        wish
+        desired
     }
 }
 
-/// What all exporters shall do.
+/// The desired state of all exporters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exporting {
-    /// What holds for all of them.
+    /// The state that applies to all of them.
     pub state: ExportingState,
-    /// What holds for one, by its name.
+    /// The state of single exporters, by name.
     pub exporters: BTreeMap<String, DesiredExporterState>,
 }
 
-/// What exporters do, cluster wide.
+/// The cluster-wide exporting state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum ExportingState {
@@ -89,12 +89,12 @@ pub enum ExportingState {
     Exporting,
     /// They export, but positions are not acknowledged: the log keeps what they export.
     SoftPaused,
-    /// They stand still.
+    /// They are paused.
     Paused,
 }
 
 impl ExportingState {
-    /// The name in answers.
+    /// Its name in responses.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -105,13 +105,13 @@ impl ExportingState {
     }
 }
 
-/// What operators want of an exporter, for them.
-pub fn exporter_state_json(wish: Option<&DesiredExporterState>) -> Value {
-    let wish = wish.cloned().unwrap_or_default();
+/// An exporter's desired state, as the management API shows it.
+pub fn exporter_state_json(desired: Option<&DesiredExporterState>) -> Value {
+    let desired = desired.cloned().unwrap_or_default();
     json!({
-        "status": if wish.disabled { "DISABLED" } else { "ENABLED" },
-        "paused": wish.paused,
-        "pausedUntil": wish.paused_until_ms,
+        "status": if desired.disabled { "DISABLED" } else { "ENABLED" },
+        "paused": desired.paused,
+        "pausedUntil": desired.paused_until_ms,
     })
 }
 
@@ -121,15 +121,17 @@ mod tests {
 
     #[test]
     fn wishes_add_up() {
-        let wish = |changes: &[ExporterChange]| {
-            changes.iter().fold(DesiredExporterState::default(), |wish, change| wish.after(change))
+        let desired = |changes: &[ExporterChange]| {
+            changes
+                .iter()
+                .fold(DesiredExporterState::default(), |desired, change| desired.after(change))
         };
         let skip = |position| ExporterChange::Skip { to: [(1, position)].into() };
-        assert_eq!(wish(&[skip(7), skip(5)]).skip_to, [(1, 7)].into());
+        assert_eq!(desired(&[skip(7), skip(5)]).skip_to, [(1, 7)].into());
         let pause = ExporterChange::Pause { until_ms: Some(9) };
-        assert_eq!(wish(std::slice::from_ref(&pause)).paused_until_ms, Some(9));
-        assert_eq!(wish(&[pause, ExporterChange::Resume]), DesiredExporterState::default());
-        let disabled = wish(&[ExporterChange::Disable, ExporterChange::Reset]);
+        assert_eq!(desired(std::slice::from_ref(&pause)).paused_until_ms, Some(9));
+        assert_eq!(desired(&[pause, ExporterChange::Resume]), DesiredExporterState::default());
+        let disabled = desired(&[ExporterChange::Disable, ExporterChange::Reset]);
         assert!(disabled.disabled && disabled.resets == 1);
         assert!(!disabled.after(&ExporterChange::Enable).disabled);
     }

@@ -12,18 +12,18 @@ use crate::limits::CLOCK_SAMPLE_AGE_MAX_US;
 
 /// One request for a broker's time.
 #[derive(Clone, Copy, Debug)]
-pub struct Exchange {
+pub struct ClockExchange {
     /// This node's wall clock before the request.
     pub sent_ms: i64,
-    /// The same after the response.
+    /// This node's wall clock after the response.
     pub received_ms: i64,
     /// The broker's wall clock in between.
     pub peer_ms: i64,
-    /// By the monotonic clock.
+    /// The round-trip time, by the monotonic clock.
     pub round_trip_us: u64,
 }
 
-impl Exchange {
+impl ClockExchange {
     /// The estimate of the broker's offset.
     pub fn offset(&self, node_id: u32) -> ClockOffset {
         // The two spans differ if this node's clock jumped meanwhile.
@@ -43,7 +43,8 @@ impl Exchange {
 pub struct ClockFilter(BTreeMap<u32, (ClockOffset, u64)>);
 
 impl ClockFilter {
-    /// Keeps a more precise sample while the new one is consistent with it, so that one slow response ends no alarm.
+    /// Adds a sample. A recent, more precise one is kept if the two are consistent, so that one slow response does not
+    /// clear an alarm.
     pub fn add(&mut self, sample: ClockOffset, now_us: u64) {
         let is_better = |(kept, taken_us): &(ClockOffset, u64)| {
             kept.uncertainty_ms <= sample.uncertainty_ms
@@ -89,7 +90,7 @@ mod tests {
     /// A sample of a broker with this true offset, whose request and response take these times.
     fn sample(node: u32, offset_ms: i64, request_ms: i64, response_ms: i64) -> ClockOffset {
         let (sent_ms, round_trip_ms) = (1_800_000_000_000, request_ms + response_ms);
-        let exchange = Exchange {
+        let exchange = ClockExchange {
             sent_ms,
             received_ms: sent_ms + round_trip_ms,
             peer_ms: sent_ms + request_ms + offset_ms,
@@ -117,7 +118,8 @@ mod tests {
     #[test]
     fn a_local_jump_during_an_exchange_proves_nothing() {
         for received_ms in [DAY_MS, -DAY_MS, i64::MAX, i64::MIN] {
-            let exchange = Exchange { sent_ms: 0, received_ms, peer_ms: 0, round_trip_us: 100 };
+            let exchange =
+                ClockExchange { sent_ms: 0, received_ms, peer_ms: 0, round_trip_us: 100 };
             assert!(!exchange.offset(1).is_skewed(), "{received_ms}");
         }
     }

@@ -1,8 +1,7 @@
 //! Replica slots: a removed replica leaves no data that a later one of the same partition could take for its own.
 //!
-//! Log streams cannot begin anew, so each life of a replica has a slot of its own: the number of its
-//! stream in the journal, which also names its folder. The slot of the first life is the number of
-//! the partition.
+//! A journal stream cannot be reset, so each generation of a replica has its own *slot*: the id of its stream, which
+//! also names its folder. The slot of the first generation is the partition id.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,50 +12,52 @@ use parking_lot::Mutex;
 use skep_env::{Disk, read_file, replace_file};
 use skep_protocol::PartitionId;
 
-/// Name of the file that says which life of each replica is the current one.
+/// The file with the current generation of each replica.
 const SLOTS_NAME: &str = "replicas.json";
 
-/// Lives are counted above the number of the partition, which is below 2^13.
-const LIFE_SHIFT: u32 = 16;
+/// The generation is in the bits above the partition id, which is below 2^13.
+const GENERATION_SHIFT: u32 = 16;
 
 /// The slots of a node's replicas.
 pub(crate) struct Slots {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
-    lives: Mutex<BTreeMap<PartitionId, u32>>,
+    generations: Mutex<BTreeMap<PartitionId, u32>>,
 }
 
 impl Slots {
-    /// Reads what the data folder says.
+    /// Loads the generations from the data folder.
     pub(crate) fn open(disk: Arc<dyn Disk>, folder: PathBuf) -> io::Result<Self> {
-        let lives = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
+        let generations = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
             Some(bytes) => serde_json::from_slice(&bytes)?,
             None => BTreeMap::new(),
         };
-        Ok(Self { disk, folder, lives: Mutex::new(lives) })
+        Ok(Self { disk, folder, generations: Mutex::new(generations) })
     }
 
     /// The slot of a replica.
     pub(crate) fn slot(&self, partition: PartitionId) -> u32 {
-        let life = self.lives.lock().get(&partition).copied().unwrap_or(0);
-        partition | life << LIFE_SHIFT
+        let generation = self.generations.lock().get(&partition).copied().unwrap_or(0);
+        partition | generation << GENERATION_SHIFT
     }
 
-    /// The folder of a slot's state and snapshots, inside the data folder, when it is not the usual
-    /// one of the partition.
+    /// The folder of a slot's state and snapshots; `None` for a first generation, which uses the partition's default
+    /// folder.
     pub(crate) fn folder(&self, slot: u32) -> Option<PathBuf> {
-        let (partition, life) = (slot & ((1 << LIFE_SHIFT) - 1), slot >> LIFE_SHIFT);
-        (life > 0).then(|| self.folder.join(format!("partition-{partition}-life-{life}")))
+        let (partition, generation) =
+            (slot & ((1 << GENERATION_SHIFT) - 1), slot >> GENERATION_SHIFT);
+        (generation > 0)
+            .then(|| self.folder.join(format!("partition-{partition}-life-{generation}")))
     }
 
-    /// A replica has ended for good: the next one of this partition begins with nothing.
-    pub(crate) fn end_life(&self, partition: PartitionId) -> io::Result<()> {
-        let mut lives = self.lives.lock();
-        let mut next = lives.clone();
+    /// Durably starts the next generation of a replica, which has no data.
+    pub(crate) fn next_generation(&self, partition: PartitionId) -> io::Result<()> {
+        let mut generations = self.generations.lock();
+        let mut next = generations.clone();
         *next.entry(partition).or_default() += 1;
         let bytes = serde_json::to_vec(&next)?;
         replace_file(&*self.disk, &self.folder, SLOTS_NAME, &bytes)?;
-        *lives = next;
+        *generations = next;
         Ok(())
     }
 }
@@ -76,7 +77,7 @@ mod tests {
         let slots = open(&disk);
         assert_eq!(slots.slot(3), 3);
         assert_eq!(slots.folder(3), None);
-        slots.end_life(3).unwrap();
+        slots.next_generation(3).unwrap();
         let slots = open(&disk.crash(1));
         assert_eq!(slots.slot(3), 3 + (1 << 16));
         assert_eq!(slots.folder(slots.slot(3)), Some("/data/partition-3-life-1".into()));

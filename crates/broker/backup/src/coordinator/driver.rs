@@ -28,12 +28,12 @@ use crate::owner::{ClusterFacts, ClusterSource};
 use crate::status;
 use crate::status::{Requester, located, unfinished};
 
-/// Hands a command to the leader of a partition.
+/// Sends a command to the leader of a partition.
 pub type Submit = Box<
     dyn Fn(PartitionId, Command) -> BoxFuture<'static, Result<Response, BrokerError>> + Send + Sync,
 >;
 
-/// What a driver is made of.
+/// The settings and dependencies of a [`Driver`].
 pub struct DriverSettings {
     /// The backup store.
     pub store: Arc<dyn BackupStore>,
@@ -41,7 +41,7 @@ pub struct DriverSettings {
     pub clock: Arc<dyn Clock>,
     /// This broker's id.
     pub node_id: u32,
-    /// This life of the node.
+    /// The random id of this process.
     pub incarnation: u64,
     /// Sends a command to a partition's leader.
     pub submit: Submit,
@@ -51,7 +51,7 @@ pub struct DriverSettings {
     pub documents: Option<skep_documents::Documents>,
     /// The cluster's identity and size, once it has formed.
     pub cluster: ClusterSource,
-    /// The node archives its log.
+    /// Whether the node archives its log.
     pub is_archiving: bool,
     /// Reads the state of this node's replicas.
     pub local: ReadLocal,
@@ -60,7 +60,7 @@ pub struct DriverSettings {
 }
 
 impl DriverSettings {
-    /// The pause between two looks into the store, in milliseconds.
+    /// The interval at which the store is polled, in milliseconds.
     pub(crate) fn poll_ms(&self) -> u64 {
         match self.store.url() {
             Some(_) => limits::BACKUP_REMOTE_POLL_MS,
@@ -77,7 +77,7 @@ impl DriverSettings {
 /// Takes one backup at a time.
 pub struct Driver {
     settings: Arc<DriverSettings>,
-    asks: mpsc::Receiver<DriverRequest>,
+    requests: mpsc::Receiver<DriverRequest>,
     running: Option<RunningBackup>,
     failures: Failures,
     catalog: Catalog,
@@ -87,10 +87,10 @@ pub struct Driver {
 
 impl Driver {
     /// A driver that serves these requests.
-    pub fn new(settings: Arc<DriverSettings>, asks: mpsc::Receiver<DriverRequest>) -> Self {
+    pub fn new(settings: Arc<DriverSettings>, requests: mpsc::Receiver<DriverRequest>) -> Self {
         Self {
             settings,
-            asks,
+            requests,
             running: None,
             failures: Failures::default(),
             catalog: Catalog::default(),
@@ -98,14 +98,14 @@ impl Driver {
         }
     }
 
-    /// Works until the node stops: until the other end of `alive` is dropped.
+    /// Runs until the sender of `alive` is dropped, when the node stops.
     pub async fn run(mut self, mut alive: oneshot::Receiver<()>) {
         let poll_ms = self.settings.poll_ms();
-        let mut looks = tokio::time::interval(Duration::from_millis(poll_ms));
+        let mut polls = tokio::time::interval(Duration::from_millis(poll_ms));
         let mut refreshes = tokio::time::interval(limits::BACKUP_REFRESH_INTERVAL);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
-            let ask = match self.running.as_mut() {
+            let request = match self.running.as_mut() {
                 None => tokio::select! {
                     biased;
                     _ = &mut alive => return,
@@ -117,24 +117,24 @@ impl Driver {
                         }
                         continue;
                     }
-                    ask = self.asks.recv() => ask,
+                    request = self.requests.recv() => request,
                 },
                 Some(running) => tokio::select! {
                     biased;
                     _ = &mut alive => return,
-                    // Before questions: however many there are, they do not hold the backup up.
-                    _ = looks.tick() => {
+                    // Polling has priority, so that requests cannot starve the backup.
+                    _ = polls.tick() => {
                         self.advance().await;
                         // Otherwise a slow store would leave no time for requests.
-                        looks.reset();
+                        polls.reset();
                         continue;
                     }
-                    () = running.heard() => continue,
-                    ask = self.asks.recv() => ask,
+                    () = running.receive() => continue,
+                    request = self.requests.recv() => request,
                 },
             };
-            match ask {
-                Some(ask) => self.answer(ask).await,
+            match request {
+                Some(request) => self.handle(request).await,
                 None => return,
             }
         }
@@ -147,12 +147,12 @@ impl Driver {
     async fn advance(&mut self) {
         let Some(mut running) = self.running.take() else { return };
         match running.advance(&self.settings) {
-            Progress::Going => self.running = Some(running),
+            Progress::Running => self.running = Some(running),
             Progress::Completed(manifest) => self.complete(*manifest),
             Progress::Failed(reason) => self.fail_started(running.failed(reason)),
             Progress::NeedsFull(reason) => {
                 tracing::info!(backup = running.id(), %reason, "taking a full backup instead of an incremental one");
-                // The failure is recorded.
+                // It records its own failure.
                 drop(self.restart_as_full(running).await);
             }
         }
@@ -166,7 +166,7 @@ impl Driver {
             "the backup is complete"
         );
         if manifest.is_base
-            && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.asker())
+            && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.requester())
         {
             tracing::warn!(%error, "cannot delete the archived log before the oldest backup");
         }
@@ -195,11 +195,11 @@ impl Driver {
 
     /// Updates the catalog and the metrics from the store.
     fn refresh(&mut self) -> Result<(), BackupError> {
-        let (asker, store) = (self.asker(), &*self.settings.store);
-        let mut refreshed = self.catalog.refresh(store, &asker);
+        let (requester, store) = (self.requester(), &*self.settings.store);
+        let mut refreshed = self.catalog.refresh(store, &requester);
         if refreshed.is_ok() && self.failures.statuses().next().is_some() {
             self.failures.flush(store);
-            refreshed = self.catalog.refresh(store, &asker);
+            refreshed = self.catalog.refresh(store, &requester);
         }
         match (&refreshed, self.is_store_down) {
             (Err(error), false) => tracing::warn!(%error, "cannot list the backups"),
@@ -211,9 +211,9 @@ impl Driver {
         refreshed
     }
 
-    async fn answer(&mut self, ask: DriverRequest) {
-        // Whoever does not wait for the answer any more does not need it.
-        match ask {
+    async fn handle(&mut self, request: DriverRequest) {
+        // A failed send only means that the caller is gone.
+        match request {
             DriverRequest::Take(order, reply) => drop(reply.send(self.take(order).await)),
             DriverRequest::List(reply) => drop(reply.send(self.list())),
             DriverRequest::Ranges(reply) => {
@@ -236,7 +236,7 @@ impl Driver {
             cluster.ok_or_else(|| BackupError::Unavailable { reason: unknown.to_owned() })?;
         let refreshed = self.refresh();
         if !order.is_automatic {
-            // Before a partition is asked, which may take long.
+            // Reject a bad id early, before the slow requests to the partitions.
             self.rules(&cluster, 0).check(order.id)?;
         }
         self.settings.check_partitions(&cluster).await?;
@@ -279,7 +279,8 @@ impl Driver {
         }
     }
 
-    /// The rules with a last checkpoint that no request in the store names.
+    /// The rules with the last checkpoint raised to the highest that a stored request names, so that none is used
+    /// twice.
     fn after_claims(&self, rules: &IdRules) -> IdRules {
         let claimed = self.catalog.own().into_iter().filter(|it| it.created_at_ms.is_some());
         let last = claimed
@@ -367,7 +368,7 @@ impl Driver {
         cluster: ClusterFacts,
     ) -> Result<(), BackupError> {
         let created = async {
-            // The first partition decides between nodes that are asked at the same time.
+            // Partition 1 arbitrates between nodes that start a backup concurrently.
             let checkpoint = request.checkpoint_id.unwrap_or(id);
             let (is_new, last) = self.settings.create_checkpoint(1, checkpoint).await?;
             if !is_new {
@@ -376,7 +377,7 @@ impl Driver {
                     format!("checkpoint {last} was created at the same time; take another backup");
                 return Err(BackupError::Conflict { reason });
             }
-            // Again, behind the cut: what was true before it may not have been true at it.
+            // Check again after the cut, because scaling may have started in between.
             self.settings.check_partitions(&cluster).await
         };
         if let Err(error) = created.await {
@@ -404,7 +405,7 @@ impl Driver {
         self.start_full(id, request, cluster).await
     }
 
-    fn asker(&self) -> Requester {
+    fn requester(&self) -> Requester {
         Requester {
             owner: self.settings.cluster.facts().map(|it| it.owner),
             node_id: Some(self.settings.node_id),
@@ -415,14 +416,15 @@ impl Driver {
     }
 
     fn list(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
-        let mut statuses = status::list(&*self.settings.store, &self.asker()).map_err(|error| {
-            match (error, self.failures.statuses().next_back()) {
-                (BackupError::Store { reason }, Some(failed)) => BackupError::Store {
-                    reason: format!("{reason}. Backup {} is FAILED", failed.backup_id),
-                },
-                (error, _) => error,
-            }
-        })?;
+        let mut statuses =
+            status::list(&*self.settings.store, &self.requester()).map_err(|error| {
+                match (error, self.failures.statuses().next_back()) {
+                    (BackupError::Store { reason }, Some(failed)) => BackupError::Store {
+                        reason: format!("{reason}. Backup {} is FAILED", failed.backup_id),
+                    },
+                    (error, _) => error,
+                }
+            })?;
         self.failures.merge_into(&mut statuses);
         self.failures.flush(&*self.settings.store);
         statuses.iter().for_each(|status| self.catalog.note(status));
@@ -432,7 +434,7 @@ impl Driver {
 
     fn summaries(&mut self) -> Vec<Summary> {
         if self.running.is_none() {
-            // It is logged, and the last known state is the answer.
+            // A failure is logged, and the cached state is returned.
             drop(self.refresh());
         }
         let running =
@@ -455,7 +457,7 @@ impl Driver {
                 return Ok(failure.status.clone());
             }
         }
-        let stored = status::get(store, id, &self.asker())?;
+        let stored = status::get(store, id, &self.requester())?;
         Ok(match self.failures.get(id) {
             Some(failure) if !supersedes(&stored) => failure.status.clone(),
             _ => stored,
@@ -463,7 +465,7 @@ impl Driver {
     }
 
     fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
-        match offline::delete(&*self.settings.store, id, &self.asker()) {
+        match offline::delete(&*self.settings.store, id, &self.requester()) {
             Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
             other => other?,
         }
@@ -486,7 +488,7 @@ fn taken(id: BackupId) -> BackupError {
     BackupError::Conflict { reason }
 }
 
-/// A backup that has failed before any partition wrote for it.
+/// The failure of a backup for which no partition has written a part.
 fn failure(
     id: BackupId,
     request: BackupRequest,

@@ -15,7 +15,7 @@ use crate::coordinator::retention::Timeline;
 use crate::ids::is_future;
 use crate::limits;
 
-/// What the replicas on this node know.
+/// The state of this node's replicas.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LocalState {
     /// This node leads partition 1, and so runs the schedule.
@@ -43,7 +43,7 @@ pub struct Scheduler {
     pub retention: Option<Retention>,
 }
 
-/// The scheduler's progress during one leadership. Times are epoch milliseconds.
+/// The scheduler's state during one term as leader. Times are epoch milliseconds.
 #[derive(Default)]
 struct Progress {
     period: Period,
@@ -55,7 +55,7 @@ struct Progress {
     refusal: Option<BackupError>,
 }
 
-/// What a period needs.
+/// What the scheduler has to do in the current period.
 #[derive(Debug, PartialEq, Eq)]
 enum PeriodAction {
     Nothing,
@@ -63,9 +63,10 @@ enum PeriodAction {
     Backup,
 }
 
-/// `backups` are the cluster's own, oldest first.
-fn need(period: &Period, backups: &[Summary], now_ms: i64) -> PeriodAction {
-    // A backup that was dated in the future precedes one from before the period, or is still in the future.
+/// Decides whether a period still needs a backup. `backups` are the cluster's own, oldest first.
+fn period_action(period: &Period, backups: &[Summary], now_ms: i64) -> PeriodAction {
+    // Ignore backups that a wrong clock has dated ahead: they precede one from before the period, or are still in the
+    // future.
     let is_earlier = |it: &Summary| it.created_at_ms.is_some_and(|at| at < period.start);
     let is_current = |at: i64| period.contains(&at) && !is_future(at, now_ms);
     let attempts = || {
@@ -114,13 +115,13 @@ impl Scheduler {
                 progress = Progress::default();
                 continue;
             }
-            // Deadlines from before the clock was set back would be too late.
+            // If the clock was set back, reset the deadlines, which would be too late.
             let now_ms = self.clock.now_ms();
             if std::mem::replace(&mut progress.now_ms, now_ms) > now_ms {
                 progress = Progress { now_ms, ..Progress::default() };
             }
             if let Some(schedule) = &self.schedule {
-                self.follow(schedule, &mut progress).await;
+                self.run_schedule(schedule, &mut progress).await;
             }
             if let Some(retention) = &self.retention
                 && self.clock.now_ms() >= progress.next_cleanup_ms
@@ -135,7 +136,7 @@ impl Scheduler {
         }
     }
 
-    async fn follow(&self, schedule: &Schedule, progress: &mut Progress) {
+    async fn run_schedule(&self, schedule: &Schedule, progress: &mut Progress) {
         let now_ms = self.clock.now_ms();
         if !progress.period.contains(&now_ms) {
             (progress.period, progress.next_check_ms) = (schedule.period(now_ms), now_ms);
@@ -144,7 +145,7 @@ impl Scheduler {
             return;
         }
         let Ok(backups) = self.backups.summaries().await else { return };
-        progress.next_check_ms = match need(&progress.period, &backups, now_ms) {
+        progress.next_check_ms = match period_action(&progress.period, &backups, now_ms) {
             PeriodAction::Nothing => {
                 progress.next_cleanup_ms = now_ms;
                 progress.period.end
@@ -179,7 +180,7 @@ impl Scheduler {
         if timeline.expired(retention, &self.backups.summaries().await?).is_empty() {
             return Ok(limits::BACKUP_CLEANUP_MS);
         }
-        // Summaries are cached. A backup is deleted only if its successors are complete now.
+        // The summaries are cached, so list the store: a backup is deleted only if its successors are still complete.
         let expired = timeline.expired(retention, &own_of(&self.backups.list().await?));
         for id in expired.iter().take(limits::BACKUP_CLEANUP_BATCH) {
             match self.backups.delete(*id).await {
@@ -204,7 +205,7 @@ mod tests {
             crate::coordinator::catalog::tests::summary(id, *state, DAY_MS + at_s * 1_000)
         };
         let backups: Vec<_> = (1..).zip(backups).map(summary).collect();
-        match need(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
+        match period_action(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
             PeriodAction::WaitUntil(at_ms) => PeriodAction::WaitUntil((at_ms - DAY_MS) / 1_000),
             other => other,
         }

@@ -123,12 +123,10 @@ impl Folders {
         }
     }
 
-    /// How many replicas of a partition intersect each of its quorums.
+    /// The number of replicas of a partition that is sure to intersect every quorum. All of them vote, because
+    /// [`Folders::open`] refuses a cluster with a pending change.
     pub(super) fn replicas_needed(&self, partition: PartitionId) -> usize {
-        let members = self.members(partition).len();
-        // During a change, one of them may not vote.
-        let is_changing = self.config.as_ref().is_some_and(|it| it.pending.is_some());
-        if is_changing { skep_raft::quorum(members) } else { members.div_ceil(2) }
+        self.members(partition).len().div_ceil(2)
     }
 }
 
@@ -144,7 +142,7 @@ fn lock(disk: &dyn Disk, path: &Path) -> Result<DataDir, BackupError> {
     })
 }
 
-/// Copies a data folder, without its documents. The copy of a fenced one can be opened.
+/// Copies a data folder without its documents, and without its fence marker so that the copy can be opened.
 fn copy_tree(disk: &dyn Disk, from: &Path, to: &Path) -> io::Result<()> {
     let names = disk.list(from)?;
     disk.create_dir(to)?;

@@ -1,7 +1,7 @@
 //! The rule that a replica does not leave with the only copy of history or of unexported records (ADR 42).
 //!
-//! A forced change still waits for a copy that is under way. It gives up only what cannot be copied, and records that
-//! in the configuration before the replica leaves.
+//! A forced change still waits for a copy that is in progress. It abandons only data that cannot be copied, and records
+//! that in the configuration before the replica leaves.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::metadata::{history, transition};
 
 /// Why a replica cannot leave without a loss.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Obstacle {
+pub enum RemovalObstacle {
     /// The data is being copied.
     Copying(String),
     /// Another replica has the data, but not all of them have it yet. Force overrides it without a loss.
@@ -30,16 +30,16 @@ pub enum Obstacle {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BacklogReport {
     /// Why no replica should leave.
-    pub obstacle: Option<Obstacle>,
+    pub obstacle: Option<RemovalObstacle>,
     /// The committed position.
     pub position: u64,
 }
 
-/// What the guard decides.
+/// Whether a replica may leave.
 pub(super) enum Verdict {
     Leave,
     Wait(String),
-    /// The replica may leave once this configuration is decided.
+    /// The replica may leave once this configuration, which records the abandoned data, is committed.
     GiveUp(Box<ClusterConfig>),
 }
 
@@ -66,16 +66,16 @@ pub(super) async fn check(
             false => host.backlog(partition).await?,
         };
     let unexported_before =
-        matches!(backlog.obstacle, Some(Obstacle::Stuck(_))).then_some(backlog.position);
+        matches!(backlog.obstacle, Some(RemovalObstacle::Stuck(_))).then_some(backlog.position);
     let mut losses = Vec::new();
     for obstacle in history.into_iter().chain(backlog.obstacle) {
         match obstacle {
-            Obstacle::Redundancy(_) if change.force => {}
-            Obstacle::Stuck(reason) if change.force => losses.push(reason),
-            Obstacle::Copying(reason) | Obstacle::Redundancy(reason) => {
+            RemovalObstacle::Redundancy(_) if change.force => {}
+            RemovalObstacle::Stuck(reason) if change.force => losses.push(reason),
+            RemovalObstacle::Copying(reason) | RemovalObstacle::Redundancy(reason) => {
                 return Ok(Verdict::Wait(reason));
             }
-            Obstacle::Stuck(reason) => {
+            RemovalObstacle::Stuck(reason) => {
                 let remedy = "To give that data up, repeat the request with force=true";
                 return Ok(Verdict::Wait(format!("{reason}. {remedy}")));
             }
@@ -112,7 +112,7 @@ async fn history_obstacle(
     node: u32,
     status: &GroupStatus,
     host: &dyn ReplicaHost,
-) -> Option<Obstacle> {
+) -> Option<RemovalObstacle> {
     #[cfg(feature = "mutation")]
     if skep_engine::mutation::is("replica leaves before history is copied") {
         return None;
@@ -128,7 +128,7 @@ async fn history_obstacle(
     history::obstacle(partition, (node, &leaving), is_lost, &staying)
 }
 
-/// Whether a request asks for the outcome of the change that is under way. With force, it then forces that change.
+/// Whether a request has the same outcome as the pending change. With `force`, it then forces that change.
 pub(super) fn repeats_pending(config: &ClusterConfig, wanted: &TopologyChange) -> bool {
     let Some(change) = &config.pending else { return false };
     if !change.pending.iter().any(|it| matches!(it, Operation::PartitionLeave { .. })) {

@@ -14,9 +14,10 @@ use serde_json::{Value, json};
 use skep_broker_api::{ClusterConfig, METADATA_PARTITION, Refusal, Zone};
 use skep_protocol::PartitionId;
 
-use crate::metadata::placement::Spread;
+use crate::metadata::placement::ZoneSpread;
 
-/// What each broker named in its last handshake. A broker without an entry has never connected to this node.
+/// The zone that each broker announced in its last handshake. A broker without an entry has never connected to this
+/// node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Zones(pub BTreeMap<u32, Option<Zone>>);
 
@@ -31,7 +32,7 @@ impl Zones {
         self.0.values().any(Option::is_some)
     }
 
-    /// Refuses to place replicas on a broker that may be in any zone.
+    /// Refuses to place replicas on a broker whose zone is unknown.
     pub(super) fn check_known(&self, nodes: &[u32]) -> Result<(), Refusal> {
         let unknown: Vec<_> = nodes.iter().filter(|node| !self.0.contains_key(node)).collect();
         if unknown.is_empty() || !self.are_used() {
@@ -58,7 +59,7 @@ impl Zones {
         zones.into_iter().map(partitions_of).collect()
     }
 
-    /// What an operator should know about the placement, each with its remedy.
+    /// Warnings about the placement, each with its remedy.
     pub fn warnings(&self, config: &ClusterConfig) -> Vec<String> {
         let critical = self.critical(config);
         if critical.is_empty() {
@@ -81,9 +82,9 @@ impl Zones {
                 "the zones of brokers {unknown:?} are unknown: they have not connected to this node"
             ));
         }
-        let can_survive = |replicas| Spread::new(self, &nodes, replicas).survives_a_zone();
+        let can_survive = |replicas| ZoneSpread::new(self, &nodes, replicas).survives_a_zone();
         let (factor, voters) =
-            (config.replication_factor as usize, Spread::metadata_voters(self, &nodes));
+            (config.replication_factor as usize, ZoneSpread::metadata_voters(self, &nodes));
         for (zone, partitions) in critical.iter().filter(|(_, it)| !it.is_empty()) {
             let data: Vec<_> = partitions.iter().filter(|id| **id != METADATA_PARTITION).collect();
             let groups = match (data.is_empty(), partitions.contains(&METADATA_PARTITION)) {

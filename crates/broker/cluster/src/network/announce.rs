@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 
 use skep_broker_api::ClusterConfig;
-use skep_partition::{Control, JobStreamSpec, StreamListener};
+use skep_partition::{ControlMessage, JobStreamSpec, StreamListener};
 use tokio::time::{Instant, sleep_until};
 
 use crate::limits::{REPEAT_INTERVAL, STATUS_INTERVAL};
@@ -14,15 +14,15 @@ use crate::network::link::Link;
 use crate::network::node::Cluster;
 use crate::network::view::Leaders;
 
-/// Tells the roles of this node whenever they change, and now and then. A broker also repeats the configuration to those
-/// that have not shown that they have it: who has lost it would not know the cluster as long as the link lives.
-pub(super) async fn tell_status(cluster: Arc<Cluster>) {
+/// Broadcasts this node's status on every change, and periodically. A broker also resends the configuration to peers
+/// that have not acknowledged it: otherwise a lost frame would leave them without it for the life of the link.
+pub(super) async fn broadcast_status(cluster: Arc<Cluster>) {
     let mut config_due = Instant::now();
     loop {
         let next = Instant::now() + skep_env::knob!(STATUS_INTERVAL);
         let status = cluster.status();
         if let Some(id) = cluster.parts.name.broker() {
-            cluster.view.heard(id, status.clone());
+            cluster.view.update_status(id, status.clone());
         }
         for link in cluster.links() {
             let _ = link.send(&status_frame(&link, &status));
@@ -39,14 +39,14 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
         }
         tokio::select! {
             biased;
-            () = cluster.parts.members.changed() => {}
+            () = cluster.parts.registry.changed() => {}
             () = sleep_until(next) => {}
         }
     }
 }
 
-/// Hands on every newer configuration to all nodes. To those that have it already, this acknowledges it.
-pub(super) async fn tell_config(cluster: Arc<Cluster>) {
+/// Broadcasts every newer configuration. For peers that have it already, this is the acknowledgement.
+pub(super) async fn broadcast_config(cluster: Arc<Cluster>) {
     let mut configs = cluster.parts.known.subscribe();
     while configs.changed().await.is_ok() {
         let config = configs.borrow_and_update().clone();
@@ -56,25 +56,23 @@ pub(super) async fn tell_config(cluster: Arc<Cluster>) {
     }
 }
 
-/// Repeats what brokers need to know of clients here, as long as this node runs.
-pub(super) async fn repeat(cluster: Arc<Cluster>) {
+/// Periodically resends this node's job streams and long polls to the brokers.
+pub(super) async fn resend_subscriptions(cluster: Arc<Cluster>) {
     loop {
         tokio::time::sleep(REPEAT_INTERVAL).await;
         for link in cluster.links().into_iter().filter(|link| link.name().broker().is_some()) {
-            cluster.tell_streams(&link);
-            link.ask_again();
+            cluster.register_streams(&link);
+            link.resubscribe();
         }
     }
 }
 
-/// The configuration on its way to another node.
 pub(super) fn config_frame(config: &ClusterConfig) -> Frame {
     Frame::Config { version: config.version, document: config.encode().into() }
 }
 
-/// Lets the partitions of this node know which others can be reached now: what those have not answered
-/// is sent again at once.
-fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
+/// Notifies the local partitions of changed leaders, so that they resend unacknowledged commands at once.
+fn notify_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
     let partitions: BTreeSet<_> = before.keys().chain(now.keys()).copied().collect();
     for partition in partitions {
         let leader = now.get(&partition);
@@ -82,32 +80,32 @@ fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
             continue;
         }
         let reachable = leader.is_some();
-        cluster.parts.members.each(|member| {
-            if member.id != partition {
+        cluster.parts.registry.each(|replica| {
+            if replica.id != partition {
                 // Followers send nothing. Waking them all would cost a failover the square of the partition count.
-                member.inbox.control_later(Control::Reachable { partition, reachable });
-                if member.status.is_leader() {
-                    member.inbox.wake.notify_one();
+                replica.inbox.control_later(ControlMessage::Reachable { partition, reachable });
+                if replica.status.is_leader() {
+                    replica.inbox.wake.notify_one();
                 }
             }
         });
     }
 }
 
-/// Lets waiting polls ask again when a partition has a new leader: what became available before it
-/// led was announced to nobody.
+/// Wakes the long polls when a partition's leader changes, because jobs that became available before its term were not
+/// announced. Also notifies the local partitions.
 pub(super) async fn watch_leaders(cluster: Arc<Cluster>) {
     let mut leaders = cluster.view.leaders();
     let mut known = leaders.borrow().clone();
     while leaders.changed().await.is_ok() {
         let now = leaders.borrow_and_update().clone();
-        cluster.parts.hub.announcements.announce_all_here();
-        tell_reachable(&cluster, &known, &now);
+        cluster.parts.hub.announcements.announce_all_local();
+        notify_reachable(&cluster, &known, &now);
         known = now;
     }
 }
 
-/// Tells all brokers of the streams that clients open here.
+/// Registers this node's job streams on all brokers.
 pub(super) struct StreamAnnouncer(pub(super) Weak<Cluster>);
 
 impl StreamListener for StreamAnnouncer {
@@ -125,7 +123,8 @@ impl StreamListener for StreamAnnouncer {
     }
 }
 
-/// Whether a broker knows all that a stream wants. One that does not pushes nothing to it: polls find its jobs.
+/// Whether a broker's protocol version supports a stream's parameters. If not, it pushes nothing to the stream, and
+/// polls find its jobs.
 pub(super) fn can_serve(link: &Link, spec: &JobStreamSpec) -> bool {
     (!spec.with_lease || link.peer.protocol >= PROTOCOL_VERSION_OF_LEASES)
         && (!spec.is_restricted() || link.peer.protocol >= PROTOCOL_VERSION_OF_RIGHTS)
@@ -140,11 +139,11 @@ impl Cluster {
         }
     }
 
-    /// Somebody on this node waits for jobs of a type: the others tell when there are some. Called after
-    /// the wait is registered here, and before partitions are asked, so that nothing falls between.
-    pub fn ask_for_jobs(&self, job_type: &str) {
+    /// Subscribes to a job type on all brokers. Call it after subscribing locally and before querying the partitions,
+    /// so that no job is missed.
+    pub fn subscribe_to_jobs(&self, job_type: &str) {
         for link in self.links() {
-            link.ask_for(job_type);
+            link.subscribe(job_type);
         }
     }
 }

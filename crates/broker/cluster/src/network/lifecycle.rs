@@ -13,7 +13,7 @@ use crate::network::metrics::BROKEN;
 use crate::network::node::Cluster;
 
 impl Cluster {
-    /// Makes a link to who has introduced itself. What is sent on it waits until [`Cluster::live`].
+    /// Registers a link to a peer after its hello. Frames are queued until [`Cluster::run_link`].
     pub(super) fn begin_link(&self, peer: Hello) -> Arc<Link> {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
@@ -21,7 +21,7 @@ impl Cluster {
         // The level may have risen since the handshake.
         self.drop_if_unsupported(&link);
         if !self.is_current(&link) {
-            link.give_up("this node has a new incarnation");
+            link.close("this node has a new incarnation");
         }
         link
     }
@@ -31,8 +31,8 @@ impl Cluster {
         link.peer.claim().id() == self.parts.local.id()
     }
 
-    /// Carries frames until the link breaks. `early` came with the handshake.
-    pub(super) async fn live(
+    /// Runs a link until it closes. `early` holds the frames that arrived with the handshake.
+    pub(super) async fn run_link(
         self: &Arc<Self>,
         link: Arc<Link>,
         connection: Connection,
@@ -40,15 +40,15 @@ impl Cluster {
     ) {
         self.up(&link);
         let cluster = self.clone();
-        let heard_on = link.clone();
+        let receiving = link.clone();
         run(link.clone(), connection, early, self.parts.link_silence, move |frame| {
-            cluster.heard(&heard_on, frame)
+            cluster.handle_frame(&receiving, frame)
         })
         .await;
         self.down(&link);
     }
 
-    /// Both sides have agreed: each tells the other what it needs to know.
+    /// Sends a new peer the configuration, the status, the job streams and the long polls, and notifies Raft.
     fn up(&self, link: &Arc<Link>) {
         tracing::info!(node = %link.name(), address = link.peer.address, "connected");
         self.view.up(&link.peer);
@@ -62,9 +62,9 @@ impl Cluster {
             let _ = link.send(&status_frame(link, &self.status()));
         }
         if link.name().broker().is_some() {
-            self.tell_streams(link);
+            self.register_streams(link);
             for job_type in self.parts.hub.announcements.awaited() {
-                link.ask_for(&job_type);
+                link.subscribe(&job_type);
             }
         }
         if let Some(id) = link.name().broker() {
@@ -74,9 +74,9 @@ impl Cluster {
         }
     }
 
-    /// Tells a broker of the streams that clients have open here; those that it has stay as they are.
-    pub(super) fn tell_streams(&self, link: &Link) {
-        for (stream, spec) in self.parts.hub.streams_here() {
+    /// Registers this node's job streams on a broker. It is idempotent.
+    pub(super) fn register_streams(&self, link: &Link) {
+        for (stream, spec) in self.parts.hub.local_streams() {
             if can_serve(link, &spec) {
                 let _ = link.send(&Frame::StreamOpen { stream, spec });
             }
@@ -84,7 +84,7 @@ impl Cluster {
     }
 
     fn down(&self, link: &Arc<Link>) {
-        link.give_up("the connection was closed");
+        link.close("the connection was closed");
         let reason = link.reason();
         metrics::counter!(BROKEN).increment(1);
         self.close_streams(link);
@@ -93,7 +93,7 @@ impl Cluster {
         }
         tracing::warn!(node = %link.name(), reason, "peer disconnected");
         if self.link(link.name()).is_some() {
-            // It is connected already.
+            // The peer has reconnected already.
             return;
         }
         self.parts.hub.announcements.forget(link.name());

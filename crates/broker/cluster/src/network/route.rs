@@ -1,7 +1,7 @@
 //! Routes requests to the leader of a partition.
 //!
-//! What was certainly not taken is tried again until the caller's patience ends; what may have been taken is
-//! answered as such, and never sent twice.
+//! A request that was definitely not accepted is retried until a timeout. One that may have been accepted fails with an
+//! unknown outcome, and is never sent twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,19 +18,19 @@ use crate::network::link::{Link, Reply, SendError};
 use crate::network::metrics::{REROUTED, ROUTED};
 use crate::network::node::Cluster;
 
-/// Longest wait for an answer that is understood: beyond it a number is a mistake.
+/// Replaces a timeout that would overflow an [`Instant`].
 const WAIT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How long a request may wait for a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeaderWaitTimeout {
-    /// As long as makes sense.
+    /// Up to `LEADER_WAIT_MAX`, within the request's timeout.
     Wait,
-    /// Not at all: the caller has other partitions to ask.
+    /// Not at all, because the caller has other partitions to try.
     None,
 }
 
-/// When a caller gives up, and how long that was when it began.
+/// A request's deadline, and its original timeout for the error message.
 #[derive(Clone, Copy)]
 struct Deadline {
     at: Instant,
@@ -43,11 +43,11 @@ impl Deadline {
     }
 }
 
-/// What became of one attempt.
+/// The result of one attempt.
 enum Attempt {
     Done(Result<CommandResult, BrokerError>),
-    /// Certainly not taken; here it is again.
-    NotTaken(Box<Command>, BrokerError),
+    /// The command was definitely not accepted, and is safe to retry.
+    NotAccepted(Box<Command>, BrokerError),
 }
 
 fn is_restricted(command: &Command) -> bool {
@@ -56,19 +56,19 @@ fn is_restricted(command: &Command) -> bool {
 }
 
 impl Cluster {
-    /// Brings a command to the leader of a partition and waits for the answer.
-    pub async fn ask(
+    /// Sends a command to the leader of a partition, and waits for the result.
+    pub async fn route(
         &self,
         partition: PartitionId,
         mut command: Command,
         timeout: Duration,
-        patience: LeaderWaitTimeout,
+        leader_wait: LeaderWaitTimeout,
     ) -> Result<CommandResult, BrokerError> {
         let started = Instant::now();
         let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let at = started.checked_add(timeout).unwrap_or(started + WAIT_MAX);
         let deadline = Deadline { at, timeout_ms };
-        let give_up = match patience {
+        let give_up = match leader_wait {
             LeaderWaitTimeout::Wait => deadline.at.min(started + skep_env::knob!(LEADER_WAIT_MAX)),
             LeaderWaitTimeout::None => started,
         };
@@ -77,7 +77,7 @@ impl Cluster {
             leaders.borrow_and_update();
             let error = match self.attempt(partition, command, deadline).await {
                 Attempt::Done(result) => return result,
-                Attempt::NotTaken(back, error) => {
+                Attempt::NotAccepted(back, error) => {
                     command = *back;
                     error
                 }
@@ -87,7 +87,8 @@ impl Cluster {
                 return Err(error);
             }
             metrics::counter!(REROUTED).increment(1);
-            // A leader that refuses does not lead any more, or not yet: its word may come late.
+            // The node that refused has lost leadership or is not ready yet. Wait for a leader change, or a short
+            // backoff.
             let pause = (now + RETRY_PAUSE).min(give_up);
             let _ = timeout_at(pause, leaders.changed()).await;
         }
@@ -99,57 +100,57 @@ impl Cluster {
         command: Command,
         deadline: Deadline,
     ) -> Attempt {
-        if self.parts.members.leads(partition) {
-            return self.attempt_here(partition, command, deadline).await;
+        if self.parts.registry.leads(partition) {
+            return self.attempt_local(partition, command, deadline).await;
         }
-        let not_taken = |command, reason: String| {
-            Attempt::NotTaken(Box::new(command), BrokerError::unavailable(reason))
+        let not_accepted = |command, reason: String| {
+            Attempt::NotAccepted(Box::new(command), BrokerError::unavailable(reason))
         };
         if self.config().is_none() {
-            return not_taken(command, "no broker has been reached yet".to_owned());
+            return not_accepted(command, "no broker has been reached yet".to_owned());
         }
         let Some(leader) = self.view.leader(partition) else {
-            return not_taken(command, format!("partition {partition} has no known leader"));
+            return not_accepted(command, format!("partition {partition} has no known leader"));
         };
         let Some(link) = self.link(NodeName::Broker(leader)) else {
             let reason =
                 format!("node {leader}, the leader of partition {partition}, is not connected");
-            return not_taken(command, reason);
+            return not_accepted(command, reason);
         };
         if let Some(rejection) = self.reject_unsupported(&link, &command) {
             return Attempt::Done(Ok(rejection));
         }
-        // It would drop the link at rights, and ignore tenants.
+        // Such a leader would close the link on a command with rights, and would ignore tenants.
         if link.peer.protocol < PROTOCOL_VERSION_OF_RIGHTS && is_restricted(&command) {
             let reason = format!(
                 "node {leader}, the leader of partition {partition}, runs a release without access control; upgrade it"
             );
-            return not_taken(command, reason);
+            return not_accepted(command, reason);
         }
-        self.attempt_there(&link, partition, command, deadline).await
+        self.attempt_remote(&link, partition, command, deadline).await
     }
 
-    async fn attempt_here(
+    async fn attempt_local(
         &self,
         partition: PartitionId,
         command: Command,
         deadline: Deadline,
     ) -> Attempt {
         let mut command = Some(command);
-        let accepted = self.parts.members.accept(partition, &mut command);
+        let accepted = self.parts.registry.accept(partition, &mut command);
         let receiver = match (accepted, command) {
             (Ok(receiver), _) => receiver,
             (Err(error @ BrokerError::Unavailable { .. }), Some(command))
-                if self.parts.members.is_accepting() =>
+                if self.parts.registry.is_accepting() =>
             {
-                return Attempt::NotTaken(Box::new(command), error);
+                return Attempt::NotAccepted(Box::new(command), error);
             }
             (Err(error), _) => return Attempt::Done(Err(error)),
         };
         match timeout_at(deadline.at, receiver).await {
             Ok(Ok(Ok(CommandResult::Returned(command)))) => {
                 let reason = format!("this node is no longer the leader of partition {partition}");
-                Attempt::NotTaken(command, BrokerError::unavailable(reason))
+                Attempt::NotAccepted(command, BrokerError::unavailable(reason))
             }
             Ok(Ok(answer)) => Attempt::Done(answer),
             Ok(Err(_)) => Attempt::Done(Err(BrokerError::interrupted("the partition has stopped"))),
@@ -157,7 +158,7 @@ impl Cluster {
         }
     }
 
-    async fn attempt_there(
+    async fn attempt_remote(
         &self,
         link: &Arc<Link>,
         partition: PartitionId,
@@ -172,7 +173,7 @@ impl Cluster {
             Ok(call) => call,
             Err(SendError::Broken) => {
                 let error = BrokerError::unavailable(format!("the connection to {node} was lost"));
-                return Attempt::NotTaken(Box::new(command), error);
+                return Attempt::NotAccepted(Box::new(command), error);
             }
             Err(SendError::Full) => {
                 return Attempt::Done(Err(BrokerError::exhausted(format!(
@@ -192,10 +193,10 @@ impl Cluster {
         };
         match answer {
             Err(error @ BrokerError::Unavailable { not_accepted: true, .. }) => {
-                Attempt::NotTaken(Box::new(command), error)
+                Attempt::NotAccepted(Box::new(command), error)
             }
             Ok(CommandResult::Response(Response::Rejected { rejection, .. })) => {
-                // The intent is the command's; it does not travel.
+                // The intent is not in the response, because it is that of the command.
                 let intent = command.payload.intent_name();
                 Attempt::Done(Ok(CommandResult::Response(Response::Rejected { intent, rejection })))
             }

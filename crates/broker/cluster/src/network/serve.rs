@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use skep_broker_api::{BrokerError, ClusterConfig, RpcError};
 use skep_env::task;
-use skep_partition::{ActivatedJobs, Announce, CommandResult, DeliveryAck, JobStreamSpec};
+use skep_partition::{ActivatedJobs, AnnouncementSink, CommandResult, DeliveryAck, JobStreamSpec};
 use skep_protocol::{Command, PartitionId};
 
 use crate::network::frame::{
@@ -17,9 +17,9 @@ use crate::network::metrics::WITHOUT_LEADER;
 use crate::network::node::Cluster;
 
 impl Cluster {
-    /// A frame has come. Called in the order of arrival; nothing here waits.
-    pub(super) fn heard(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
-        if link.arrived.is_repeated(&frame) {
+    /// Handles a received frame. It is called in order of arrival, and must not block.
+    pub(super) fn handle_frame(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
+        if link.received.is_repeated(&frame) {
             tracing::debug!(node = %link.name(), kind = frame.kind().name(), "dropped a duplicate frame");
             return;
         }
@@ -28,7 +28,7 @@ impl Cluster {
                 self.learn_protection(status.protection);
                 if let Some(id) = link.name().broker() {
                     self.learn_level(status.level);
-                    self.view.heard(id, status);
+                    self.view.update_status(id, status);
                 }
             }
             Frame::RaftRequest { request, partition, bytes } => {
@@ -41,26 +41,26 @@ impl Cluster {
                 self.serve_request(link, request, partition, timeout_ms, *command);
             }
             Frame::Answer { request, answer } => {
-                // Jobs guard themselves from here on, also when their caller has gone.
+                // From here on, dropping the jobs returns them, even if their caller is gone.
                 link.finish(request, Reply::Answer(Box::new(adopt_answer(link, *answer))));
             }
             Frame::Command { partition, command } => self.take_command(partition, *command),
             Frame::StreamOpen { stream, spec } => self.open_stream(link, stream, spec),
             Frame::StreamClose { stream } => self.close_stream(link, stream),
             Frame::StreamJobs { stream, jobs } => {
-                // Closed here, and the other side has not heard of it.
+                // The stream is closed here, but the peer does not know yet.
                 if !self.parts.hub.deliver(stream, adopt(link, jobs)) {
                     let _ = link.send(&Frame::StreamClose { stream });
                 }
             }
             Frame::Settled { delivery, taken } => link.deliveries.settle(delivery, taken),
             Frame::Interest { job_type } => {
-                let who = Arc::new(JobSubscriber(Arc::downgrade(link)));
-                self.parts.hub.announcements.wait_elsewhere(job_type, link.name(), who);
+                let subscriber = Arc::new(JobSubscriber(Arc::downgrade(link)));
+                self.parts.hub.announcements.subscribe_remote(job_type, link.name(), subscriber);
             }
             Frame::Announce { job_type } => {
-                link.told_of(&job_type);
-                self.parts.hub.announcements.announce_here(&job_type);
+                link.end_subscription(&job_type);
+                self.parts.hub.announcements.announce_local(&job_type);
             }
             Frame::Config { version, document } => {
                 link.note_config_version(version);
@@ -70,7 +70,7 @@ impl Cluster {
                 }
             }
             Frame::Manage { request, document } => self.serve_management(link, request, document),
-            Frame::Hello(_) | Frame::Refused(_) => link.give_up("unexpected second handshake"),
+            Frame::Hello(_) | Frame::Refused(_) => link.close("unexpected second handshake"),
             Frame::Heartbeat => {}
         }
     }
@@ -82,7 +82,7 @@ impl Cluster {
             let _ = link.send(&reply(Err(RpcError::refused(reason))));
             return;
         };
-        // Handed over here, in the order of arrival; only the reply is waited for elsewhere.
+        // Pass the message on synchronously, to keep the order of arrival. Only the response is awaited in a task.
         let received = replica.receive(u64::from(from), bytes);
         let link = link.clone();
         task::spawn(async move {
@@ -98,7 +98,7 @@ impl Cluster {
         timeout_ms: u64,
         command: Command,
     ) {
-        let accepted = self.parts.members.accept(partition, &mut Some(command));
+        let accepted = self.parts.registry.accept(partition, &mut Some(command));
         let receiver = match accepted {
             Ok(receiver) => receiver,
             Err(error) => {
@@ -118,31 +118,31 @@ impl Cluster {
         });
     }
 
-    /// A command that nobody waits for; when this node does not lead its sender repeats it.
+    /// Enqueues an internal command. If this node is not the leader, it is dropped and its sender retries.
     fn take_command(&self, partition: PartitionId, command: Command) {
-        match self.parts.members.get(partition) {
-            Some(member) if member.status.is_leader() => member.inbox.command(command),
+        match self.parts.registry.get(partition) {
+            Some(replica) if replica.status.is_leader() => replica.inbox.command(command),
             _ => metrics::counter!(WITHOUT_LEADER).increment(1),
         }
     }
 
     fn open_stream(&self, link: &Arc<Link>, stream: u64, spec: JobStreamSpec) {
-        if link.streams.lock().iter().any(|(there, _)| *there == stream) {
+        if link.streams.lock().iter().any(|(remote, _)| *remote == stream) {
             return;
         }
-        let there: Weak<Link> = Arc::downgrade(link);
+        let remote: Weak<Link> = Arc::downgrade(link);
         let push = move |jobs| {
-            // Without a link the jobs are dropped here, and go back.
-            if let Some(link) = there.upgrade() {
+            // If the link is gone, the jobs are dropped and so yielded.
+            if let Some(link) = remote.upgrade() {
                 push(&link, stream, jobs);
             }
         };
-        match self.parts.hub.open_elsewhere(spec, push) {
-            Ok(here) => {
+        match self.parts.hub.open_remote(spec, push) {
+            Ok(local) => {
                 let mut streams = link.streams.lock();
-                streams.push((stream, here));
+                streams.push((stream, local));
                 drop(streams);
-                // The link may have broken meanwhile, and with it everything that was open on it.
+                // If the link closed meanwhile, its cleanup has missed this stream.
                 if link.is_broken() {
                     self.close_stream(link, stream);
                 }
@@ -155,19 +155,19 @@ impl Cluster {
 
     fn close_stream(&self, link: &Link, stream: u64) {
         let mut streams = link.streams.lock();
-        let found = streams.iter().position(|(there, _)| *there == stream);
+        let found = streams.iter().position(|(remote, _)| *remote == stream);
         let closed = found.map(|at| streams.swap_remove(at).1);
         drop(streams);
-        if let Some(here) = closed {
-            self.parts.hub.remove_elsewhere(here);
+        if let Some(local) = closed {
+            self.parts.hub.remove_remote(local);
         }
     }
 
-    /// Ends the streams that clients of a node had here.
+    /// Closes the streams that a peer has registered on this node.
     pub(super) fn close_streams(&self, link: &Link) {
         let streams = std::mem::take(&mut *link.streams.lock());
-        for (_, here) in streams {
-            self.parts.hub.remove_elsewhere(here);
+        for (_, local) in streams {
+            self.parts.hub.remove_remote(local);
         }
     }
 
@@ -227,15 +227,14 @@ fn answer_request(
     let _ = link.send(&Frame::Answer { request, answer: Box::new(answer) });
 }
 
-/// Jobs for a stream of the other side.
+/// Sends jobs to a stream of the peer.
 fn push(link: &Arc<Link>, stream: u64, jobs: ActivatedJobs) {
     send_jobs(link, jobs, |delivery, jobs| {
         encode_stream_jobs(stream, delivery, jobs.truncated(), jobs.jobs())
     });
 }
 
-/// Sends jobs and keeps them until the other side says what became of them. When the link breaks
-/// first they go back.
+/// Sends jobs, and holds them until the peer acknowledges them. They are yielded if the link closes first.
 fn send_jobs(
     link: &Arc<Link>,
     mut jobs: ActivatedJobs,
@@ -244,7 +243,7 @@ fn send_jobs(
     let delivery = link.deliveries.number();
     let frame = encode(delivery, &jobs);
     jobs.strip();
-    // Kept first: the other side may be faster than this line.
+    // Register them before sending, because the acknowledgement may arrive at once.
     if let Err(refused) = link.deliveries.keep(delivery, jobs) {
         drop(refused);
     } else if link.send_jobs(frame).is_err() {
@@ -252,7 +251,7 @@ fn send_jobs(
     }
 }
 
-/// Jobs of another node become jobs that guard themselves.
+/// Wraps received jobs, so that confirming or dropping them sends the acknowledgement.
 fn adopt(link: &Arc<Link>, jobs: RemoteJobs) -> ActivatedJobs {
     let settle = RemoteDeliveryAck { link: link.clone(), delivery: jobs.delivery };
     ActivatedJobs::sent(jobs.jobs, jobs.truncated, Arc::new(settle))
@@ -268,7 +267,7 @@ fn adopt_answer(
     })
 }
 
-/// Tells the sender of jobs what became of them.
+/// Acknowledges a delivery over its link.
 struct RemoteDeliveryAck {
     link: Arc<Link>,
     delivery: u64,
@@ -286,10 +285,10 @@ impl DeliveryAck for RemoteDeliveryAck {
     }
 }
 
-/// A node that wants to hear of jobs.
+/// A peer's subscription to job announcements.
 struct JobSubscriber(Weak<Link>);
 
-impl Announce for JobSubscriber {
+impl AnnouncementSink for JobSubscriber {
     fn announce(&self, job_type: &str) {
         if let Some(link) = self.0.upgrade() {
             let _ = link.send(&Frame::Announce { job_type: job_type.to_owned() });

@@ -9,13 +9,15 @@ use skep_env::net::Listener;
 use skep_env::net::dns::host_name;
 
 use crate::limits::{BACKOFF_MAX, BIND_ATTEMPTS_PER_WARNING};
-use crate::network::announce::{StreamAnnouncer, repeat, tell_config, tell_status, watch_leaders};
+use crate::network::announce::{
+    StreamAnnouncer, broadcast_config, broadcast_status, resend_subscriptions, watch_leaders,
+};
 use crate::network::dial::{dial_all, introduce_to_all};
 use crate::network::formation::form;
 use crate::network::listen::listen;
 use crate::network::node::Cluster;
 
-/// Listens for other nodes. The name of a new pod may be unknown, or have the address of its predecessor: then it waits.
+/// Binds the cluster port. Retries while the host name does not resolve to a local address, as happens for a new pod.
 pub async fn bind(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, BrokerError> {
     let may_pass = [ErrorKind::NotFound, ErrorKind::TimedOut, ErrorKind::AddrNotAvailable];
     let mut attempts = 0_u32;
@@ -43,10 +45,10 @@ pub async fn bind(network: &dyn Network, address: &str) -> Result<Box<dyn Listen
     }
 }
 
-/// Lets the others in, hears whether they let this node in, and dials them from then on.
+/// Starts the listener, introduces this node to the brokers, and then starts the diallers and broadcasts.
 ///
 /// # Errors
-/// When one of them refuses this node for a reason that an operator has to remove.
+/// When a broker rejects this node for a reason that an operator has to resolve.
 pub async fn start_network(
     cluster: &Arc<Cluster>,
     listener: Option<Box<dyn Listener>>,
@@ -64,9 +66,9 @@ pub async fn start_network(
         return Err(BrokerError::internal(reason));
     }
     cluster.spawn(form(cluster.clone()));
-    cluster.spawn(tell_status(cluster.clone()));
-    cluster.spawn(tell_config(cluster.clone()));
-    cluster.spawn(repeat(cluster.clone()));
+    cluster.spawn(broadcast_status(cluster.clone()));
+    cluster.spawn(broadcast_config(cluster.clone()));
+    cluster.spawn(resend_subscriptions(cluster.clone()));
     cluster.spawn(watch_leaders(cluster.clone()));
     cluster.spawn(dial_all(cluster.clone(), contacts));
     Ok(())

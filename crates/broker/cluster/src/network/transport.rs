@@ -10,21 +10,21 @@ use crate::network::frame::Frame;
 use crate::network::metrics::WITHOUT_LEADER;
 use crate::network::node::Cluster;
 
-/// To the leader of the partition, here or elsewhere. Without one the command is dropped: the engine
-/// of its sender repeats it.
+/// Sends a command to the partition's leader, local or remote. Without a leader it is dropped, and the sender's engine
+/// retries.
 pub struct ClusterTransport {
     /// The replicas on this node.
-    pub members: Arc<ReplicaRegistry>,
-    /// Not an owner: what partitions hold must not keep links alive.
+    pub registry: Arc<ReplicaRegistry>,
+    /// Weak, so that partitions do not keep the links alive.
     pub cluster: Weak<Cluster>,
 }
 
 impl Transport for ClusterTransport {
     fn send(&self, partition: PartitionId, command: Command) {
-        if let Some(member) = self.members.get(partition)
-            && member.status.is_leader()
+        if let Some(replica) = self.registry.get(partition)
+            && replica.status.is_leader()
         {
-            member.inbox.command(command);
+            replica.inbox.command(command);
             return;
         }
         let sent = self.cluster.upgrade().is_some_and(|cluster| {

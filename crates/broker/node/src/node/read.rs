@@ -1,6 +1,6 @@
 //! Routes state queries to partition leaders.
 //!
-//! A question changes nothing, so it is asked again until a leader answers or the caller's patience ends.
+//! A query has no side effects, so it is retried until a leader responds or a timeout expires.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::Cluster;
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_engine::read::{StateQuery, StateResult};
-use skep_partition::Control;
+use skep_partition::ControlMessage;
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
@@ -18,7 +18,7 @@ use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, encode};
 
 impl RunningNode {
-    /// Asks a partition something about its state. The answer has everything that was acknowledged before.
+    /// Queries the state of a partition. The result reflects every command that was acknowledged before.
     ///
     /// # Errors
     /// See [`BrokerError`]; unavailable when the partition has no leader.
@@ -55,14 +55,13 @@ impl RunningNode {
         })
     }
 
-    /// A number for a request that no other request of the cluster has: by it [`StateQuery::Awaited`] names
-    /// the request.
+    /// A cluster-wide unique request id, by which [`StateQuery::Awaited`] finds the request.
     #[must_use]
     pub fn next_awaited(&self) -> u64 {
         let count = self.0.awaited.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        // Lives of nodes are random numbers: what they count from there does not meet.
-        let life = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
-        life.wrapping_add(count).max(1)
+        // Each process counts from its random id, so a collision is improbable.
+        let process_id = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
+        process_id.wrapping_add(count).max(1)
     }
 }
 
@@ -74,7 +73,7 @@ impl NodeState {
         question: &StateQuery,
         deadline: Instant,
     ) -> Result<StateResult, BrokerError> {
-        if self.members.leads(partition) {
+        if self.registry.leads(partition) {
             return self.read_here(partition, question.clone()).await;
         }
         let Some(leader) = cluster.view.leader(partition) else {
@@ -93,23 +92,23 @@ impl NodeState {
         })
     }
 
-    /// Asks this node's replica.
+    /// Queries this node's replica.
     async fn read_here(
         &self,
         partition: PartitionId,
         question: StateQuery,
     ) -> Result<StateResult, BrokerError> {
-        let Some(member) = self.members.get(partition) else {
+        let Some(replica) = self.registry.get(partition) else {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
         };
-        // Taken before the read, which therefore has everything that was committed at that time.
-        let quorum_age = member.raft().and_then(|raft| raft.quorum_age());
+        // Taken before the read, so that the read reflects everything that was committed at that time.
+        let quorum_age = replica.raft().and_then(|raft| raft.quorum_age());
         let (reply, answer) = oneshot::channel();
-        member.inbox.control(Control::Read(question, reply));
+        replica.inbox.control(ControlMessage::Read(question, reply));
         let stopped = |_| BrokerError::unavailable("the partition has stopped");
-        let mut finding = answer.await.map_err(stopped)??;
-        if let StateResult::Identity(page) = &mut finding {
+        let mut result = answer.await.map_err(stopped)??;
+        if let StateResult::Identity(page) = &mut result {
             let age = quorum_age.ok_or_else(|| {
                 BrokerError::unavailable(format!(
                     "the leader of partition {partition} has no quorum"
@@ -117,10 +116,10 @@ impl NodeState {
             })?;
             page.quorum_age_us = u64::try_from(age.as_micros()).unwrap_or(u64::MAX);
         }
-        Ok(finding)
+        Ok(result)
     }
 
-    /// Answers a question that another node brings.
+    /// Serves the query of another node.
     pub(super) async fn read_for_node(
         &self,
         partition: PartitionId,
@@ -132,9 +131,9 @@ impl NodeState {
                 env!("CARGO_PKG_VERSION")
             ))
         })?;
-        let finding = self.read_here(partition, question).await;
-        finding
-            .map(|finding| finding.into_bytes().into())
+        let result = self.read_here(partition, question).await;
+        result
+            .map(|result| result.into_bytes().into())
             .map_err(|error| RpcError::refused(error.to_string()))
     }
 }

@@ -11,14 +11,14 @@ use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
-    /// What each broker of the cluster tells about itself; nothing of those that do not answer in time.
+    /// The report of each broker of the cluster; `None` for one that does not respond in time.
     pub async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
-        let own = self.0.shape.node_id.map(|node| (node, Some(self.0.report())));
+        let own = self.0.layout.node_id.map(|node| (node, Some(self.0.report())));
         let mut reports: BTreeMap<_, _> = own.into_iter().collect();
         if let Some(cluster) = &self.0.cluster
             && let Some(config) = cluster.config()
         {
-            let others = config.brokers.keys().filter(|node| Some(**node) != self.0.shape.node_id);
+            let others = config.brokers.keys().filter(|node| Some(**node) != self.0.layout.node_id);
             let asked = others.map(async |node| {
                 if !cluster.is_linked(*node) {
                     return (*node, None);
@@ -26,7 +26,7 @@ impl RunningNode {
                 let Ok(request) = encode(&NodeRequest::Portrait) else { return (*node, None) };
                 let report = match cluster.manage(*node, request, timeout).await {
                     Ok(answer) => decode(&answer).ok(),
-                    // It is there, and too old to know the question.
+                    // It is reachable, but its release does not know the request.
                     Err(RpcError::Refused(_)) => Some(BrokerReport::default()),
                     Err(_) => None,
                 };
@@ -39,11 +39,11 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// What this node tells.
+    /// This node's report.
     pub(super) fn report(&self) -> BrokerReport {
         let faults = self.faults.iter().flat_map(|points| points.list());
         BrokerReport {
-            disk: self.disk_room(),
+            disk: self.disk_space(),
             faults: faults.map(|fault| fault.text).collect(),
             views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
             workers: self.workers(),
@@ -52,7 +52,7 @@ impl NodeState {
         }
     }
 
-    pub(super) fn disk_room(&self) -> Option<DiskSpace> {
+    pub(super) fn disk_space(&self) -> Option<DiskSpace> {
         let (disk, folder) = {
             let replicas = self.replicas.lock();
             let data = &replicas.as_ref()?.parts.data;
@@ -62,14 +62,15 @@ impl NodeState {
         Some(DiskSpace { free: disk.free_bytes(&folder).ok()?, total })
     }
 
-    /// One with a stream has as many as are open; one that only asks is one.
+    /// The number of workers by job type and name. Each open stream counts as one; a worker that only polls counts
+    /// once.
     fn workers(&self) -> BTreeMap<String, BTreeMap<String, u32>> {
         let mut workers: BTreeMap<String, BTreeMap<String, u32>> = BTreeMap::new();
         for stream in self.hub.status().into_iter().filter(|it| it.spec.is_authorized()) {
             let of_type = workers.entry(stream.spec.job_type).or_default();
             *of_type.entry(stream.spec.worker).or_default() += 1;
         }
-        for (job_type, names) in self.members.workers.names() {
+        for (job_type, names) in self.registry.workers.names() {
             let of_type = workers.entry(job_type).or_default();
             for name in names {
                 of_type.entry(name).or_insert(1);
@@ -79,7 +80,7 @@ impl NodeState {
     }
 
     fn unauthorized_workers(&self) -> BTreeMap<String, BTreeSet<String>> {
-        let polling = self.members.unauthorized_workers.names().into_iter();
+        let polling = self.registry.unauthorized_workers.names().into_iter();
         let mut workers: BTreeMap<String, BTreeSet<String>> =
             polling.map(|(job_type, names)| (job_type, names.into_iter().collect())).collect();
         for stream in self.hub.status().into_iter().filter(|it| !it.spec.is_authorized()) {

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use skep_partition::{
-    CheckpointError, CheckpointJob, CheckpointSettings, Control, StateChanges, Store,
+    CheckpointError, CheckpointJob, CheckpointSettings, ControlMessage, StateChanges, Store,
 };
 use skep_storage::{Journal, StateError};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::config::BrokerConfig;
 
-/// A checkpoint on its way to the body that writes them.
+/// A job for the checkpoint writer.
 pub(super) enum WriteJob {
     Write(Store, CheckpointJob),
-    /// It is written, and nobody else has it any more.
+    /// Frees the changes of a written checkpoint, off the partition's thread.
     Forget(Arc<dyn StateChanges>),
     /// Dropped when all earlier jobs are done.
     Barrier(oneshot::Sender<()>),
@@ -35,17 +35,17 @@ pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journa
         };
         let result = store.write(&job.checkpoint);
         if matches!(result, Err(StateError::Full { .. })) {
-            // The next attempt finds room; with it done the log can be purged.
+            // Free space for the retry, after which the log can be compacted.
             journal.release_ballast();
         }
         job.inbox.control(match result {
-            Err(damage @ StateError::Corrupt { .. }) => Control::StateDamaged(damage),
-            result => Control::CheckpointDone(result.map_err(CheckpointError::from)),
+            Err(damage @ StateError::Corrupt { .. }) => ControlMessage::StateDamaged(damage),
+            result => ControlMessage::CheckpointDone(result.map_err(CheckpointError::from)),
         });
     }
 }
 
-/// Waits until the checkpoints that are queued by now are written.
+/// Waits until the checkpoints that are already queued are written.
 pub(super) async fn wait_for_checkpoints(writer: &mpsc::Sender<WriteJob>) {
     let (reached, barrier) = oneshot::channel();
     drop(writer.send(WriteJob::Barrier(reached)).await);
@@ -61,18 +61,18 @@ pub(super) fn checkpoint_settings(
     CheckpointSettings {
         log_bytes: config.checkpoint_log_bytes,
         interval_us: config.checkpoint_interval_ms.saturating_mul(1_000),
-        replaced: {
+        generation: {
             let store = store.clone();
-            Box::new(move || store.replaced())
+            Box::new(move || store.generation())
         },
         write: Box::new(move |job| {
             let inbox = job.inbox.clone();
             if writer.try_send(WriteJob::Write(store.clone(), job)).is_err() {
-                inbox.control(Control::CheckpointDone(Err(CheckpointError::WriterEnded)));
+                inbox.control(ControlMessage::CheckpointDone(Err(CheckpointError::WriterEnded)));
             }
         }),
-        forget: Box::new(move |changes| {
-            // Whoever has it last gives its memory back; without that body it is this replica.
+        release: Box::new(move |changes| {
+            // If the writer is gone, the changes are freed on this thread.
             let _ = forgetting.try_send(WriteJob::Forget(changes));
         }),
     }

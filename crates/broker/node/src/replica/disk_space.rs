@@ -1,11 +1,10 @@
 //! The disk budget of a node's replicas.
 //!
-//! The log and the states of all partitions share one disk. What a partition has taken on takes room in the log
-//! at once, and in the state with the next checkpoint, before the log can be purged. So that is set aside, and
-//! a reserve behind it for what frees space. A state store that has deleted much has room in its own file, which
-//! the disk does not know of.
+//! The log and the states of all partitions share one disk. An accepted command takes space in the log at once, and in
+//! the state at the next checkpoint, before the log can be compacted. The budget reserves both, and a further reserve
+//! for commands that free space. Free pages inside a state store count too, although the file system does not see them.
 //!
-//! The view never skips the log, so new work also leaves room for what the view has yet to write, and for its reserve.
+//! The view never skips the log, so the budget also covers the view's backlog and its reserve.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -24,7 +23,7 @@ use skep_view::{SpaceDemand, View, limits as view_limits};
 use crate::limits;
 
 /// The free space of a node's disk, and what its replicas are about to write.
-pub(crate) struct Space {
+pub(crate) struct DiskUsage {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
     journal: Arc<Journal>,
@@ -35,26 +34,26 @@ pub(crate) struct Space {
 
 #[derive(Default)]
 struct Shared {
-    /// By how much the state of each partition is about to grow.
+    /// The pending growth of each partition's state store, in bytes.
     growth: BTreeMap<PartitionId, u64>,
-    /// What each partition has not written to the log yet.
+    /// The bytes that each partition has yet to write to the log.
     log: BTreeMap<PartitionId, u64>,
 }
 
-/// What one partition knows of the room on the disk.
+/// One partition's cached sample of the free space.
 pub(crate) struct SpaceMonitor {
-    space: Arc<Space>,
+    space: Arc<DiskUsage>,
     partition: PartitionId,
     tables: Arc<dyn StateStore>,
-    /// When it was looked last, monotonic microseconds.
-    looked_us: Option<u64>,
-    /// What was free then, on the disk and in the partition's own store.
+    /// The time of the last sample, in monotonic microseconds.
+    sampled_us: Option<u64>,
+    /// The free bytes on the disk and, below, inside the partition's own store.
     free_bytes: u64,
     store_bytes: u64,
     view: Option<SpaceDemand>,
 }
 
-impl Space {
+impl DiskUsage {
     pub(crate) fn new(
         disk: Arc<dyn Disk>,
         folder: PathBuf,
@@ -71,7 +70,7 @@ impl Space {
         })
     }
 
-    /// The view is on this disk, too.
+    /// Adds a view that is on the same disk to the budget.
     pub(crate) fn share_with(self: &Arc<Self>, view: &View, readers: &Readers) {
         self.view.get_or_init(|| view.clone());
         let has_exporters = readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders);
@@ -98,13 +97,13 @@ impl Space {
         sizes.sum::<u64>() + if has_exporters { log } else { 0 }
     }
 
-    /// How much the partitions are about to take, in bytes.
+    /// The bytes that all partitions are about to write.
     fn pending_bytes(&self) -> u64 {
         let shared = self.shared.lock();
         shared.growth.values().sum::<u64>() + shared.log.values().sum::<u64>()
     }
 
-    /// The view of one partition with this store.
+    /// A monitor for the partition with this store.
     pub(crate) fn watch(
         self: &Arc<Self>,
         partition: PartitionId,
@@ -114,7 +113,7 @@ impl Space {
             space: self.clone(),
             partition,
             tables,
-            looked_us: None,
+            sampled_us: None,
             free_bytes: 0,
             store_bytes: 0,
             view: None,
@@ -123,9 +122,9 @@ impl Space {
 }
 
 impl SpaceMonitor {
-    /// What there is room for, when so much is on its way.
-    pub(crate) fn room(&mut self, pending: PendingBytes) -> DiskBudget {
-        self.look();
+    /// The disk budget, given the bytes that this partition has yet to write.
+    pub(crate) fn budget(&mut self, pending: PendingBytes) -> DiskBudget {
+        self.sample();
         let space = &self.space;
         let (growth, log) = {
             let mut shared = space.shared.lock();
@@ -143,18 +142,18 @@ impl SpaceMonitor {
         let segment_bytes = space.journal.segment_bytes();
         let reserve = limits::LOG_RESERVE_BYTES.min(segment_bytes / 4);
         let log = SpaceRequirement { bytes: log + reserve, reserve };
-        // As long as there is room for another segment, the journal takes it by itself.
+        // While another segment fits on the disk, the journal can grow.
         let is_log_free = self.free_bytes >= segment_bytes;
         let state_has = self.free_bytes.saturating_add(space.journal.ballast_bytes());
         let log_has = if is_log_free { u64::MAX } else { space.journal.room_bytes() };
-        let (state, log) = (state.met_by(state_has), log.met_by(log_has));
+        let (state, log) = (state.admission_with(state_has), log.admission_with(log_has));
         let view = self.view.map_or((AdmissionLevel::Everything, 0), |view| {
             let reserve = view_limits::SPACE_RESERVE_BYTES;
             let need = SpaceRequirement {
                 bytes: growth + view.backlog_bytes + reserve,
                 reserve: 2 * (reserve - view_limits::SPACE_OUT_BYTES),
             };
-            need.met_by(self.free_bytes.saturating_add(view.ballast_bytes))
+            need.admission_with(self.free_bytes.saturating_add(view.ballast_bytes))
         });
         let (admits, missing) = (state.0.min(log.0).min(view.0), state.1.max(log.1).max(view.1));
         if admits == AdmissionLevel::Everything {
@@ -163,22 +162,22 @@ impl SpaceMonitor {
         DiskBudget { admits, reason: self.reason(missing) }
     }
 
-    /// Asks the disk and the store now and then: it costs system calls.
-    fn look(&mut self) {
+    /// Samples the free space, at most once per interval because it costs system calls.
+    fn sample(&mut self) {
         let now_us = self.space.clock.monotonic_us();
-        let is_known = |looked_us: u64| now_us.saturating_sub(looked_us) < limits::SPACE_LOOK_US;
-        if self.looked_us.is_some_and(is_known) {
+        let is_known = |sampled_us: u64| now_us.saturating_sub(sampled_us) < limits::SPACE_LOOK_US;
+        if self.sampled_us.is_some_and(is_known) {
             return;
         }
-        self.looked_us = Some(now_us);
-        // Whoever cannot be asked has no limit: the disk itself still refuses.
+        self.sampled_us = Some(now_us);
+        // If the free space is unknown, assume no limit. A full disk still fails the write.
         self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
         self.store_bytes = self.tables.room_bytes().unwrap_or(0);
         self.view = self.space.view.get().and_then(View::space_demand);
     }
 
     fn reason(&self, missing: u64) -> String {
-        // In steps, so that it does not change with every command.
+        // Round up, so that the message does not change with every command.
         let megabytes = missing.div_ceil(SHOWN_STEP_BYTES) * SHOWN_STEP_BYTES / 1_000_000;
         format!(
             "the disk is full: {} needs {megabytes} MB more before new work is accepted. Commands \
@@ -198,18 +197,18 @@ impl Drop for SpaceMonitor {
     }
 }
 
-/// Amounts that people are told are multiples of this.
+/// The granularity of sizes in messages.
 const SHOWN_STEP_BYTES: u64 = 5_000_000;
 
-/// What has to be there, with the part of it that is the reserve.
+/// The required free bytes, and the part of them that is the reserve.
 struct SpaceRequirement {
     bytes: u64,
     reserve: u64,
 }
 
 impl SpaceRequirement {
-    /// What can be taken on with so much, and how much is missing for everything.
-    fn met_by(&self, bytes: u64) -> (AdmissionLevel, u64) {
+    /// The admission level with this many free bytes, and the bytes that are missing for full admission.
+    fn admission_with(&self, bytes: u64) -> (AdmissionLevel, u64) {
         let missing = self.bytes.saturating_sub(bytes);
         let admits = match missing {
             0 => AdmissionLevel::Everything,
@@ -285,7 +284,7 @@ mod tests {
     const MB: u64 = 1024 * 1024;
 
     /// A node whose disk has so much free, with its log in place.
-    fn space(free_bytes: u64) -> Arc<Space> {
+    fn space(free_bytes: u64) -> Arc<DiskUsage> {
         let memory = MemoryDisk::new();
         let disk: Arc<dyn Disk> = Arc::new(memory.clone());
         let options = JournalOptions {
@@ -297,7 +296,7 @@ mod tests {
             Journal::open(disk.clone(), Path::new("/data/journal"), options).unwrap();
         memory.set_capacity(Some(memory.used_bytes() + free_bytes));
         let clock = Arc::new(ControlledClock::default());
-        Space::new(disk, PathBuf::from("/data"), Arc::new(journal), clock)
+        DiskUsage::new(disk, PathBuf::from("/data"), Arc::new(journal), clock)
     }
 
     fn of(state_bytes: u64) -> PendingBytes {
@@ -307,22 +306,22 @@ mod tests {
     #[test]
     fn what_is_on_its_way_and_the_reserve_must_fit() {
         let space = space(100 * MB);
-        let room = |state_bytes, store_bytes| {
-            space.watch(1, Arc::new(Stored(store_bytes))).room(of(state_bytes)).admits
+        let budget = |state_bytes, store_bytes| {
+            space.watch(1, Arc::new(Stored(store_bytes))).budget(of(state_bytes)).admits
         };
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
-        assert_eq!(room(70 * MB, 0), AdmissionLevel::Finishing);
-        assert_eq!(room(90 * MB, 0), AdmissionLevel::Freeing);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Everything);
+        assert_eq!(budget(70 * MB, 0), AdmissionLevel::Finishing);
+        assert_eq!(budget(90 * MB, 0), AdmissionLevel::Freeing);
         assert_eq!(
-            room(90 * MB, 90 * MB),
+            budget(90 * MB, 90 * MB),
             AdmissionLevel::Everything,
             "the store has room of its own"
         );
         let mut other = space.watch(2, Arc::new(Stored(0)));
-        assert_eq!(other.room(of(50 * MB)).admits, AdmissionLevel::Everything);
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Freeing, "partitions share the disk");
+        assert_eq!(other.budget(of(50 * MB)).admits, AdmissionLevel::Everything);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Freeing, "partitions share the disk");
         drop(other);
-        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
+        assert_eq!(budget(50 * MB, 0), AdmissionLevel::Everything);
     }
 
     #[test]
@@ -336,13 +335,13 @@ mod tests {
         ] {
             let space = space(free * MB);
             space.share_with(&view, &Readers::new());
-            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).room(of(0)).admits, admits);
+            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).budget(of(0)).admits, admits);
         }
     }
 
     #[test]
     fn people_are_told_how_much_is_missing_and_where() {
-        let room = space(20 * MB).watch(1, Arc::new(Stored(0))).room(of(0));
+        let room = space(20 * MB).watch(1, Arc::new(Stored(0))).budget(of(0));
         assert!(room.reason.contains("/data needs 25 MB more"), "{}", room.reason);
     }
 }

@@ -7,34 +7,35 @@ use tokio::time::Instant;
 
 use crate::limits::STATE_CHECK_DELAY;
 
-/// Longer intervals are cut to a year, which an [`Instant`] can hold.
+/// Longer intervals are capped at a year, so that an [`Instant`] cannot overflow.
 const INTERVAL_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 
-/// A leader's term, and the incarnation of each other replica's process that it is connected to.
+/// A leader's term and its connected replicas. A change of either restarts the schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Group {
+pub struct ReplicaGroup {
     /// The leader's term.
     pub term: u64,
     /// The process incarnation of each connected replica, by broker.
     pub incarnations: BTreeMap<u32, u64>,
 }
 
-/// Due soon after an election or a restart, which is when a damaged state comes into use; otherwise at the interval.
+/// A comparison is due soon after an election or a restart, when a damaged state would come into use, and otherwise at
+/// the configured interval.
 #[derive(Debug)]
-pub struct Schedule {
+pub struct ComparisonSchedule {
     /// The group that the schedule was made for.
-    pub group: Group,
+    pub group: ReplicaGroup,
     /// When the next comparison starts.
     pub due: Instant,
-    /// All connected replicas of this group have been compared once, or the retries are over.
+    /// All connected replicas have been compared once, or the retry backoff has reached the interval.
     pub is_routine: bool,
-    /// Pause after a comparison that a replica missed; it doubles, for replicas of a release that cannot take part.
+    /// Backoff after a comparison that a replica missed. It doubles, because older releases cannot take part at all.
     retry: Duration,
 }
 
-impl Schedule {
+impl ComparisonSchedule {
     /// The schedule after an election or a restart.
-    pub fn new(group: Group) -> Self {
+    pub fn new(group: ReplicaGroup) -> Self {
         Self {
             group,
             due: Instant::now() + STATE_CHECK_DELAY,
@@ -43,7 +44,7 @@ impl Schedule {
         }
     }
 
-    /// A comparison has ended, with a digest of every connected replica or not.
+    /// Schedules the next comparison. `is_complete` says that every connected replica sent a digest for the last one.
     pub fn ended(&mut self, is_complete: bool, interval: Duration) {
         let interval = interval.min(INTERVAL_MAX);
         let pause = if is_complete { interval } else { self.retry.min(interval) };
@@ -59,7 +60,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn incomplete_comparisons_back_off_to_the_interval() {
-        let mut schedule = Schedule::new(Group { term: 1, incarnations: BTreeMap::new() });
+        let mut schedule =
+            ComparisonSchedule::new(ReplicaGroup { term: 1, incarnations: BTreeMap::new() });
         let pauses = [false, false, false, false, true, false].map(|is_complete| {
             schedule.ended(is_complete, Duration::from_secs(10));
             (schedule.due - Instant::now()).as_secs()

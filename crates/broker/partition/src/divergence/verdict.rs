@@ -1,4 +1,4 @@
-//! Judges one replica by the digests of all.
+//! Compares one replica's digest with those of the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use skep_raft::quorum;
 
 use crate::divergence::digest::ReplicaDigest;
 
-/// The digests of a partition's replicas as of one entry. Replicas that gave none are absent.
+/// The digests of a partition's replicas as of one entry. Replicas that sent none are absent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Comparison {
     /// The committed entry that the digests refer to.
@@ -22,18 +22,18 @@ pub struct Comparison {
 
 /// The result of a comparison for one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum ComparisonVerdict {
     /// It has the state of a majority of the voters.
     Agreed,
-    /// A majority has another state; with the difference.
+    /// A majority has another state. Holds a description of the difference.
     Diverged(String),
-    /// It differs from another replica, and no state has a majority; with the difference.
+    /// It differs from another replica, and no state has a majority. Holds a description of the difference.
     Split(String),
     /// Too few replicas took part.
     Inconclusive,
 }
 
-impl Verdict {
+impl ComparisonVerdict {
     /// Its label in metrics.
     pub fn label(&self) -> &'static str {
         match self {
@@ -47,35 +47,37 @@ impl Verdict {
 
 impl Comparison {
     /// The result for one broker's replica.
-    pub fn verdict(&self, node: u32) -> Verdict {
+    pub fn verdict(&self, node: u32) -> ComparisonVerdict {
         let majority = self
             .computed()
             .find(|(_, digest)| self.holders(digest).len() >= quorum(self.voters.len()));
         match (self.digests.get(&node), majority) {
             (Some(ReplicaDigest::Computed(own)), Some((_, right))) if own == right => {
-                Verdict::Agreed
+                ComparisonVerdict::Agreed
             }
             (Some(ReplicaDigest::Computed(own)), Some((_, right))) => {
-                Verdict::Diverged(self.difference(own, right, &self.holders(right)))
+                ComparisonVerdict::Diverged(self.difference(own, right, &self.holders(right)))
             }
-            (Some(ReplicaDigest::Broken(reason)), Some((_, right))) => Verdict::Diverged(format!(
-                "{} agree on the state at log entry {}, which this replica cannot reach: {reason}",
-                brokers(&self.holders(right)),
-                self.entry.index
-            )),
+            (Some(ReplicaDigest::Broken(reason)), Some((_, right))) => {
+                ComparisonVerdict::Diverged(format!(
+                    "{} agree on the state at log entry {}, which this replica cannot reach: {reason}",
+                    brokers(&self.holders(right)),
+                    self.entry.index
+                ))
+            }
             (Some(ReplicaDigest::Computed(own)), None) => {
                 let others: Vec<_> = self.computed().filter(|(_, it)| *it != own).collect();
                 let nodes: Vec<_> = others.iter().map(|(node, _)| *node).collect();
-                others.first().map_or(Verdict::Inconclusive, |(_, other)| {
-                    Verdict::Split(self.difference(own, other, &nodes))
+                others.first().map_or(ComparisonVerdict::Inconclusive, |(_, other)| {
+                    ComparisonVerdict::Split(self.difference(own, other, &nodes))
                 })
             }
-            (Some(ReplicaDigest::Broken(reason)), None) => Verdict::Split(reason.clone()),
-            (None, _) => Verdict::Inconclusive,
+            (Some(ReplicaDigest::Broken(reason)), None) => ComparisonVerdict::Split(reason.clone()),
+            (None, _) => ComparisonVerdict::Inconclusive,
         }
     }
 
-    /// Every voter has given a digest.
+    /// Whether every voter has sent a computed digest.
     pub fn is_complete(&self) -> bool {
         self.voters.iter().all(|voter| self.computed().any(|(node, _)| node == *voter))
     }
@@ -159,6 +161,6 @@ mod tests {
     #[test]
     fn the_reason_names_entry_brokers_and_tables() {
         let reason = "its state at log entry 7 differs from that of brokers 0, 2 in jobs";
-        assert_eq!(comparison(3, "aba").verdict(1), Verdict::Diverged(reason.to_owned()));
+        assert_eq!(comparison(3, "aba").verdict(1), ComparisonVerdict::Diverged(reason.to_owned()));
     }
 }

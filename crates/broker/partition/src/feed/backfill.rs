@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 use crate::feed::log::CommittedLog;
 use crate::feed::positions::ReaderPositions;
 use crate::feed::status::{BacklogState, FeedStatus, LostRecords};
-use crate::handle::{Control, Inbox};
+use crate::handle::{ControlMessage, Inbox};
 use crate::limits;
 use crate::state::Store;
 
@@ -28,25 +28,25 @@ pub(super) struct Backfill {
     pub(super) raft: Arc<RaftReplication>,
     pub(super) copy: Arc<LogCopy>,
     pub(super) log: Arc<CommittedLog>,
-    pub(super) places: Arc<ReaderPositions>,
+    pub(super) positions: Arc<ReaderPositions>,
     pub(super) status: Arc<FeedStatus>,
     pub(super) inbox: Arc<Inbox>,
     pub(super) store: Store,
 }
 
-/// Entries that no replica had when it was asked.
+/// Entries that no replica had when they were requested.
 ///
-/// That is no loss if the exporter has moved on and this replica has yet to apply its new position. So an entry is lost
-/// only if it is still needed when this replica has applied what the leader had at that time.
+/// This is not yet a loss: the exporter may have advanced, and this replica may not have applied its new position. An
+/// entry is lost only if it is still needed once this replica has applied the log that the leader had at that time.
 #[derive(Default)]
 struct MissingEntries {
-    /// The leader's last index, by entry.
+    /// For each missing entry, the leader's last index when it was found missing.
     suspected: BTreeMap<u64, u64>,
     confirmed: BTreeSet<u64>,
 }
 
 impl Backfill {
-    /// Runs until the replica has ended.
+    /// Runs until the replica stops.
     pub(super) async fn run(self) {
         tokio::select! {
             biased;
@@ -63,10 +63,10 @@ impl Backfill {
             }
             tokio::task::yield_now().await;
         }
-        let (mut absent, mut last) = (MissingEntries::default(), BacklogState::Complete);
+        let (mut missing, mut last) = (MissingEntries::default(), BacklogState::Complete);
         loop {
             let begins = self.log.begins();
-            let state = self.round(&mut absent).await.unwrap_or_else(|error| {
+            let state = self.round(&mut missing).await.unwrap_or_else(|error| {
                 BacklogState::Failed(format!("{error}; check the disk, or free space on it"))
             });
             self.status.set_backlog(state.clone(), begins);
@@ -80,7 +80,7 @@ impl Backfill {
             }
             let pause_ms = match state {
                 BacklogState::Fetching => limits::BACKFILL_RETRY_MS,
-                // Only a snapshot can remove what the local log has.
+                // Only a snapshot installation can remove unexported entries from the local log.
                 BacklogState::Complete if self.copy.is_empty() => {
                     self.log.replaced().await;
                     continue;
@@ -92,9 +92,9 @@ impl Backfill {
         }
     }
 
-    /// Fetches what is missing, and removes what is exported.
-    async fn round(&self, absent: &mut MissingEntries) -> io::Result<BacklogState> {
-        // Before the positions: the log is purged only behind positions that are committed by then.
+    /// Fetches missing entries, and removes exported ones from the copy.
+    async fn round(&self, missing: &mut MissingEntries) -> io::Result<BacklogState> {
+        // Read these before the positions: compaction only removes entries before positions that are already committed.
         let (log_start, applied) = (self.status.log_start(), self.log.head().borrow().end.next);
         let exporters = self.committed_positions().await;
         let needed = exporters.iter().map(|(place, _)| place.next).min();
@@ -103,21 +103,21 @@ impl Backfill {
         for (place, name) in exporters {
             // Entry 0 has no records.
             while let Some((from, to)) = self.copy.first_missing(place.next.max(1), log_start) {
-                if absent.confirmed.contains(&from) {
+                if missing.confirmed.contains(&from) {
                     self.report_lost(&name, place);
                     break;
                 }
                 match self.raft.remote_log(from, to, skep_env::knob!(FEED_READ_BYTES)).await {
                     RemoteLog::Found(entries) => self.add(from, &entries)?,
                     RemoteLog::NotFound { unreachable } if unreachable.is_empty() => {
-                        if !self.confirm(absent, from, applied).await {
+                        if !self.confirm(missing, from, applied).await {
                             return Ok(BacklogState::Fetching);
                         }
                     }
                     RemoteLog::NotFound { unreachable } => {
                         let nodes = unreachable.into_iter().flat_map(u32::try_from);
                         state = BacklogState::Unreachable(nodes.collect());
-                        // A faster exporter's backlog may be within reach.
+                        // The backlog of a faster exporter may still be available.
                         break;
                     }
                 }
@@ -129,9 +129,9 @@ impl Backfill {
     async fn committed_positions(&self) -> Vec<(Place, String)> {
         loop {
             let (reply, rows) = oneshot::channel();
-            self.inbox.control(Control::CommittedReaders(reply));
+            self.inbox.control(ControlMessage::CommittedReaders(reply));
             match rows.await {
-                Ok(rows) => return self.places.on_leaders(&rows),
+                Ok(rows) => return self.positions.leader_only(&rows),
                 // The state is being rebuilt.
                 Err(_) => {
                     tokio::time::sleep(Duration::from_millis(limits::BACKFILL_RETRY_MS)).await
@@ -150,23 +150,24 @@ impl Backfill {
         self.copy.add(first, entries)
     }
 
-    /// Whether an entry that no replica has is lost. `applied` is the end of the log before this round's positions.
-    async fn confirm(&self, absent: &mut MissingEntries, index: u64, applied: u64) -> bool {
-        if absent.suspected.get(&index).is_some_and(|last| applied > *last) {
-            absent.suspected.clear();
-            absent.confirmed.insert(index);
+    /// Whether an entry that no replica has is confirmed as lost. `applied` is the end of the log, read before this
+    /// round's exporter positions.
+    async fn confirm(&self, missing: &mut MissingEntries, index: u64, applied: u64) -> bool {
+        if missing.suspected.get(&index).is_some_and(|last| applied > *last) {
+            missing.suspected.clear();
+            missing.confirmed.insert(index);
             return true;
         }
         if let Some(last) = self.raft.leader_last_index().await {
             // A new leader may have truncated the log.
-            let known = absent.suspected.entry(index).or_insert(last);
+            let known = missing.suspected.entry(index).or_insert(last);
             *known = last.min(*known);
         }
         false
     }
 
     fn report_lost(&self, reader: &str, place: Place) {
-        // A new exporter begins where the log does.
+        // A new exporter starts at the beginning of the log, so it has lost nothing.
         if place.position > 0 {
             let lost = lost_records(&self.store, place);
             self.status.report_lost(reader, lost);
@@ -174,7 +175,7 @@ impl Backfill {
     }
 }
 
-/// The loss of the records after a place.
+/// Describes the loss of the records after a position.
 pub(super) fn lost_records(store: &Store, after: Place) -> LostRecords {
     let meta = store.stored_meta().ok().flatten();
     let restored = meta.and_then(|meta| RestorePoint::of_meta(&meta.engine));

@@ -28,17 +28,19 @@ use crate::handle::Inbox;
 use crate::limits;
 use crate::state::Store;
 
-/// The log behind the newest entries.
+/// Reads entries that are no longer in the in-memory cache.
 #[async_trait]
 pub(crate) trait OlderLog: Send + Sync {
-    /// Entries from this index up to another one. None when the log of this replica begins later, as it does at
-    /// least with `begins`, and none of the others is to be asked or has them.
+    /// Reads entries in `from..to_exclusive`. The local log is valid only from index `begins`.
+    ///
+    /// Returns `None` if the local log starts after `from`, unless `try_peers` is set and another replica has the
+    /// entries.
     async fn read(
         &self,
         from: u64,
         to_exclusive: u64,
         begins: u64,
-        asks_others: bool,
+        try_peers: bool,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError>;
 }
 
@@ -49,7 +51,7 @@ impl<R: Replication> OlderLog for R {
         from: u64,
         to_exclusive: u64,
         begins: u64,
-        asks_others: bool,
+        try_peers: bool,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError> {
         let bytes = skep_env::knob!(FEED_READ_BYTES);
         if from >= begins {
@@ -58,18 +60,18 @@ impl<R: Replication> OlderLog for R {
                 return Ok(read);
             }
         }
-        if !asks_others {
+        if !try_peers {
             return Ok(None);
         }
         match self.log_elsewhere(from, to_exclusive, bytes).await {
-            // A new reader begins where the log does, and need not wait for a replica that is down.
+            // A new reader starts at the beginning of the log, and need not wait for a replica that is down.
             None if from > 1 => Err(ReadError::Unreachable),
             read => Ok(read.filter(|entries| !entries.is_empty())),
         }
     }
 }
 
-/// The log cannot be read for a reader, who ends; it goes on where it stands when the node is started again.
+/// A failed read of the log. It stops the reader, which resumes from its acknowledged position after a restart.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// The log cannot be read.
@@ -78,7 +80,7 @@ pub enum ReadError {
     /// An entry cannot be decoded.
     #[error(transparent)]
     Entry(#[from] DecodeError),
-    /// Readers wait for it instead of ending.
+    /// Transient: readers retry instead of stopping.
     #[error("a replica that may hold unexported log entries is unreachable")]
     Unreachable,
 }
@@ -92,42 +94,44 @@ pub(crate) struct Cursor {
     pub(super) head: watch::Receiver<Head>,
     pub(super) journal: Arc<dyn OlderLog>,
     pub(super) store: Store,
-    pub(super) places: Arc<ReaderPositions>,
-    pub(super) given: Arc<Delivered>,
+    pub(super) positions: Arc<ReaderPositions>,
+    pub(super) delivered: Arc<Delivered>,
     pub(super) status: Arc<FeedStatus>,
     pub(super) outage: Outage,
     pub(super) stream: StreamHandle,
     pub(super) inbox: Arc<Inbox>,
-    /// The leadership that a reader on leaders was started for.
+    /// The value of [`Head::leadership`] for which a leader-only reader was started.
     pub(super) leadership: u64,
     pub(super) values: ReaderValues,
     pub(super) timelines: Timelines,
 }
 
-/// What a reader was given.
+/// What the cursor has delivered to its reader.
 #[derive(Default)]
 pub(super) struct Delivered {
-    /// It heard that it has to end.
-    pub(super) is_over: AtomicBool,
-    /// The entry behind the last one that says more than how far readers have come.
-    pub(super) news_to: AtomicU64,
+    /// The reader was told to stop.
+    pub(super) is_stopped: AtomicBool,
+    /// The index after the last delivered entry that holds more than reader positions.
+    pub(super) relevant_until: AtomicU64,
 }
 
 impl Delivered {
     fn note(&self, news: &News) {
-        let news_to = match news {
-            News::Entries(entries) => entries.iter().rfind(|entry| is_news(entry)).map(Entry::end),
+        let relevant_until = match news {
+            News::Entries(entries) => {
+                entries.iter().rfind(|entry| is_relevant(entry)).map(Entry::end)
+            }
             News::Gap(place) => Some(*place),
         };
-        if let Some(place) = news_to {
-            self.news_to.store(place.next, Ordering::Relaxed);
+        if let Some(place) = relevant_until {
+            self.relevant_until.store(place.next, Ordering::Relaxed);
         }
     }
 }
 
-/// Whether an entry says more than how far readers have come.
-fn is_news(entry: &Entry) -> bool {
-    /// READER and its command take less, for a few readers.
+/// Whether an entry holds anything but reader positions.
+fn is_relevant(entry: &Entry) -> bool {
+    /// An entry with only the READER commands and events of a few readers is smaller than this.
     const SMALL_BYTES: usize = 1_024;
     if entry.batch.len() > SMALL_BYTES {
         return true;
@@ -136,13 +140,16 @@ fn is_news(entry: &Entry) -> bool {
     records.iter().any(|record| !matches!(record.payload, Payload::Reader(..)))
 }
 
-/// The journal's entries after a place, without the batches that the partition did not accept.
-pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>, DecodeError> {
+/// Decodes the journal entries after a position. Batches that the partition did not accept become empty.
+pub fn accepted_entries(
+    after: Place,
+    read: Vec<(EntryId, Bytes)>,
+) -> Result<Vec<Entry>, DecodeError> {
     let mut position = after.position;
     let entry = |(id, mut batch): (EntryId, Bytes)| {
         match codec::positions(&batch)? {
             Some((first, last)) if first == position + 1 => position = last,
-            // It was proposed behind one that was refused, and was not taken either.
+            // Its positions are not contiguous: it was proposed after a rejected batch, and was not applied either.
             Some(_) => batch = Bytes::new(),
             None => {}
         }
@@ -151,7 +158,7 @@ pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>,
     read.into_iter().map(entry).collect()
 }
 
-/// The beginning of this replica's log, when it lies between these places.
+/// The position at which this replica's log starts, if it lies between `after` and the checkpoint at `stored`.
 pub(super) async fn log_start(
     journal: &dyn OlderLog,
     stream: &StreamHandle,
@@ -170,25 +177,25 @@ pub(super) async fn log_start(
             start = positions.transpose()?.map(|(first, _)| first - 1);
             reached.position = start.unwrap_or_default();
         }
-        let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
+        let Some(last) = accepted_entries(reached, read)?.pop() else { return Ok(None) };
         reached = last.end();
     }
-    // A first batch that the partition did not accept would not lead to the checkpoint.
+    // If the first batch was not accepted by the partition, the positions do not lead to the checkpoint.
     let start = start.filter(|position| reached == stored && *position >= after.position);
     Ok(start.map(|position| Place { next: first, position }))
 }
 
 impl Cursor {
-    /// What comes after a place that is before `end`; nothing while a state is being taken over.
+    /// Reads from `after` towards `end`; `None` while a snapshot is being installed.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
-        if let Some(entries) = self.log.newest(after.next) {
+        if let Some(entries) = self.log.cached(after.next) {
             return Ok(Some(News::Entries(entries)));
         }
-        // What a reader on leaders has not read is kept everywhere, but for a replica that came later.
-        let asks_others = self.runs_on == RunsOn::Leaders;
+        // Every replica retains the unread log of leader-only readers, but one that joined later may lack it.
+        let try_peers = self.runs_on == RunsOn::Leaders;
         let (begins, to) = (self.log.begins(), end.next);
-        let mut read = self.journal.read(after.next, to, begins, asks_others).await?;
-        if !asks_others {
+        let mut read = self.journal.read(after.next, to, begins, try_peers).await?;
+        if !try_peers {
             // The log from before a restore is retained for exporters only.
             read = read.filter(|read| !read.iter().any(|(id, _)| id.term == 0 && id.index > 0));
         } else if read.is_none() && after.next == 0 && to > 1 {
@@ -203,36 +210,36 @@ impl Cursor {
             if stored <= after {
                 return Ok(None);
             }
-            // A new reader begins at the checkpoint, and one on replicas reads the state there.
-            let resumes = asks_others && after.position > 0;
+            // A new exporter starts at the checkpoint, and a per-replica reader loads the state there.
+            let resumes = try_peers && after.position > 0;
             let start = if resumes {
                 log_start(&*self.journal, &self.stream, begins, after, stored).await?
             } else {
                 None
             };
             let start = start.unwrap_or(stored);
-            // After a reset an exporter reads what it has sent already.
+            // No loss if the exporter is only re-reading acknowledged records after a reset.
             if resumes && start.position > after.position && after >= self.acknowledged() {
                 self.status.report_lost(&self.name, lost_records(&self.store, after));
             }
             return Ok(Some(News::Gap(start)));
         };
-        Ok(Some(News::Entries(accepted(after, read)?)))
+        Ok(Some(News::Entries(accepted_entries(after, read)?)))
     }
 
     fn is_deposed(&self, head: Head) -> bool {
         self.runs_on == RunsOn::Leaders && !(head.leads && head.leadership == self.leadership)
     }
 
-    /// Nothing when the reader has to end.
-    pub(super) async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
+    /// Waits for entries after a position; `None` when the reader has to stop.
+    pub(super) async fn next_after(&mut self, after: Place) -> Result<Option<News>, ReadError> {
         loop {
             let head = *self.head.borrow_and_update();
             if self.is_deposed(head) {
                 return Ok(None);
             }
             if self.outage.is_on() && !head.has_ended {
-                // The end of an outage is told to nobody.
+                // Nothing signals the end of an outage, so poll.
                 let pause = Duration::from_millis(limits::FEED_OUTAGE_LOOK_MS);
                 if let Ok(Err(_)) = timeout(pause, self.head.changed()).await {
                     return Ok(None);
@@ -265,18 +272,18 @@ impl Feed for Cursor {
     }
 
     fn acknowledged(&self) -> Place {
-        self.places.of(&self.name)
+        self.positions.of(&self.name)
     }
 
     async fn next(&mut self, after: Place) -> Option<News> {
-        match self.news(after).await {
+        match self.next_after(after).await {
             Ok(None) => {
-                self.given.is_over.store(true, Ordering::Relaxed);
+                self.delivered.is_stopped.store(true, Ordering::Relaxed);
                 None
             }
             Ok(Some(news)) => {
                 if self.runs_on == RunsOn::Leaders {
-                    self.given.note(&news);
+                    self.delivered.note(&news);
                 }
                 Some(news)
             }
@@ -293,19 +300,19 @@ impl Feed for Cursor {
     }
 
     fn state(&self) -> Result<Option<Box<dyn Telling>>, StateError> {
-        CheckpointState::tell(&self.store)
+        CheckpointState::pin(&self.store)
     }
 
     fn acknowledge(&self, place: Place) {
-        self.places.acknowledge(&self.name, place, None);
+        self.positions.acknowledge(&self.name, place, None);
     }
 
     fn noted(&self) -> Bytes {
-        self.places.note_of(&self.name)
+        self.positions.note_of(&self.name)
     }
 
     fn acknowledge_noting(&self, place: Place, note: Bytes) {
-        self.places.acknowledge(&self.name, place, Some(note));
+        self.positions.acknowledge(&self.name, place, Some(note));
     }
 
     fn timelines(&self) -> Timelines {
@@ -336,7 +343,7 @@ impl Feed for Cursor {
         loop {
             let now = *head.borrow_and_update();
             if now.has_ended || self.is_deposed(now) || head.changed().await.is_err() {
-                return self.given.is_over.store(true, Ordering::Relaxed);
+                return self.delivered.is_stopped.store(true, Ordering::Relaxed);
             }
         }
     }

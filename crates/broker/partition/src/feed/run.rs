@@ -30,17 +30,17 @@ use crate::handle::Inbox;
 use crate::limits;
 use crate::state::{CheckpointedPositions, Committed, Store};
 
-/// What the readers of one replica are started with.
+/// The dependencies of a replica's log readers.
 pub struct FeedParts<'a> {
     /// The partition.
     pub partition: PartitionId,
     /// The readers to start.
     pub readers: &'a Readers,
-    /// Beside it their places are kept.
+    /// The state store. The file of reader positions is next to it.
     pub store: &'a Store,
     /// The replica's log.
     pub raft: Arc<RaftReplication>,
-    /// `None` on a standalone broker, which has nobody to copy from.
+    /// The backfilled log; `None` on a standalone broker, which has no peers.
     pub copy: Option<Arc<LogCopy>>,
     /// Its stream in the journal.
     pub stream: StreamHandle,
@@ -56,41 +56,41 @@ pub struct FeedParts<'a> {
     pub epoch: Option<Epoch>,
 }
 
-/// The readers of a replica cannot begin, and without them it must not go on: the log that they need would be lost.
+/// The log readers cannot start. The replica must not run without them, or it would compact the log that they need.
 #[derive(Debug, thiserror::Error)]
 pub enum FeedError {
-    /// Nobody knows how far they had come.
+    /// The file of reader positions is unreadable.
     #[error("cannot read the log reader positions in {}: {reason}; remove the file to reset them", .path.display())]
-    Places {
+    Positions {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The cause.
         reason: String,
     },
-    /// The replica would not know which part of the export backlog it has.
+    /// The backfilled log cannot be opened, so the replica cannot tell which part of the export backlog it has.
     #[error("cannot open the copy of the unexported log in {}: {source}; check the disk", .path.display())]
     Copy {
         /// The folder of the replica.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The system has no room for another thread.
+    /// A thread cannot be spawned.
     #[error("cannot start {name}: {source}")]
     Thread {
         /// Its name.
         name: String,
-        /// What the system said.
+        /// The I/O error.
         source: io::Error,
     },
 }
 
-/// The readers of one replica, as its partition sees them.
+/// The partition's handle to the log readers of its replica.
 pub struct Feeds(Option<Running>);
 
 struct Running {
     log: Arc<CommittedLog>,
-    places: Arc<ReaderPositions>,
+    positions: Arc<ReaderPositions>,
     values: Arc<Mutex<ReaderValues>>,
     journal: Arc<dyn OlderLog>,
     stream: StreamHandle,
@@ -100,19 +100,19 @@ struct Running {
 }
 
 impl Drop for Running {
-    /// However the partition ends, its readers do not wait for more.
+    /// Stops the readers on every exit path of the partition.
     fn drop(&mut self) {
         self.log.end();
     }
 }
 
 impl Feeds {
-    /// Nobody reads.
+    /// No readers.
     pub(crate) fn none() -> Self {
         Self(None)
     }
 
-    /// Opens the unexported log that a replica has copied, and lets it serve that. Without exporters it is removed.
+    /// Opens the backfilled log and serves it to other replicas. Without exporters, it is emptied.
     pub fn open_copy(
         readers: &Readers,
         store: &Store,
@@ -130,7 +130,7 @@ impl Feeds {
     /// Starts each reader on a thread of its own.
     ///
     /// # Errors
-    /// When their places cannot be read, or there is no thread to be had.
+    /// When the reader positions cannot be read, or a thread cannot be spawned.
     pub fn start(parts: FeedParts<'_>) -> Result<Self, FeedError> {
         let FeedParts {
             partition, readers, store, raft, copy, stream, clock, inbox, tasks, ..
@@ -141,16 +141,16 @@ impl Feeds {
             return Ok(Self::none());
         }
         let log = Arc::new(CommittedLog::new());
-        let places = Arc::new(ReaderPositions::open(partition, readers, store)?);
+        let positions = Arc::new(ReaderPositions::open(partition, readers, store)?);
         let values = Arc::<Mutex<ReaderValues>>::default();
         let status = Arc::new(FeedStatus::new(log.clone(), stream.clone()));
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
-            let seat = LogReaderHandle {
+            let handle = LogReaderHandle {
                 partition,
                 reader: reader.clone(),
                 log: log.clone(),
-                places: places.clone(),
+                positions: positions.clone(),
                 journal: journal.clone(),
                 values: values.clone(),
                 status: status.clone(),
@@ -163,16 +163,16 @@ impl Feeds {
                 _alive: alive.clone(),
             };
             let name = format!("skep-read-{partition}");
-            let body = tasks.dedicated(&name, Box::new(move || Box::pin(seat.run())));
+            let body = tasks.dedicated(&name, Box::new(move || Box::pin(handle.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        let running = Running { log, places, values, journal, stream, status, ended };
+        let running = Running { log, positions, values, journal, stream, status, ended };
         if let Some(copy) = copy.filter(|_| has_exporters(readers)) {
             running.status.set_backlog(BacklogState::Fetching, 0);
-            let (log, places, status) =
-                (running.log.clone(), running.places.clone(), running.status.clone());
+            let (log, positions, status) =
+                (running.log.clone(), running.positions.clone(), running.status.clone());
             let store = store.clone();
-            let backfill = Backfill { partition, raft, copy, log, places, status, inbox, store };
+            let backfill = Backfill { partition, raft, copy, log, positions, status, inbox, store };
             let run = async move {
                 backfill.run().await;
                 drop(alive);
@@ -189,7 +189,7 @@ impl Feeds {
         self.0.as_ref().map(|running| running.status.clone())
     }
 
-    /// An entry is committed, and its last record is at this position.
+    /// Publishes a committed entry, whose last record is at `position`.
     pub(crate) fn committed(&self, entry: EntryId, batch: Bytes, position: Committed) {
         let position = position.get();
         if let Some(running) = &self.0 {
@@ -197,7 +197,7 @@ impl Feeds {
         }
     }
 
-    /// The replica begins with the state as of this entry and position.
+    /// Sets the checkpoint that the replica starts from.
     pub(crate) fn begin(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
@@ -205,7 +205,7 @@ impl Feeds {
         }
     }
 
-    /// The store holds the state as of this entry and position.
+    /// Records that the store holds the state as of this entry and position.
     pub(crate) fn stored(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
@@ -213,38 +213,39 @@ impl Feeds {
         }
     }
 
-    /// This replica leads, and its state has these places and these values.
+    /// Starts the leader-only readers. `state` returns their replicated positions and values.
     pub(crate) fn lead(&self, state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>)) {
         if let Some(running) = &self.0 {
-            let (places, rows) = state();
-            running.places.take_over(&places);
+            let (positions, rows) = state();
+            running.positions.take_over(&positions);
             let as_of = running.log.head().borrow().end;
-            let exported = places.iter().map(|it| it.position).max().unwrap_or(0);
+            let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
             *running.values.lock() = ReaderValues { as_of, rows, exported };
             running.log.set_leading(true);
         }
     }
 
-    /// It does not lead any more.
+    /// Stops the leader-only readers.
     pub(crate) fn follow(&self) {
         if let Some(running) = &self.0 {
             running.log.set_leading(false);
         }
     }
 
-    /// What to keep of the places with a checkpoint whose state has these of readers on leaders.
-    pub(crate) fn keep(
+    /// The reader positions to store with a checkpoint. `leader_rows` returns the READER rows of its state.
+    pub(crate) fn for_checkpoint(
         &self,
-        on_leaders: impl FnOnce() -> Vec<ReaderRecord>,
+        leader_rows: impl FnOnce() -> Vec<ReaderRecord>,
     ) -> CheckpointedPositions {
-        let places = self.0.as_ref().map(|running| running.places.keep(&on_leaders()));
-        places.unwrap_or_else(CheckpointedPositions::none)
+        let positions =
+            self.0.as_ref().map(|running| running.positions.for_checkpoint(&leader_rows()));
+        positions.unwrap_or_else(CheckpointedPositions::none)
     }
 
-    /// The log that readers on leaders need when they are at these places.
-    pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
-        let Running { log, places, journal, stream, .. } = self.0.as_ref()?;
-        let place = places.on_leaders(on_leaders).first()?.0;
+    /// The log that leader-only readers still need, according to these READER rows.
+    pub(crate) fn backlog(&self, leader_rows: &[ReaderRecord]) -> Option<Backlog> {
+        let Running { log, positions, journal, stream, .. } = self.0.as_ref()?;
+        let place = positions.leader_only(leader_rows).first()?.0;
         Some(Backlog {
             journal: journal.clone(),
             begins: log.begins(),
@@ -254,7 +255,7 @@ impl Feeds {
         })
     }
 
-    /// No entry follows: waits until readers have what there is, but not for one that stands still.
+    /// Ends the feed, and waits with a timeout for the readers to stop.
     pub(crate) async fn end(&mut self) {
         let Some(mut running) = self.0.take() else { return };
         running.log.end();
@@ -274,7 +275,7 @@ struct LogReaderHandle {
     partition: PartitionId,
     reader: Arc<dyn Reader>,
     log: Arc<CommittedLog>,
-    places: Arc<ReaderPositions>,
+    positions: Arc<ReaderPositions>,
     journal: Arc<dyn OlderLog>,
     store: Store,
     inbox: Arc<Inbox>,
@@ -289,8 +290,8 @@ struct LogReaderHandle {
 
 impl LogReaderHandle {
     async fn run(self) {
-        while let Some(leadership) = self.may_read().await {
-            let given = Arc::new(Delivered::default());
+        while let Some(leadership) = self.wait_until_runnable().await {
+            let delivered = Arc::new(Delivered::default());
             let values = self.values.lock().clone();
             let mut feed = Box::new(Cursor {
                 partition: self.partition,
@@ -300,8 +301,8 @@ impl LogReaderHandle {
                 head: self.log.head(),
                 journal: self.journal.clone(),
                 store: self.store.clone(),
-                places: self.places.clone(),
-                given: given.clone(),
+                positions: self.positions.clone(),
+                delivered: delivered.clone(),
                 status: self.status.clone(),
                 outage: self.outage.clone(),
                 stream: self.stream.clone(),
@@ -324,9 +325,9 @@ impl LogReaderHandle {
             tokio::select! {
                 biased;
                 () = self.reader.read(feed) => {}
-                () = self.tell(&given) => {}
+                () = self.replicate_position(&delivered) => {}
             }
-            if !given.is_over.load(Ordering::Relaxed) {
+            if !delivered.is_stopped.load(Ordering::Relaxed) {
                 tracing::warn!(
                     partition,
                     reader,
@@ -338,10 +339,12 @@ impl LogReaderHandle {
         }
     }
 
-    /// Waits until it is this reader's turn, and returns the leadership; `None` when the replica has ended.
-    async fn may_read(&self) -> Option<u64> {
+    /// Waits until this reader may run, and returns `Head::leadership`; `None` when the replica has
+    /// stopped.
+    async fn wait_until_runnable(&self) -> Option<u64> {
         let mut head = self.log.head();
-        // Another leader's retries and discards would not reach the file. It stays when the node stops.
+        // Remove the dead-letter file, which would miss another leader's retries and discards. A stopping node keeps
+        // it.
         if self.reader.runs_on() == RunsOn::Leaders && !head.borrow().has_ended {
             let (partition, reader) = (self.partition, self.reader.name());
             if let Err(reason) = dead_letter_file::replace(&self.store, reader, &[]) {
@@ -350,28 +353,30 @@ impl LogReaderHandle {
         }
         loop {
             let now = *head.borrow_and_update();
-            let turn = self.reader.runs_on() == RunsOn::Replicas || now.leads;
-            if now.has_ended || turn {
+            let may_run = self.reader.runs_on() == RunsOn::Replicas || now.leads;
+            if now.has_ended || may_run {
                 return (!now.has_ended).then_some(now.leadership);
             }
             head.changed().await.ok()?;
         }
     }
 
-    /// Makes the place of a reader on the leader known to the partition, now and then.
-    async fn tell(&self, given: &Delivered) {
+    /// Periodically replicates the acknowledged position of a leader-only reader.
+    async fn replicate_position(&self, delivered: &Delivered) {
         if self.reader.runs_on() == RunsOn::Replicas {
             return std::future::pending().await;
         }
         let name = self.reader.name();
-        let (mut told, mut told_note) = (self.places.of(name), self.places.note_of(name));
+        let (mut replicated, mut replicated_note) =
+            (self.positions.of(name), self.positions.note_of(name));
         loop {
             tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
-            let (place, note) = (self.places.of(name), self.places.note_of(name));
-            // What readers told is in the log, too: telling that they have read it would never end.
-            let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;
-            // A reader that drops its backlog reads nothing, but notes the gap.
-            if place > told && (has_read_news || note != told_note) {
+            let (place, note) = (self.positions.of(name), self.positions.note_of(name));
+            // Positions are log entries too. Replicating a position for having read only those would never end.
+            let has_read_relevant =
+                delivered.relevant_until.load(Ordering::Relaxed) > replicated.next;
+            // A reader that drops its backlog reads nothing, but records the gap in its note.
+            if place > replicated && (has_read_relevant || note != replicated_note) {
                 let value = ReaderRecord {
                     name: name.to_owned(),
                     next_entry: place.next,
@@ -380,7 +385,7 @@ impl LogReaderHandle {
                 };
                 let payload = Payload::Reader(ReaderIntent::Acknowledge, value);
                 self.inbox.command(Command::new(NO_KEY, payload));
-                (told, told_note) = (place, note);
+                (replicated, replicated_note) = (place, note);
             }
         }
     }

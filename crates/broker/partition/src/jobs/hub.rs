@@ -15,8 +15,8 @@ use crate::jobs::stream::{JobStream, JobStreamSpec, JobStreamStatus};
 use crate::limits;
 use crate::limits::BROKERS_MAX;
 
-/// Called with a job type when a stream of it has room again after jobs had to wait.
-pub(crate) type RoomListener = Box<dyn Fn(&str) + Send + Sync>;
+/// Called with a job type when one of its streams has credit again after jobs had to wait.
+pub(crate) type CreditListener = Box<dyn Fn(&str) + Send + Sync>;
 
 /// Announcements and streams of all partitions of a node.
 pub struct JobHub {
@@ -25,7 +25,7 @@ pub struct JobHub {
     /// Number of streams, to skip the lock while there is none.
     stream_count: AtomicUsize,
     state: Mutex<State>,
-    on_room: RoomListener,
+    on_credit: CreditListener,
     listener: OnceLock<Arc<dyn StreamListener>>,
 }
 
@@ -43,17 +43,17 @@ struct StreamsOfType {
     groups: Vec<Group>,
     /// The group that was served first in the last round.
     first: usize,
-    /// Jobs became available while no stream had room.
+    /// Jobs became available while no stream had credit.
     starving: bool,
 }
 
-/// Streams that may get the same jobs, and take turns. Without access control a job type has one group.
+/// Streams that may get the same jobs, served round-robin. Without access control a job type has one group.
 struct Group {
     /// The id of its first stream.
     id: u64,
     streams: Vec<Arc<StreamSlot>>,
-    /// Whose turn it is.
-    turn: usize,
+    /// The index of the stream that was served last.
+    cursor: usize,
 }
 
 impl StreamsOfType {
@@ -67,12 +67,12 @@ impl StreamsOfType {
         };
         match self.groups.iter_mut().find(is_alike) {
             Some(group) => group.streams.push(slot),
-            None => self.groups.push(Group { id: slot.id, streams: vec![slot], turn: 0 }),
+            None => self.groups.push(Group { id: slot.id, streams: vec![slot], cursor: 0 }),
         }
     }
 }
 
-/// Hears of the streams that clients open on this node, to tell other nodes.
+/// Observes the streams that clients open on this node, to register them on other nodes.
 pub trait StreamListener: Send + Sync {
     /// A stream was opened.
     fn opened(&self, stream: u64, spec: &JobStreamSpec);
@@ -84,9 +84,9 @@ pub trait StreamListener: Send + Sync {
 /// Where the jobs of a stream go.
 enum Sink {
     /// To a client of this node.
-    Here(mpsc::Sender<ActivatedJobs>),
+    Local(mpsc::Sender<ActivatedJobs>),
     /// To the node where the client is.
-    There(Box<dyn Fn(ActivatedJobs) + Send + Sync>),
+    Remote(Box<dyn Fn(ActivatedJobs) + Send + Sync>),
 }
 
 /// The broker's end of a stream.
@@ -94,34 +94,34 @@ pub(crate) struct StreamSlot {
     id: u64,
     pub(crate) spec: JobStreamSpec,
     sink: Sink,
-    /// Jobs that it may still take; changed only under the lock of the hub.
+    /// The number of jobs that it may still take; changed only under the hub's lock.
     credit: Mutex<u32>,
 }
 
 impl StreamSlot {
-    /// Passes jobs on; what a closed stream does not take goes back by being dropped.
+    /// Sends jobs to the stream. If it is closed, they are dropped and so yielded.
     pub(crate) fn push(&self, jobs: ActivatedJobs) {
         match &self.sink {
-            // The channel has room for every job that credit was given for, here and on other nodes.
-            Sink::Here(sender) => drop(sender.try_send(jobs)),
-            Sink::There(send) => send(jobs),
+            // The channel's capacity covers all credit, on this node and on the others.
+            Sink::Local(sender) => drop(sender.try_send(jobs)),
+            Sink::Remote(send) => send(jobs),
         }
     }
 }
 
 impl JobHub {
-    /// A hub without streams. `on_room` is called when a full stream has credit again.
-    pub fn new(on_room: RoomListener) -> Arc<Self> {
+    /// A hub without streams. `on_credit` is called when a full stream has credit again.
+    pub fn new(on_credit: CreditListener) -> Arc<Self> {
         Arc::new(Self {
             announcements: Arc::default(),
             stream_count: AtomicUsize::new(0),
             state: Mutex::default(),
-            on_room,
+            on_credit,
             listener: OnceLock::new(),
         })
     }
 
-    /// Who hears of the streams of this node; set once.
+    /// Sets the stream listener. Only the first call has an effect.
     pub fn listen(&self, listener: Arc<dyn StreamListener>) {
         let _ = self.listener.set(listener);
     }
@@ -129,7 +129,7 @@ impl JobHub {
     /// Opens a stream of a client of this node.
     pub fn open(self: &Arc<Self>, spec: JobStreamSpec) -> Result<JobStream, BrokerError> {
         let (sender, receiver) = mpsc::channel(limits::STREAM_JOBS_MAX as usize * BROKERS_MAX);
-        let id = self.add(spec.clone(), Sink::Here(sender))?;
+        let id = self.add(spec.clone(), Sink::Local(sender))?;
         if !spec.is_authorized() {
             warn_unauthorized(&spec.caller, &spec.job_type, &spec.worker);
         }
@@ -140,12 +140,12 @@ impl JobHub {
     }
 
     /// Opens a stream whose client is on another node.
-    pub fn open_elsewhere(
+    pub fn open_remote(
         &self,
         spec: JobStreamSpec,
         send: impl Fn(ActivatedJobs) + Send + Sync + 'static,
     ) -> Result<u64, BrokerError> {
-        self.add(spec, Sink::There(Box::new(send)))
+        self.add(spec, Sink::Remote(Box::new(send)))
     }
 
     fn add(&self, spec: JobStreamSpec, sink: Sink) -> Result<u64, BrokerError> {
@@ -169,13 +169,13 @@ impl JobHub {
         Ok(id)
     }
 
-    /// Jobs that another node has sent for a stream of this one; dropped, they go back. Says whether there is
-    /// such a stream.
+    /// Delivers jobs from another node to a local stream, and returns whether the stream exists. If not, the jobs are
+    /// dropped and so returned.
     pub fn deliver(&self, stream: u64, jobs: ActivatedJobs) -> bool {
         let state = self.state.lock();
         let of_type = state.type_of_stream.get(&stream).and_then(|it| state.types.get(it));
         let slot = of_type.and_then(|it| it.streams().find(|slot| slot.id == stream)).cloned();
-        // Outside of the lock: what is not taken goes back, which may reach this hub again.
+        // Unlock first: dropped jobs are yielded, which may re-enter this hub.
         drop(state);
         let is_open = slot.is_some();
         if let Some(slot) = slot {
@@ -185,8 +185,8 @@ impl JobHub {
     }
 
     /// The streams of clients of this node.
-    pub fn streams_here(&self) -> Vec<(u64, JobStreamSpec)> {
-        let here = |slot: &Arc<StreamSlot>| matches!(slot.sink, Sink::Here(_));
+    pub fn local_streams(&self) -> Vec<(u64, JobStreamSpec)> {
+        let here = |slot: &Arc<StreamSlot>| matches!(slot.sink, Sink::Local(_));
         let slots = self.slots().into_iter().filter(here);
         slots.map(|slot| (slot.id, slot.spec.clone())).collect()
     }
@@ -214,7 +214,7 @@ impl JobHub {
     }
 
     /// Closes a stream whose client is on another node.
-    pub fn remove_elsewhere(&self, id: u64) {
+    pub fn remove_remote(&self, id: u64) {
         self.forget(id);
     }
 
@@ -233,7 +233,7 @@ impl JobHub {
         }
     }
 
-    /// The groups of streams of a type. Each call begins with another one, because their jobs may overlap.
+    /// The stream groups of a job type. The order rotates with each call, because their jobs may overlap.
     pub(crate) fn groups(&self, job_type: &str) -> Vec<u64> {
         if self.stream_count.load(Ordering::Acquire) == 0 {
             return Vec::new();
@@ -246,16 +246,20 @@ impl JobHub {
         ids
     }
 
-    /// The stream of a group whose turn it is, and how many jobs it may get now; they count as under way.
-    /// `None` when no stream of the group has room; the room listener hears when one has.
-    pub(crate) fn take_turn(&self, job_type: &str, group: u64) -> Option<(Arc<StreamSlot>, u32)> {
+    /// Picks the next stream of a group that has credit, and reserves credit for the returned number of jobs. Returns
+    /// `None` if no stream has any; the [`CreditListener`] is called when that changes.
+    pub(crate) fn reserve_credit(
+        &self,
+        job_type: &str,
+        group: u64,
+    ) -> Option<(Arc<StreamSlot>, u32)> {
         let mut state = self.state.lock();
         let of_type = state.types.get_mut(job_type)?;
         let at = of_type.groups.binary_search_by_key(&group, |group| group.id).ok()?;
         let group = &mut of_type.groups[at];
         for _ in 0..group.streams.len() {
-            group.turn = (group.turn + 1) % group.streams.len();
-            let slot = &group.streams[group.turn];
+            group.cursor = (group.cursor + 1) % group.streams.len();
+            let slot = &group.streams[group.cursor];
             let mut credit = slot.credit.lock();
             let granted = (*credit).min(limits::PUSH_JOBS_MAX);
             if granted > 0 {
@@ -268,8 +272,8 @@ impl JobHub {
         None
     }
 
-    /// Jobs have left the stream, or it got fewer than it was granted.
-    pub(crate) fn give_back(&self, slot: &StreamSlot, jobs: u32) {
+    /// Releases the credit of jobs that have left the stream, or that were granted and not used.
+    pub(crate) fn release_credit(&self, slot: &StreamSlot, jobs: u32) {
         if jobs == 0 {
             return;
         }
@@ -282,14 +286,14 @@ impl JobHub {
             .is_some_and(|of_type| std::mem::take(&mut of_type.starving));
         drop(state);
         if starved {
-            (self.on_room)(job_type);
+            (self.on_credit)(job_type);
         }
     }
 
-    /// What gives `jobs` back once they have left the stream.
+    /// Wraps the credit of `jobs` jobs, to be released when they leave the stream.
     pub(crate) fn credit(self: &Arc<Self>, slot: &Arc<StreamSlot>, jobs: u32) -> Credit {
         let (hub, slot) = (self.clone(), slot.clone());
-        Credit(Box::new(move || hub.give_back(&slot, jobs)))
+        Credit(Box::new(move || hub.release_credit(&slot, jobs)))
     }
 
     /// The open streams.
@@ -298,7 +302,7 @@ impl JobHub {
             id: slot.id,
             spec: slot.spec.clone(),
             jobs_in_flight: limits::STREAM_JOBS_MAX - *slot.credit.lock(),
-            elsewhere: matches!(slot.sink, Sink::There(_)),
+            elsewhere: matches!(slot.sink, Sink::Remote(_)),
         };
         self.slots().into_iter().map(status).collect()
     }

@@ -11,20 +11,20 @@ use skep_raft::Replication;
 use crate::handle::{CheckpointError, Inbox};
 use crate::metrics::seconds;
 use crate::processor::event_loop::{Partition, Step};
-use crate::state::{Checkpoint, CheckpointedPositions, Committed, Processing, StateChanges};
+use crate::state::{Checkpoint, CheckpointedPositions, Committed, StateChanges, StateMachine};
 
-/// When a checkpoint is due, and who writes it.
+/// The triggers of checkpoints, and the callbacks that write them.
 pub struct CheckpointSettings {
-    /// Bytes of log since the last one.
+    /// A checkpoint is due after this many bytes of log.
     pub log_bytes: u64,
-    /// Microseconds since the last one, while anything is new.
+    /// A checkpoint is due after this many microseconds, if the state has changed.
     pub interval_us: u64,
-    /// How often the state in the store was replaced by that of another node.
-    pub replaced: Box<dyn Fn() -> u64 + Send>,
-    /// Takes a job without waiting; [`crate::handle::Control::CheckpointDone`] tells of its end.
+    /// Returns the store's generation; see [`crate::state::Store::generation`].
+    pub generation: Box<dyn Fn() -> u64 + Send>,
+    /// Enqueues a write without blocking. [`crate::handle::ControlMessage::CheckpointDone`] reports the result.
     pub write: Box<dyn Fn(CheckpointJob) + Send>,
-    /// Takes what was written, to give its memory back elsewhere: that of a million rows takes a second.
-    pub forget: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
+    /// Drops written changes on another thread, because freeing a million rows takes a second.
+    pub release: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
 }
 
 /// A checkpoint to write.
@@ -37,23 +37,23 @@ pub struct CheckpointJob {
 
 enum State {
     Idle,
-    /// Frozen; `at` is known when the last round in it is committed.
+    /// The changes are frozen. `at` is set when their last round is committed.
     Frozen {
         changes: Arc<dyn StateChanges>,
         at: Option<(EntryId, Committed)>,
-        places: CheckpointedPositions,
+        positions: CheckpointedPositions,
         log_bytes: u64,
     },
     Writing {
         changes: Arc<dyn StateChanges>,
         entry: EntryId,
         position: Committed,
-        /// The first entry of the log that a reader needs.
+        /// The first log entry that a reader still needs.
         needed: u64,
         log_bytes: u64,
         started_us: u64,
     },
-    /// The store refused it: there is another one after a while.
+    /// The write failed, and is retried after a pause.
     Failed {
         at_us: u64,
     },
@@ -62,25 +62,24 @@ enum State {
 /// The checkpoints of one partition.
 pub(super) struct Checkpoints {
     state: State,
-    /// The last one in the store.
+    /// The last entry of the last stored checkpoint.
     last: Option<EntryId>,
     last_us: u64,
-    /// Log since the last one was frozen.
+    /// Bytes of log since the last checkpoint was frozen.
     log_bytes: u64,
-    /// State in the last one that was frozen.
+    /// The size of the last frozen changes.
     frozen_bytes: usize,
-    /// The last attempt has failed.
-    is_late: bool,
-    /// The checkpoint and the first needed entry of the last purge that no new checkpoint caused.
+    /// The last write failed.
+    has_failed: bool,
+    /// The arguments of the last compaction between checkpoints: the checkpoint's entry and the first needed index.
     purged: Option<(EntryId, u64)>,
 }
 
 /// Pause after a checkpoint that failed, in microseconds.
 const RETRY_PAUSE_US: u64 = 1_000_000;
 
-/// Pause between two checkpoints while space is low, in microseconds: each may give some back, and each costs
-/// flushes.
-const LOW_PAUSE_US: u64 = 200_000;
+/// Pause between two checkpoints while disk space is low, in microseconds: each may free some, but costs flushes.
+const LOW_SPACE_PAUSE_US: u64 = 200_000;
 
 impl Checkpoints {
     pub(super) fn new(last: Option<EntryId>, now_us: u64) -> Self {
@@ -90,12 +89,12 @@ impl Checkpoints {
             last_us: now_us,
             log_bytes: 0,
             frozen_bytes: 0,
-            is_late: false,
+            has_failed: false,
             purged: None,
         }
     }
 
-    /// A round or replayed entry is committed: the state as of `position` is safe in the log.
+    /// Records a committed entry. A frozen checkpoint becomes writable when the commit reaches its position.
     pub(super) fn committed(&mut self, committed: EntryId, position: Committed, bytes: usize) {
         self.log_bytes += bytes as u64;
         if let State::Frozen { changes, at: at @ None, .. } = &mut self.state
@@ -105,7 +104,7 @@ impl Checkpoints {
         }
     }
 
-    /// State that is on its way to the store, in bytes.
+    /// Bytes of frozen state that the store does not have yet.
     pub(super) fn unwritten_bytes(&self) -> usize {
         match self.state {
             State::Frozen { .. } | State::Writing { .. } => self.frozen_bytes,
@@ -121,21 +120,21 @@ impl Checkpoints {
         matches!(self.state, State::Writing { .. })
     }
 
-    /// The engine is made anew: what it froze is gone.
-    pub(super) fn forget_unwritten(&mut self) {
+    /// Discards the frozen changes, because the engine is being rebuilt.
+    pub(super) fn discard_frozen(&mut self) {
         self.state = State::Idle;
     }
 
-    /// The store holds the state of another node as of this entry.
-    pub(super) fn replaced(&mut self, entry: EntryId) {
+    /// Records that a snapshot as of this entry was installed.
+    pub(super) fn snapshot_installed(&mut self, entry: EntryId) {
         self.state = State::Idle;
         self.last = Some(entry);
         self.log_bytes = 0;
     }
 }
 
-impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Begins a checkpoint when one is due, and hands it over when its last round is committed.
+impl<E: StateMachine, R: Replication> Partition<E, R> {
+    /// Freezes a checkpoint when one is due, and passes it to the writer when its last round is committed.
     pub(super) async fn advance_checkpoint(&mut self) -> Step {
         if self.needs_rebuild {
             return Ok(());
@@ -150,12 +149,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if matches!(self.checkpoints.state, State::Idle) && self.is_checkpoint_due(now_us) {
             self.begin_checkpoint(now_us);
         }
-        if self.captures.hold() {
+        if self.captures.blocks_checkpoints() {
             return Ok(());
         }
         match std::mem::replace(&mut self.checkpoints.state, State::Idle) {
-            State::Frozen { changes, at: Some(at), places, log_bytes } => {
-                self.write_checkpoint(changes, at, places, log_bytes, now_us);
+            State::Frozen { changes, at: Some(at), positions, log_bytes } => {
+                self.write_checkpoint(changes, at, positions, log_bytes, now_us);
             }
             State::Idle if self.is_space_low() => self.purge_behind_readers().await?,
             other => self.checkpoints.state = other,
@@ -163,12 +162,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// Purges the log that readers have acknowledged since the last checkpoint. While new work is rejected no
-    /// further checkpoint would do that, and the disk would stay full.
+    /// Compacts the log that readers have acknowledged since the last checkpoint. While new work is rejected no further
+    /// checkpoint would do that, and the disk would stay full.
     async fn purge_behind_readers(&mut self) -> Step {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
-        let needed = self.parts.feeds.keep(|| self.engine.readers()).needed;
+        let needed = self.parts.feeds.for_checkpoint(|| self.engine.readers()).needed;
         if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
             self.parts.replication.checkpointed(entry, needed).await?;
         }
@@ -178,20 +177,20 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn is_checkpoint_due(&self, now_us: u64) -> bool {
         let settings = &self.parts.checkpoints;
         let since_us = now_us.saturating_sub(self.checkpoints.last_us);
-        let news = self.applied.position > Committed::stored(&self.engine);
+        let has_changes = self.applied.position > Committed::stored(&self.engine);
         self.checkpoints.log_bytes >= settings.log_bytes
             || self.engine.dirty_bytes() >= self.parts.memory.dirty_bytes()
-            || (news && since_us >= settings.interval_us)
-            || (news && self.parts.status.is_checkpoint_wanted())
-            || (news && self.checkpoints.is_late)
-            || (news && self.is_space_low() && since_us >= LOW_PAUSE_US)
-            || (news && self.is_stopping() && self.in_flight.is_empty())
+            || (has_changes && since_us >= settings.interval_us)
+            || (has_changes && self.parts.status.is_checkpoint_requested())
+            || (has_changes && self.checkpoints.has_failed)
+            || (has_changes && self.is_space_low() && since_us >= LOW_SPACE_PAUSE_US)
+            || (has_changes && self.is_stopping() && self.in_flight.is_empty())
     }
 
     fn begin_checkpoint(&mut self, now_us: u64) {
         self.parts.status.checkpoint_begun();
         self.checkpoints.last_us = now_us;
-        self.checkpoints.is_late = false;
+        self.checkpoints.has_failed = false;
         self.checkpoints.frozen_bytes = self.engine.dirty_bytes();
         let Some(changes) = self.engine.begin_checkpoint() else {
             self.checkpoints.log_bytes = 0;
@@ -199,17 +198,17 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         };
         let position = Some(self.applied.position).filter(|it| it.is_at(changes.position()));
         let at = self.applied.entry.zip(position);
-        // The state has more than is committed; until it is written it has not.
-        let places = self.parts.feeds.keep(|| self.engine.readers());
+        // These positions may be uncommitted now, but the checkpoint is only written after their commit.
+        let positions = self.parts.feeds.for_checkpoint(|| self.engine.readers());
         let log_bytes = std::mem::take(&mut self.checkpoints.log_bytes);
-        self.checkpoints.state = State::Frozen { changes, at, places, log_bytes };
+        self.checkpoints.state = State::Frozen { changes, at, positions, log_bytes };
     }
 
     fn write_checkpoint(
         &mut self,
         changes: Arc<dyn StateChanges>,
         (entry, position): (EntryId, Committed),
-        places: CheckpointedPositions,
+        positions: CheckpointedPositions,
         log_bytes: u64,
         now_us: u64,
     ) {
@@ -222,13 +221,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             last <= Some(entry) && Some(entry) <= applied,
             "the checkpoint at {entry:?} is not between the last one at {last:?} and the applied {applied:?}"
         );
-        let needed = places.needed;
+        let needed = positions.needed;
         let checkpoint = Checkpoint {
             changes: changes.clone(),
             entry,
             replication_meta: self.parts.replication.checkpoint_meta(entry),
-            replaced: self.engine_replaced,
-            places,
+            generation: self.engine_generation,
+            positions,
         };
         (self.parts.checkpoints.write)(CheckpointJob {
             checkpoint,
@@ -238,7 +237,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             State::Writing { changes, entry, position, needed, log_bytes, started_us: now_us };
     }
 
-    /// The store has the checkpoint, or has refused it.
+    /// Handles the result of a checkpoint write. On success, compacts the log.
     pub(super) async fn checkpoint_done(&mut self, result: Result<(), CheckpointError>) -> Step {
         let now_us = self.parts.clock.monotonic_us();
         let state = std::mem::replace(&mut self.checkpoints.state, State::Idle);
@@ -252,7 +251,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.metrics.checkpoint_failures.increment(1);
             self.checkpoints.state = State::Failed { at_us: now_us };
             self.checkpoints.log_bytes += log_bytes;
-            self.checkpoints.is_late = true;
+            self.checkpoints.has_failed = true;
             drop(changes);
             if !self.needs_rebuild {
                 self.engine.abandon_checkpoint();
@@ -268,12 +267,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.engine.end_checkpoint()?;
         }
         self.parts.feeds.stored(Some(entry), position);
-        (self.parts.checkpoints.forget)(changes);
+        (self.parts.checkpoints.release)(changes);
         self.parts.replication.checkpointed(entry, needed).await?;
         Ok(())
     }
 
-    /// The store holds everything, or cannot at the moment.
+    /// Whether the store has all committed state, or the last write failed and there is no point in waiting.
     pub(super) fn is_checkpointed(&self) -> bool {
         match self.checkpoints.state {
             State::Idle => self.applied.position <= Committed::stored(&self.engine),

@@ -13,10 +13,12 @@ use skep_raft::{Replication, ReplicationEvent};
 use tokio::sync::oneshot;
 
 use crate::feed::Feeds;
-use crate::handle::{Control, Inbox, Inspector, Limiter, Request, SharedStatus};
+use crate::handle::{
+    ClientRequest, ControlMessage, Inbox, Inspector, RequestLimiter, SharedStatus,
+};
 use crate::jobs::{CommandResult, JobHub, ResultSender, StreamSlot};
 use crate::limits;
-use crate::metrics::{PartitionMetrics, figure, seconds};
+use crate::metrics::{PartitionMetrics, metric_value, seconds};
 use crate::processor::batching::Batching;
 use crate::processor::captures::{Captures, PartWriter};
 use crate::processor::checkpoint::{CheckpointSettings, Checkpoints};
@@ -32,10 +34,10 @@ use crate::processor::pacing::Pacing;
 use crate::processor::reads::Reads;
 use crate::processor::scheduler::FairScheduler;
 use crate::processor::space::{DiskBudget, PendingBytes};
-use crate::state::{Committed, EngineFactory, Processed, Processing, StoreError};
+use crate::state::{Committed, EngineFactory, Processed, StateMachine, StoreError};
 use crate::transport::Transport;
 
-/// What a partition is made of.
+/// The dependencies of a stream processor.
 pub struct PartitionParts<E, R> {
     /// The partition.
     pub id: PartitionId,
@@ -44,7 +46,7 @@ pub struct PartitionParts<E, R> {
     /// The replica's inbox.
     pub inbox: Arc<Inbox>,
     /// Backpressure for the replica's requests.
-    pub limiter: Arc<Limiter>,
+    pub limiter: Arc<RequestLimiter>,
     /// Publishes role, health and position.
     pub status: Arc<SharedStatus>,
     /// The node's job streams and long polls.
@@ -59,15 +61,15 @@ pub struct PartitionParts<E, R> {
     pub checkpoints: CheckpointSettings,
     /// The replica's memory budget.
     pub memory: MemoryShare,
-    /// The entry as of which the store holds the state.
+    /// The last entry of the stored checkpoint.
     pub checkpoint: Option<EntryId>,
-    /// Where and how parts of backups are written, if anywhere.
+    /// Writes backup parts; `None` without a backup store.
     pub backup: Option<Box<dyn PartWriter>>,
     /// Bytes of records after which a round ends.
     pub round_bytes_max: usize,
-    /// Who reads what is committed.
+    /// The readers of the committed log.
     pub feeds: Feeds,
-    /// The level that commands are processed at.
+    /// Returns the feature level at which commands are processed.
     pub feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
     /// The floor above which a leader issues keys.
     pub keys: KeyPolicy,
@@ -75,19 +77,19 @@ pub struct PartitionParts<E, R> {
     pub first_command: Option<Command>,
     /// Called if the state shows that the cluster has run with authentication.
     pub on_protected_state: Box<dyn Fn() + Send>,
-    /// What the disk has room for.
-    pub room: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
+    /// Returns the disk budget, given the bytes that this replica has yet to write.
+    pub disk_budget: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
 }
 
-/// Who waits for an answer.
+/// The recipient of a response.
 pub(super) enum PendingResponse {
-    /// A caller.
+    /// A client's request.
     Caller(ResultSender),
-    /// A job stream that was granted so many jobs.
+    /// A job stream, with the credit that was reserved for it.
     Push { stream: Arc<StreamSlot>, granted: u32 },
 }
 
-/// What was processed together, is proposed together and has effect together.
+/// A batch of commands. Their records are proposed as one entry, and their effects are released together.
 #[derive(Default)]
 pub(super) struct Round {
     pub(super) effects: Vec<Effect>,
@@ -95,12 +97,12 @@ pub(super) struct Round {
     pub(super) batch: Vec<u8>,
     /// Bytes of the values in its variable records.
     pub(super) value_bytes: usize,
-    /// Whether it has to wait for a commit of its own.
+    /// Whether it has a log entry. A round without records only waits for the rounds before it.
     pub(super) proposed: bool,
     pub(super) bytes: usize,
     pub(super) last_position: Processed,
     pub(super) proposed_us: u64,
-    /// When it began, and when the last of its commands was done, monotonic microseconds.
+    /// When it began, and when its last command finished, in monotonic microseconds.
     pub(super) began_us: u64,
     pub(super) at_us: u64,
     pub(super) requests: Vec<ProcessedRequest>,
@@ -116,23 +118,23 @@ pub(super) struct ProcessedRequest {
     pub(super) accepted_us: u64,
 }
 
-/// How far this replica has come.
+/// The last committed entry that this replica has applied, and its last position.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Applied {
     pub(super) entry: Option<EntryId>,
     pub(super) position: Committed,
 }
 
-/// A partition on its thread.
+/// The stream processor of one replica. It runs on one thread.
 pub struct Partition<E, R> {
     pub(super) parts: PartitionParts<E, R>,
     pub(super) engine: E,
-    /// How often the state in the store had been replaced when the engine was made.
-    pub(super) engine_replaced: u64,
+    /// The store's generation when the engine was built.
+    pub(super) engine_generation: u64,
     pub(super) metrics: PartitionMetrics,
     /// The term that this replica leads.
     pub(super) leading: Option<u64>,
-    /// The counter above which it issues keys in that term.
+    /// The key counter above which it issues keys in that term.
     pub(super) key_floor: u64,
     /// Precedes all other commands of that term.
     pub(super) first_command: Option<Command>,
@@ -143,7 +145,7 @@ pub struct Partition<E, R> {
     /// Rounds whose effects wait for their commit, in order.
     pub(super) in_flight: VecDeque<Round>,
     pub(super) in_flight_bytes: usize,
-    /// Requests that wait for their turn.
+    /// Client requests that wait for processing.
     pub(super) scheduler: FairScheduler,
     pub(super) commands: VecDeque<Command>,
     pub(super) due: DueQueue,
@@ -154,60 +156,59 @@ pub struct Partition<E, R> {
     pub(super) contention: CpuContention,
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
-    /// Job types whose streams have room again.
-    pub(super) stream_room: Vec<String>,
+    /// Job types whose streams have credit again.
+    pub(super) streams_with_credit: Vec<String>,
     pub(super) checkpoints: Checkpoints,
     pub(super) distributions: Distributions,
     pub(super) captures: Captures,
     pub(super) reads: Reads,
     pub(super) incident_log: IncidentLog,
-    /// The engine knows how many incidents there are.
+    /// The engine has finished counting the stored incidents.
     pub(super) incidents_counted: bool,
-    /// Why the log cannot be written, while it cannot.
+    /// Why the log cannot be written at present.
     pub(super) stalled: Option<String>,
-    /// Leadership is on its way to another node: nothing is processed until it is there.
+    /// A leadership transfer is in progress, and processing is paused.
     handing_over: bool,
-    pub(super) room: DiskBudget,
-    /// Things done so far; two equal readings with idleness between mean that nothing happened.
+    pub(super) disk_budget: DiskBudget,
+    /// The activity counter. Two equal readings of an idle partition mean that nothing happened in between.
     pub(super) activity: u64,
     quiesce: Vec<oneshot::Sender<u64>>,
-    /// Who wants to see the state.
     inspections: Vec<Inspector>,
     pub(super) pending_readers: Option<PendingReaders>,
     pub(super) needs_rebuild: bool,
-    /// The engine could not read its state: the partition must not go on.
+    /// The engine could not read its state, so the partition must stop.
     pub(super) failure: Option<BackingError>,
     stopping: bool,
     started_us: u64,
 }
 
-/// Why a partition ends.
-pub(super) enum End {
-    /// It was asked to.
+/// Why the event loop exits.
+pub(super) enum Exit {
+    /// A graceful stop.
     Stopped,
-    /// It must not go on.
+    /// A fatal failure.
     Failed(ReplicaFailure),
 }
 
-impl<E: Into<ReplicaFailure>> From<E> for End {
+impl<E: Into<ReplicaFailure>> From<E> for Exit {
     fn from(failure: E) -> Self {
         Self::Failed(failure.into())
     }
 }
 
-pub(super) type Step = Result<(), End>;
+pub(super) type Step = Result<(), Exit>;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
-    /// A partition in the state that the store holds.
+impl<E: StateMachine, R: Replication> Partition<E, R> {
+    /// Builds the engine from the last checkpoint.
     ///
     /// # Errors
     /// When the store cannot be read.
     pub fn new(parts: PartitionParts<E, R>) -> Result<Self, BackingError> {
-        let engine_replaced = (parts.checkpoints.replaced)();
+        let engine_generation = (parts.checkpoints.generation)();
         let engine = (parts.factory)()?;
         let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
         engine.has_run_protected().then(&parts.on_protected_state);
-        // A replica that has nothing to replay is where its checkpoint is.
+        // A replica with nothing to replay would otherwise never publish its position.
         parts.status.set_position(applied.position);
         parts.status.watchdog.start(&parts.clock);
         parts.feeds.begin(applied.entry, applied.position);
@@ -216,7 +217,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(Self {
             metrics: PartitionMetrics::new(parts.id),
             engine,
-            engine_replaced,
+            engine_generation,
             leading: None,
             key_floor: 0,
             first_command: None,
@@ -234,7 +235,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             pacing: Pacing::default(),
             contention: CpuContention::default(),
             thread_time: (0, 0),
-            stream_room: Vec::new(),
+            streams_with_credit: Vec::new(),
             checkpoints,
             distributions: Distributions::default(),
             captures: Captures::default(),
@@ -243,7 +244,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             incidents_counted: false,
             stalled: None,
             handing_over: false,
-            room: DiskBudget::default(),
+            disk_budget: DiskBudget::default(),
             activity: 0,
             quiesce: Vec::new(),
             inspections: Vec::new(),
@@ -256,7 +257,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         })
     }
 
-    /// Runs until it is stopped or must not go on.
+    /// Runs until a stop is requested or a fatal failure occurs.
     pub async fn run(mut self) {
         let end = loop {
             match self.step().await {
@@ -265,8 +266,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         };
         let reason = match end {
-            End::Stopped => "the broker has stopped".to_owned(),
-            End::Failed(failure) => {
+            Exit::Stopped => "the broker has stopped".to_owned(),
+            Exit::Failed(failure) => {
                 let reason = failure.to_string();
                 tracing::error!(partition = self.parts.id, %reason, "the partition has stopped");
                 reason
@@ -276,7 +277,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.status.set_health(PartitionHealth::Dead { reason: reason.clone() });
         self.abandon(&reason);
         for request in self.parts.inbox.close() {
-            self.hand_back(request);
+            self.return_request(request);
         }
         self.parts.feeds.end().await;
         self.parts.replication.shutdown().await;
@@ -307,7 +308,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.engine.set_feature_level((self.parts.feature_level)());
         self.answer_readers();
         self.watch_space();
-        self.show_distributions();
+        self.publish_distributions();
         self.return_misrouted();
         if self.may_process() && self.batching_delay().is_none() {
             self.round().await?;
@@ -316,14 +317,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.incident_log.end_period(self.parts.id, self.parts.clock.monotonic_us());
         self.advance_checkpoint().await?;
         if self.stopping && self.has_drained() {
-            return Err(End::Stopped);
+            return Err(Exit::Stopped);
         }
         let delay = self.batching_delay();
         if self.has_work(delay.is_some()) {
-            // The replication runs on this thread too.
+            // Raft runs on this thread too.
             tokio::task::yield_now().await;
         } else {
-            // During a delay, requests and due work may be waiting.
+            // A partition in a batching delay is not idle: requests and due work may be waiting.
             if delay.is_none() {
                 self.answer_quiesce();
             }
@@ -337,20 +338,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     async fn take_controls(&mut self) -> Step {
         while let Some(control) = self.parts.inbox.take_control() {
             match control {
-                Control::Quiesce(reply) => self.quiesce.push(reply),
-                Control::Inspect(reply) => self.inspections.push(reply),
-                Control::Reachable { partition, reachable } => {
+                ControlMessage::Quiesce(reply) => self.quiesce.push(reply),
+                ControlMessage::Inspect(reply) => self.inspections.push(reply),
+                ControlMessage::Reachable { partition, reachable } => {
                     self.engine.set_reachable(partition, reachable);
                     self.nothing_due_at_ms = None;
                 }
-                Control::Read(question, reply) => self.ask(question, reply),
-                Control::StreamRoom(job_type) => self.stream_room.push(job_type),
-                Control::CheckpointDone(result) => self.checkpoint_done(result).await?,
-                Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
-                Control::Diverged(reason) => return Err(ReplicaFailure::Stopped(reason).into()),
-                Control::Backup(step) => self.captures.step(step),
-                Control::CommittedReaders(reply) => self.request_readers(reply),
-                Control::Stop => self.stopping = true,
+                ControlMessage::Read(query, reply) => self.start_query(query, reply),
+                ControlMessage::StreamCredit(job_type) => self.streams_with_credit.push(job_type),
+                ControlMessage::CheckpointDone(result) => self.checkpoint_done(result).await?,
+                ControlMessage::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
+                ControlMessage::Diverged(reason) => {
+                    return Err(ReplicaFailure::Stopped(reason).into());
+                }
+                ControlMessage::Backup(step) => self.captures.step(step),
+                ControlMessage::CommittedReaders(reply) => self.request_readers(reply),
+                ControlMessage::Stop => self.stopping = true,
             }
         }
         Ok(())
@@ -394,7 +397,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// Asserts that the engine has the committed state: nothing more, and nothing less.
+    /// Asserts that the engine's state is exactly the committed state.
     pub(super) fn assert_at_committed(&self) {
         let (committed, processed) = (self.applied.position, self.engine.last_position());
         assert!(committed.is_at(processed), "the engine is at {processed:?}, not at {committed:?}");
@@ -433,8 +436,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
     }
 
-    /// Terms up to this one are not led any more: speculative state is worth nothing, and nobody
-    /// hears of it.
+    /// Steps down as leader of any term up to `term`. The uncommitted state is discarded and its effects are never
+    /// released.
     fn follow(&mut self, term: u64) {
         if self.leading.is_some_and(|leading| leading <= term) {
             self.leading = None;
@@ -452,7 +455,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Drops what was processed and not committed; callers hear that they have to look.
+    /// Drops all uncommitted work. Processed requests fail with an unknown outcome; unprocessed ones are returned.
     pub(super) fn abandon(&mut self, reason: &str) {
         let now_us = self.parts.clock.monotonic_us();
         for round in self.in_flight.drain(..) {
@@ -465,7 +468,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.reads.abandon(reason);
         self.incident_log.flush(self.parts.id);
         let mut slots: Vec<_> = self.slots.drain().collect();
-        // In the order of the requests: a simulation repeats itself.
+        // Sort by request id, to keep the simulation deterministic.
         slots.sort_unstable_by_key(|(request, _)| *request);
         for (_, slot) in slots {
             match slot {
@@ -473,42 +476,42 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     let _ = reply.send(Err(BrokerError::interrupted(reason)));
                 }
                 PendingResponse::Push { stream, granted } => {
-                    self.parts.hub.give_back(&stream, granted)
+                    self.parts.hub.release_credit(&stream, granted)
                 }
             }
         }
         for request in self.scheduler.take_all() {
-            self.hand_back(request);
+            self.return_request(request);
         }
         self.commands.clear();
         self.due.clear();
     }
 
-    /// What comes in while another node leads goes back to its callers, who know where to go on; and so does
-    /// heavy work when this node stops.
+    /// Returns requests to their callers for rerouting: all of them on a follower, and the heavy ones during a
+    /// shutdown.
     fn return_misrouted(&mut self) {
         if self.leading.is_none() {
             for request in self.parts.inbox.take_requests() {
-                self.hand_back(request);
+                self.return_request(request);
             }
         }
         if self.stopping {
-            // Another node, or the next life of this one, has more time for them.
+            // They would delay the shutdown. The next leader can process them.
             for request in self.scheduler.take_heavy() {
-                self.hand_back(request);
+                self.return_request(request);
             }
         }
     }
 
-    /// Gives a request that was not processed back, command and all.
-    fn hand_back(&self, request: Box<Request>) {
+    /// Returns an unprocessed request to its caller, with the command, so that it can be resent.
+    fn return_request(&self, request: Box<ClientRequest>) {
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
-        let Request { command, reply, .. } = *request;
+        let ClientRequest { command, reply, .. } = *request;
         let _ = reply.send(Ok(CommandResult::Returned(Box::new(command))));
     }
 
-    /// Answers a request that was not processed.
-    pub(super) fn refuse(&self, request: Box<Request>, error: BrokerError) {
+    /// Rejects an unprocessed request.
+    pub(super) fn refuse(&self, request: Box<ClientRequest>, error: BrokerError) {
         metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
         let _ = request.reply.send(Err(error));
@@ -533,13 +536,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || (!self.needs_rebuild && !self.parts.replication.events().is_empty())
             || (self.may_process()
                 && !is_batching
-                // A heavy command waits until everything before it has its answer.
+                // A heavy command waits until all earlier rounds are committed.
                 && (!self.scheduler.is_heavy_next() || self.in_flight.is_empty())
                 && (!self.scheduler.is_empty()
                     || self.first_command.is_some()
                     || !self.commands.is_empty()
                     || !self.due.is_empty()
-                    || !self.stream_room.is_empty()
+                    || !self.streams_with_credit.is_empty()
                     || !self.parts.inbox.is_empty()
                     || self.is_due()))
     }
@@ -547,16 +550,16 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Whether the engine may have something that is due now.
     pub(super) fn is_due(&mut self) -> bool {
         let now_ms = self.parts.clock.now_ms();
-        self.nothing_due_at_ms.is_none_or(|asked_ms| now_ms > asked_ms)
+        self.nothing_due_at_ms.is_none_or(|polled_ms| now_ms > polled_ms)
             && self.engine.next_due_ms().is_some_and(|due_ms| due_ms <= now_ms)
     }
 
     fn has_drained(&mut self) -> bool {
         let is_queue_empty =
             self.scheduler.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
-        // A paused partition hands its queue back when it ends.
+        // A paused partition returns its queued requests when it stops.
         let idle = self.in_flight.is_empty() && (is_queue_empty || self.parts.status.is_paused());
-        // What a full disk holds up was never acknowledged.
+        // Rounds that a full disk blocks were never acknowledged, so they can be dropped.
         self.stalled.is_some() || self.leading.is_none() || (idle && self.is_checkpointed())
     }
 
@@ -575,12 +578,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn answer_inspections(&mut self) {
         if self.in_flight.is_empty() && !self.needs_rebuild {
             for inspector in std::mem::take(&mut self.inspections) {
-                self.show(inspector);
+                self.inspect(inspector);
             }
         }
     }
 
-    fn show(&self, inspector: Inspector) {
+    fn inspect(&self, inspector: Inspector) {
         let (entry, position) = (self.applied.entry, self.applied.position.get());
         match inspector {
             Inspector::Rows(reply) => {
@@ -613,7 +616,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             wait_ms = wait_ms.min(limits::DISTRIBUTION_LOOK_US / 1_000);
         }
         if self.is_space_low() || self.stalled.is_some() {
-            // Something may be due for which there is no room.
+            // Work may be due but not admitted, so poll at a fixed interval.
             wait_ms = DISK_FULL_PROBE_MS;
         }
         let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
@@ -631,14 +634,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.metrics.incidents(&incidents);
         let (in_flight, limit) = self.parts.limiter.usage();
         let metrics = &self.metrics;
-        metrics.requests_queued.set(figure(self.parts.inbox.requests() as u64));
-        metrics.requests_in_flight.set(figure(in_flight as u64));
-        metrics.requests_limit.set(figure(limit as u64));
-        metrics.rounds_in_flight.set(figure(self.in_flight.len() as u64));
-        metrics.last_position.set(figure(self.applied.position.get()));
-        metrics.dirty_bytes.set(figure(self.engine.dirty_bytes() as u64));
+        metrics.requests_queued.set(metric_value(self.parts.inbox.requests() as u64));
+        metrics.requests_in_flight.set(metric_value(in_flight as u64));
+        metrics.requests_limit.set(metric_value(limit as u64));
+        metrics.rounds_in_flight.set(metric_value(self.in_flight.len() as u64));
+        metrics.last_position.set(metric_value(self.applied.position.get()));
+        metrics.dirty_bytes.set(metric_value(self.engine.dirty_bytes() as u64));
     }
 }
 
-/// Answers owed before the first look for callers that have gone.
+/// The number of pending responses at which those of departed callers are first swept.
 pub(super) const SLOTS_SWEEP_MIN: usize = 1_000;

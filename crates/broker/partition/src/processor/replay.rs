@@ -8,11 +8,11 @@ use skep_raft::limits::REPLAY_READ_BYTES;
 
 use crate::processor::event_loop::{Applied, Partition, Step};
 use crate::processor::failure::ReplicaFailure;
-use crate::state::{Committed, Processing};
+use crate::state::{Committed, StateMachine};
 
-impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Applies a committed entry that this engine did not decide. On a leader these are Raft's own
-    /// entries, such as membership changes, and the engine may be ahead of them.
+impl<E: StateMachine, R: Replication> Partition<E, R> {
+    /// Applies a committed entry that this engine did not produce. On a leader these are Raft's own entries, such as
+    /// membership changes, and the engine may be ahead of them.
     pub(super) fn replay(&mut self, entry: EntryId, batch: Bytes) -> Step {
         let bytes = batch.len();
         if bytes > 0 {
@@ -59,14 +59,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// The engine as of the last committed entry, from store and log: what it decided since is not
-    /// in the log of the new leader. Waits while a checkpoint changes the store.
+    /// Rebuilds the engine from the last checkpoint and the committed log, which discards its uncommitted state. Does
+    /// nothing while a checkpoint is being written; the event loop retries.
     pub(super) fn rebuild(&mut self) -> Step {
         if self.checkpoints.is_writing() {
             return Ok(());
         }
-        self.checkpoints.forget_unwritten();
-        self.engine_replaced = (self.parts.checkpoints.replaced)();
+        self.checkpoints.discard_frozen();
+        self.engine_generation = (self.parts.checkpoints.generation)();
         self.engine = (self.parts.factory)()?;
         self.nothing_due_at_ms = None;
         self.incidents_counted = false;
@@ -94,10 +94,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
-    /// The leader has sent its whole state, which is in the store now.
+    /// Handles the installation of a snapshot from the leader.
     pub(super) fn state_replaced(&mut self, entry: EntryId) {
         skep_env::simulation::probe("snapshot.installed", self.parts.id, entry.index);
-        self.checkpoints.replaced(entry);
+        self.checkpoints.snapshot_installed(entry);
         self.applied = Applied { entry: Some(entry), position: Committed::default() };
         self.needs_rebuild = true;
     }

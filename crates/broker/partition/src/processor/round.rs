@@ -8,18 +8,18 @@ use skep_engine::{Outcome, RequestId};
 use skep_protocol::{Command, DeploymentIntent, IncidentIntent, Payload, PurgeIntent, codec};
 use skep_raft::Replication;
 
-use crate::handle::Request;
+use crate::handle::ClientRequest;
 use crate::limits;
-use crate::metrics::{figure, seconds};
+use crate::metrics::{metric_value, seconds};
 use crate::processor::event_loop::{
     Partition, PendingResponse, ProcessedRequest, Round, SLOTS_SWEEP_MIN, Step,
 };
 use crate::processor::pacing;
 use crate::processor::scheduler::Refused;
-use crate::state::Processing;
+use crate::state::StateMachine;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Processes what waits, up to the limits of a round, and proposes it.
+impl<E: StateMachine, R: Replication> Partition<E, R> {
+    /// Processes queued commands up to the limits of a round, and proposes their records.
     pub(super) async fn round(&mut self) -> Step {
         let Some(term) = self.leading else { return Ok(()) };
         let started_us = self.parts.clock.monotonic_us();
@@ -50,7 +50,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.nothing_due_at_ms = None;
         let now_us = self.parts.clock.monotonic_us();
         self.metrics.processing.record(seconds(now_us.saturating_sub(started_us)));
-        self.metrics.round_commands.record(figure(round.commands as u64));
+        self.metrics.round_commands.record(metric_value(round.commands as u64));
         self.finish_round(term, round, now_us).await
     }
 
@@ -61,15 +61,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let effects_before = round.effects.len();
         let mut due = self.engine.due(now_ms, &mut round.effects);
-        // What is left out is due the next time, too.
-        due.retain(|command| self.room.admits.takes(&command.payload));
+        // The engine lists the commands that are not admitted again next time.
+        due.retain(|command| self.disk_budget.admits.allows(&command.payload));
         self.due.refill(due, &|command| self.engine.subject_of(command));
         if self.due.is_empty() && round.effects.len() == effects_before {
             self.nothing_due_at_ms = Some(now_ms);
         }
     }
 
-    /// Takes what came in. Heavy commands wait apart and leave their place to others.
+    /// Moves requests and commands from the inbox to the scheduler. Heavy requests do not count towards the limit.
     fn fill(&mut self) {
         loop {
             let waiting = self.scheduler.ordinary().max(self.commands.len());
@@ -85,8 +85,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// A request waits for its turn.
-    pub(super) fn add_request(&mut self, request: Box<Request>) {
+    /// Queues a request, or rejects it if the queues of heavy commands are full.
+    pub(super) fn add_request(&mut self, request: Box<ClientRequest>) {
         let engine = &self.engine;
         if let Err(refused) = self.scheduler.add(request, &|command| engine.subject_of(command)) {
             self.refuse_all(vec![refused]);
@@ -99,11 +99,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Takes turns between clients, other partitions and due work.
+    /// Interleaves client requests, commands of other partitions and due work.
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
         let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
-        self.scheduler.forget(round.at_us);
+        self.scheduler.expire_queues(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
             if self.scheduler.is_heavy_next() {
                 if self.scheduler.take_internal_slot() {
@@ -114,15 +114,17 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
                 return;
             }
-            let own_turn = self.scheduler.is_even();
+            let may_run_internal = self.scheduler.may_run_internal();
             let any_request = self.process_next_request(now_ms, &mut outcome, round);
             let round_us = round.at_us.saturating_sub(round.began_us);
             let is_spent = round.due_commands > 0
                 && self.scheduler.is_empty()
                 && pacing::is_spent(round_us, round.requests.len());
-            let command = if own_turn { self.commands.pop_front() } else { None };
-            let has_due =
-                own_turn && round.due_commands < due_max && !is_spent && !self.due.is_empty();
+            let command = if may_run_internal { self.commands.pop_front() } else { None };
+            let has_due = may_run_internal
+                && round.due_commands < due_max
+                && !is_spent
+                && !self.due.is_empty();
             if !any_request && command.is_none() && !has_due {
                 return;
             }
@@ -155,7 +157,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Whether a round has enough, or has taken long enough.
+    /// Whether a round has reached its limit of commands, bytes or time.
     pub(super) fn is_full(&self, round: &Round) -> bool {
         round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
             || round.batch.len() >= self.parts.round_bytes_max
@@ -163,7 +165,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
     }
 
-    /// Processes the request whose turn it is; false when none waits.
+    /// Processes the next scheduled request. Returns false if there is none.
     fn process_next_request(
         &mut self,
         now_ms: i64,
@@ -172,7 +174,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     ) -> bool {
         let Some(request) = self.scheduler.next() else { return false };
         if request.reply.is_closed() {
-            // The caller gave up while it waited: nobody wants this done any more.
+            // The caller timed out or disconnected while the request was queued.
             self.parts.limiter.done(request.bytes, None, round.at_us);
             return true;
         }
@@ -201,7 +203,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         RequestId(id)
     }
 
-    /// Callers that gave up waiting for a result leave their slots behind.
+    /// Removes the pending responses of callers that are gone.
     fn sweep_slots(&mut self) {
         if self.slots.len() >= self.slots_sweep_at {
             self.slots.retain(|_, slot| match slot {
@@ -212,7 +214,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// One command into the round, behind the checkpoint that its sender made before it.
+    /// Processes a command. If it carries a newer backup checkpoint from its sender, that checkpoint is created first.
     pub(super) fn process(
         &mut self,
         command: Command,
@@ -239,7 +241,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     ) {
         self.metrics.command(&command.payload);
         if let Payload::Deployment(DeploymentIntent::Distribute, _) = &command.payload {
-            // The words that operators of Zeebe search their logs for.
+            // Keep this wording: operators of Zeebe search their logs for it.
             tracing::debug!(
                 "Deployment DISTRIBUTE command for deployment {} was written on partition {}",
                 command.key,
@@ -251,7 +253,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.engine.set_key_floor(self.key_floor);
         self.engine.process(command, request, now_ms, outcome);
         round.commands += 1;
-        self.take_time(outcome, round);
+        self.charge_time(outcome, round);
         if let Some(failure) = outcome.failure.take() {
             self.failure = Some(failure);
             return;
@@ -280,12 +282,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.effects.append(&mut outcome.effects);
     }
 
-    /// Notes how much work the last command was; whatever is like it waits apart when that was much.
-    fn take_time(&mut self, outcome: &Outcome, round: &mut Round) {
+    /// Charges the last command's processing time to the schedulers. A heavy command gives its subject a queue of its
+    /// own.
+    fn charge_time(&mut self, outcome: &Outcome, round: &mut Round) {
         let now_us = self.parts.clock.monotonic_us();
         let mut spent_us = now_us.saturating_sub(round.at_us);
         if spent_us >= limits::HEAVY_COMMAND_US {
-            // On a busy machine others had the processor meanwhile, which makes no command heavy.
+            // Cap the elapsed time by the thread's CPU time: being preempted does not make a command heavy.
             let (thread_us, read_at_us) = self.thread_time;
             let worked_us = self.parts.clock.thread_us().saturating_sub(thread_us);
             let before_us = round.at_us.saturating_sub(read_at_us);
@@ -294,11 +297,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.at_us = now_us;
         self.due.charge(spent_us);
         let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
-        let is_asked = is_heavy || self.scheduler.knows_heavy();
-        let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };
-        if self.scheduler.spent(spent_us, subject.as_deref(), now_us) {
+        let needs_subject = is_heavy || self.scheduler.has_heavy_queues();
+        let subject = if needs_subject { skep_engine::subject(&outcome.records) } else { None };
+        if self.scheduler.charge(spent_us, subject.as_deref(), now_us) {
             let engine = &self.engine;
-            let refused = self.scheduler.sort(&|command| engine.subject_of(command));
+            let refused = self.scheduler.requeue(&|command| engine.subject_of(command));
             self.refuse_all(refused);
         }
     }
@@ -307,7 +310,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.last_position = self.engine.last_position();
         round.proposed_us = now_us;
         if round.batch.is_empty() {
-            // It changed nothing, but it may tell of what is not committed yet.
+            // The round wrote nothing, but its responses may reveal uncommitted state, so it waits for the earlier
+            // rounds.
             if self.in_flight.is_empty() {
                 self.release(round, now_us);
             } else {
@@ -317,7 +321,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         round.bytes = round.batch.len();
         round.proposed = true;
-        self.metrics.append_bytes.record(figure(round.bytes as u64));
+        self.metrics.append_bytes.record(metric_value(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
         self.begin_batching(&round, now_us);
         self.in_flight_bytes += round.bytes;

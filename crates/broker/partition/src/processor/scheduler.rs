@@ -1,9 +1,9 @@
 //! Fair scheduler: expensive commands get one queue per process.
 //!
-//! First come, first served, until a command takes longer than a whole round should. What is about the same
-//! process (message, signal, decision) waits in a queue of its own from then on. The queues together get as much
-//! time as everybody else, and each as much as any other, so that heavy work is paid for by those who sent it.
-//! Commands about one process keep their order, except cancellations. A queue whose commands have become light ends.
+//! Requests are FIFO until a command is *heavy*: it takes longer than a whole round should. From then on, requests with
+//! the same *subject* (process, message, signal or decision) wait in a queue of their own. The heavy queues together
+//! get as much time as the ordinary queue, and share it equally, so that heavy work delays mainly its senders. Commands
+//! with one subject keep their order, except cancellations. A queue is removed when its commands become cheap.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,46 +11,46 @@ use std::sync::Arc;
 use skep_broker_api::BrokerError;
 use skep_protocol::{Command, Payload, ProcessInstanceIntent};
 
-use crate::handle::{Limiter, Request};
+use crate::handle::{ClientRequest, RequestLimiter};
 use crate::limits;
 
-/// Says what a command is about.
+/// Returns the subject of a command.
 pub(super) type Subject<'a> = &'a dyn Fn(&Command) -> Option<String>;
 
-/// A request that cannot wait, and why.
-pub(super) type Refused = (Box<Request>, BrokerError);
+/// A rejected request, with its error.
+pub(super) type Refused = (Box<ClientRequest>, BrokerError);
 
 /// Requests that wait for processing.
 pub(super) struct FairScheduler {
-    limiter: Arc<Limiter>,
-    ordinary: VecDeque<Box<Request>>,
+    limiter: Arc<RequestLimiter>,
+    ordinary: VecDeque<Box<ClientRequest>>,
     queues: BTreeMap<String, Queue>,
-    /// Requests in queues.
+    /// The number of requests in all heavy queues.
     queued: usize,
-    /// The queue of the request that has its turn.
+    /// The heavy queue of the request that is being processed.
     current: Option<String>,
-    /// Time that heavy commands have had and others have not had since, in microseconds.
+    /// The lead of heavy commands over ordinary ones in processing time, in microseconds.
     ahead_us: u64,
-    /// When the last heavy command was done.
+    /// When the last heavy command finished.
     heavy_at_us: u64,
     /// See [`FairScheduler::take_internal_slot`].
     has_internal_slot: bool,
 }
 
-/// Requests about something heavy.
+/// The requests of one heavy subject.
 #[derive(Default)]
 struct Queue {
-    waiting: VecDeque<Box<Request>>,
-    /// What one of its commands takes, lately.
+    waiting: VecDeque<Box<ClientRequest>>,
+    /// The moving average of its commands' processing time.
     cost_us: u64,
-    /// What all of them took, with a head start for the queues before it.
+    /// Its virtual time: the time that its commands have used, starting at the minimum of the other queues.
     used_us: u64,
-    /// When one of them was processed last.
-    seen_us: u64,
+    /// When its last command was processed.
+    last_run_us: u64,
 }
 
 impl FairScheduler {
-    pub(super) fn new(limiter: Arc<Limiter>) -> Self {
+    pub(super) fn new(limiter: Arc<RequestLimiter>) -> Self {
         Self {
             limiter,
             ordinary: VecDeque::new(),
@@ -63,7 +63,7 @@ impl FairScheduler {
         }
     }
 
-    /// Requests that wait and are not known to be heavy.
+    /// The length of the ordinary queue.
     pub(super) fn ordinary(&self) -> usize {
         self.ordinary.len()
     }
@@ -72,27 +72,27 @@ impl FairScheduler {
         self.ordinary.is_empty() && self.queued == 0
     }
 
-    /// The next turn is that of a heavy command. It should have a round of its own, and begin when everything
-    /// before it has its answer: nothing else happens in the partition meanwhile.
+    /// Whether a heavy command is next. It blocks the partition, so it gets a round of its own, after all earlier
+    /// rounds are committed.
     pub(super) fn is_heavy_next(&self) -> bool {
         self.queued > 0 && (self.ordinary.is_empty() || self.ahead_us == 0)
     }
 
-    /// Whether work of the node itself has its turn: it may be heavy, too.
-    pub(super) fn is_even(&self) -> bool {
+    /// Whether internal work may run. It may be heavy too, so it yields while ordinary requests are owed time.
+    pub(super) fn may_run_internal(&self) -> bool {
         self.ahead_us == 0 || self.ordinary.is_empty()
     }
 
-    /// Whether a request that was accepted then is or was beside heavy work: that it took long says nothing about
-    /// how many requests are answered in time.
+    /// Whether a heavy command has run since a request was accepted. If so, its latency must not adjust the
+    /// backpressure limit.
     pub(super) fn was_delayed(&self, accepted_us: u64) -> bool {
         accepted_us < self.heavy_at_us
     }
 
-    /// Adds a request behind those that it has to wait for.
+    /// Appends a request to the queue of its subject, or else to the ordinary queue.
     pub(super) fn add(
         &mut self,
-        request: Box<Request>,
+        request: Box<ClientRequest>,
         subject: Subject<'_>,
     ) -> Result<(), Refused> {
         // A cancellation must not wait behind the work that it ends, or be rejected because of it.
@@ -108,7 +108,7 @@ impl FairScheduler {
             self.ordinary.push_back(request);
             return Ok(());
         };
-        if let Err(error) = self.limiter.set_aside(queue.cost_us) {
+        if let Err(error) = self.limiter.move_to_heavy(queue.cost_us) {
             return Err((request, error));
         }
         queue.waiting.push_back(request);
@@ -116,8 +116,8 @@ impl FairScheduler {
         Ok(())
     }
 
-    /// The request whose turn it is.
-    pub(super) fn next(&mut self) -> Option<Box<Request>> {
+    /// Dequeues the next request.
+    pub(super) fn next(&mut self) -> Option<Box<ClientRequest>> {
         self.current = None;
         if !self.is_heavy_next() {
             return self.ordinary.pop_front();
@@ -128,19 +128,19 @@ impl FairScheduler {
         self.current = Some(name.clone());
         self.queued -= 1;
         self.has_internal_slot = true;
-        self.limiter.take_back();
+        self.limiter.move_from_heavy();
         Some(request)
     }
 
-    /// A command has taken so long; `subject` is what its records are about. Says whether there is a new queue,
-    /// into which some that wait belong ([`FairScheduler::sort`]).
-    pub(super) fn spent(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
+    /// Charges a command's processing time; `subject` is that of its records. Returns true if this created a heavy
+    /// queue, so that the caller must call [`FairScheduler::requeue`].
+    pub(super) fn charge(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
         let current = self.current.take();
         if us < limits::HEAVY_COMMAND_US && current.is_none() {
             self.ahead_us = self.ahead_us.saturating_sub(us);
-            // Due work has its turn without a queue, and shows as well whether it is heavy.
+            // Due work bypasses the queues, but still updates the cost of its subject.
             if let Some(name) = subject {
-                self.learn(name, us, now_us);
+                self.update_cost(name, us, now_us);
             }
             return false;
         }
@@ -155,42 +155,42 @@ impl FairScheduler {
             if may_overflow && gap_us > us * limits::HEAVY_OUTLIER_FACTOR {
                 return false;
             }
-            if self.queues.len() >= limits::HEAVY_QUEUES_MAX && !self.forget_one() {
+            if self.queues.len() >= limits::HEAVY_QUEUES_MAX && !self.evict_idle_queue() {
                 return false;
             }
             let used_us = self.queues.values().map(|queue| queue.used_us).min().unwrap_or(0);
             let queue = Queue { cost_us: us, used_us, ..Queue::default() };
             self.queues.insert(name.to_owned(), queue);
         }
-        self.learn(name, us, now_us);
+        self.update_cost(name, us, now_us);
         is_new
     }
 
-    /// What a command of a queue took, if there is such a queue.
-    fn learn(&mut self, name: &str, us: u64, now_us: u64) {
+    /// Updates the cost of a subject's queue, if it has one, and removes the queue if its commands have become cheap.
+    fn update_cost(&mut self, name: &str, us: u64, now_us: u64) {
         let Some(queue) = self.queues.get_mut(name) else { return };
         queue.cost_us = (queue.cost_us * 3 + us) / 4;
         queue.used_us += us;
-        queue.seen_us = now_us;
+        queue.last_run_us = now_us;
         if queue.cost_us < limits::HEAVY_COMMAND_US / 2 {
             self.remove_queue(name);
         }
     }
 
-    /// Whether anything is known to be heavy.
-    pub(super) fn knows_heavy(&self) -> bool {
+    /// Whether any heavy queue exists.
+    pub(super) fn has_heavy_queues(&self) -> bool {
         !self.queues.is_empty()
     }
 
     fn remove_queue(&mut self, name: &str) {
         let Some(queue) = self.queues.remove(name) else { return };
         self.queued -= queue.waiting.len();
-        queue.waiting.iter().for_each(|_| self.limiter.take_back());
+        queue.waiting.iter().for_each(|_| self.limiter.move_from_heavy());
         self.ordinary.extend(queue.waiting);
     }
 
-    /// Lets everybody who waits wait in the right queue.
-    pub(super) fn sort(&mut self, subject: Subject<'_>) -> Vec<Refused> {
+    /// Moves ordinary requests to the heavy queues of their subjects, and returns those that do not fit.
+    pub(super) fn requeue(&mut self, subject: Subject<'_>) -> Vec<Refused> {
         let waiting = std::mem::take(&mut self.ordinary);
         waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
     }
@@ -200,34 +200,35 @@ impl FairScheduler {
         std::mem::take(&mut self.has_internal_slot)
     }
 
-    /// Forgets queues that nobody came to for a while.
-    pub(super) fn forget(&mut self, now_us: u64) {
+    /// Removes the queues that have been idle for too long.
+    pub(super) fn expire_queues(&mut self, now_us: u64) {
         let is_used = |queue: &Queue| {
             !queue.waiting.is_empty()
-                || now_us.saturating_sub(queue.seen_us) < limits::HEAVY_REMEMBERED_US
+                || now_us.saturating_sub(queue.last_run_us) < limits::HEAVY_REMEMBERED_US
         };
         self.queues.retain(|_, queue| is_used(queue));
     }
 
-    /// Forgets the queue that nobody came to for longest; false when somebody waits in each.
-    fn forget_one(&mut self) -> bool {
+    /// Evicts the least recently used empty queue. Returns false if none is empty.
+    fn evict_idle_queue(&mut self) -> bool {
         let unused = self.queues.iter().filter(|(_, queue)| queue.waiting.is_empty());
-        let oldest = unused.min_by_key(|(_, queue)| queue.seen_us).map(|(name, _)| name.clone());
+        let oldest =
+            unused.min_by_key(|(_, queue)| queue.last_run_us).map(|(name, _)| name.clone());
         oldest.is_some_and(|name| self.queues.remove(&name).is_some())
     }
 
-    /// Takes out everybody who waits for something heavy.
-    pub(super) fn take_heavy(&mut self) -> VecDeque<Box<Request>> {
+    /// Drains the heavy queues.
+    pub(super) fn take_heavy(&mut self) -> VecDeque<Box<ClientRequest>> {
         let queues = self.queues.values_mut();
         let heavy: VecDeque<_> =
             queues.flat_map(|queue| std::mem::take(&mut queue.waiting)).collect();
-        heavy.iter().for_each(|_| self.limiter.take_back());
+        heavy.iter().for_each(|_| self.limiter.move_from_heavy());
         self.queued = 0;
         heavy
     }
 
-    /// Takes out everybody, in the order in which they came.
-    pub(super) fn take_all(&mut self) -> VecDeque<Box<Request>> {
+    /// Drains all queues, in order of arrival.
+    pub(super) fn take_all(&mut self) -> VecDeque<Box<ClientRequest>> {
         let names: Vec<String> = self.queues.keys().cloned().collect();
         names.iter().for_each(|name| self.remove_queue(name));
         let mut all = std::mem::take(&mut self.ordinary);
@@ -252,11 +253,11 @@ mod tests {
         }
     }
 
-    fn request(name: &str, at_us: u64) -> Box<Request> {
+    fn request(name: &str, at_us: u64) -> Box<ClientRequest> {
         let value = MessageRecord { name: name.to_owned(), ..MessageRecord::default() };
         let command = Command::new(NO_KEY, Payload::Message(MessageIntent::Publish, value));
         let (reply, _) = oneshot::channel();
-        Box::new(Request { command, reply, bytes: 1, accepted_us: at_us })
+        Box::new(ClientRequest { command, reply, bytes: 1, accepted_us: at_us })
     }
 
     /// Processes everything that waits; says who had their turn, in which order.
@@ -271,8 +272,8 @@ mod tests {
         {
             let name = name_of(&request.command).unwrap();
             let cost = costs.iter().find(|(other, _)| *other == name).unwrap().1;
-            if scheduler.spent(cost, Some(&name), 0) {
-                assert!(scheduler.sort(&name_of).is_empty());
+            if scheduler.charge(cost, Some(&name), 0) {
+                assert!(scheduler.requeue(&name_of).is_empty());
             }
             served.push((name, request.accepted_us));
         }
@@ -280,7 +281,7 @@ mod tests {
     }
 
     fn waiting(requests: impl IntoIterator<Item = &'static str>) -> FairScheduler {
-        let limiter = Arc::new(Limiter::new());
+        let limiter = Arc::new(RequestLimiter::new());
         let mut scheduler = FairScheduler::new(limiter);
         for (at_us, name) in requests.into_iter().enumerate() {
             let request = request(name, at_us as u64);
@@ -358,9 +359,9 @@ mod tests {
     fn a_new_heavy_process_takes_the_queue_of_one_that_is_not_used() {
         let mut scheduler = waiting([]);
         for number in 0..limits::HEAVY_QUEUES_MAX as u64 {
-            scheduler.spent(HEAVY_US, Some(&number.to_string()), number + 1);
+            scheduler.charge(HEAVY_US, Some(&number.to_string()), number + 1);
         }
-        assert!(scheduler.spent(HEAVY_US, Some("new"), 1_000));
+        assert!(scheduler.charge(HEAVY_US, Some("new"), 1_000));
         assert_eq!(scheduler.queues.len(), limits::HEAVY_QUEUES_MAX);
         assert!(scheduler.queues.contains_key("new") && !scheduler.queues.contains_key("0"));
         assert!(scheduler.was_delayed(999) && !scheduler.was_delayed(1_000));
@@ -375,11 +376,11 @@ mod tests {
             assert!(scheduler.add(request("a", 0), &name_of).is_ok());
         }
         for now_us in [10 * HEAVY_US, 20 * HEAVY_US] {
-            assert!(!scheduler.spent(HEAVY_US, Some("a"), now_us));
-            assert!(scheduler.sort(&name_of).is_empty());
+            assert!(!scheduler.charge(HEAVY_US, Some("a"), now_us));
+            assert!(scheduler.requeue(&name_of).is_empty());
         }
-        assert!(scheduler.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
-        assert_eq!(scheduler.sort(&name_of).len(), 7);
+        assert!(scheduler.charge(HEAVY_US, Some("a"), 22 * HEAVY_US));
+        assert_eq!(scheduler.requeue(&name_of).len(), 7);
     }
 
     #[test]
@@ -392,7 +393,7 @@ mod tests {
                 assert!(reason.contains("200 ms"), "{reason}");
                 assert_eq!(scheduler.queued, limits::HEAVY_REQUESTS_MAX);
                 scheduler.take_all();
-                scheduler.forget(limits::HEAVY_REMEMBERED_US);
+                scheduler.expire_queues(limits::HEAVY_REMEMBERED_US);
                 assert!(scheduler.queues.is_empty());
                 return;
             }

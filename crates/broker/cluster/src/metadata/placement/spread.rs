@@ -19,7 +19,7 @@ use crate::metadata::placement::{Draft, chain, rebalanced};
 use crate::metadata::zones::Zones;
 
 /// How many replicas of one partition each zone may have.
-pub struct Spread {
+pub struct ZoneSpread {
     replicas: usize,
     /// The index of each broker's zone in `quotas`.
     zone_of: BTreeMap<u32, usize>,
@@ -31,7 +31,7 @@ struct Quota {
     max: usize,
 }
 
-impl Spread {
+impl ZoneSpread {
     /// The even spread of so many replicas over these brokers.
     pub fn new(zones: &Zones, nodes: &[u32], replicas: usize) -> Self {
         let (mut indexes, mut zone_of, mut sizes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
@@ -91,8 +91,8 @@ impl Spread {
                 draft.add(partition, to);
             }
         }
-        draft.rank(0);
-        draft.rank(1);
+        draft.balance_rank(0);
+        draft.balance_rank(1);
         draft.placement
     }
 
@@ -113,7 +113,7 @@ impl Spread {
             && zones().map(|(count, quota)| quota.min.max(*count)).sum::<usize>() <= self.replicas
     }
 
-    /// A replica that has to go: from a zone above its maximum if there is one, and from the fullest broker.
+    /// A replica to remove: from a zone above its maximum if there is one, and from the most loaded broker.
     fn surplus(&self, draft: &Draft, partition: PartitionId) -> Option<u32> {
         let members = draft.placement.get(&partition).filter(|members| !self.fits(*members))?;
         let counts = self.counts(members);
@@ -141,7 +141,7 @@ impl Spread {
     ) -> Option<Vec<(PartitionId, u32, u32)>> {
         let mut by_load: Vec<u32> = draft.loads.keys().copied().collect();
         by_load.sort_by_key(|node| draft.load(*node));
-        // What a fuller broker has reached in vain is of no use to an emptier one.
+        // Brokers that a failed search from a more loaded broker has visited cannot help a less loaded one.
         let mut visited = BTreeSet::new();
         for &source in by_load.iter().rev() {
             if !visited.insert(source) {

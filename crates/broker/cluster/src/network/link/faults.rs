@@ -15,30 +15,30 @@ use crate::network::link::outgoing::{Outgoing, SendError};
 /// The fault points of a node, seen from one of its links.
 pub(crate) struct LinkFaults {
     points: Arc<FaultPoints>,
-    /// Who is at the other side, as faults call it.
+    /// The peer's name in fault specifications.
     peer: String,
-    /// What leaves later.
-    pub(super) leaving: DelayQueue<(FrameKind, Bytes)>,
-    /// What is heard later.
-    pub(super) arriving: DelayQueue<Bytes>,
-    /// What leaves with this bit flipped.
+    /// Delayed outbound frames.
+    pub(super) delayed_out: DelayQueue<(FrameKind, Bytes)>,
+    /// Delayed inbound frames.
+    pub(super) delayed_in: DelayQueue<Bytes>,
+    /// Outbound frames to corrupt, each with the bit to flip.
     damaged: Mutex<Vec<(Bytes, u64)>>,
 }
 
-/// What is heard of a frame that has come.
+/// The effect of the faults on an inbound frame.
 pub(super) enum InboundFault {
-    /// It.
+    /// It is delivered.
     Once(Bytes),
-    /// It, two times.
+    /// It is delivered twice.
     Twice(Bytes),
-    /// Nothing, at least not now.
+    /// It is dropped or delayed.
     Nothing,
-    /// Its checksum is wrong.
+    /// It is treated as a checksum failure.
     Damaged,
 }
 
-/// How faults call a node.
-pub fn name_of(node: NodeName) -> String {
+/// A node's name in fault specifications.
+pub fn fault_name(node: NodeName) -> String {
     match node {
         NodeName::Broker(id) => format!("broker-{id}"),
         NodeName::Gateway(_) => "gateway".to_owned(),
@@ -49,9 +49,9 @@ impl LinkFaults {
     pub(crate) fn new(points: Arc<FaultPoints>, peer: NodeName) -> Self {
         Self {
             points,
-            peer: name_of(peer),
-            leaving: DelayQueue::default(),
-            arriving: DelayQueue::default(),
+            peer: fault_name(peer),
+            delayed_out: DelayQueue::default(),
+            delayed_in: DelayQueue::default(),
             damaged: Mutex::default(),
         }
     }
@@ -67,7 +67,7 @@ impl LinkFaults {
         })
     }
 
-    /// Queues a frame, unless a fault wants otherwise.
+    /// Applies the faults to an outbound frame, and queues what remains.
     pub(super) fn push(
         &self,
         outgoing: &Outgoing,
@@ -85,7 +85,7 @@ impl LinkFaults {
                 outgoing.push(kind, frame)
             }
             Verdict::Delay { by, in_order } => {
-                self.leaving.hold(by, in_order, frame.len(), (kind, frame));
+                self.delayed_out.hold(by, in_order, frame.len(), (kind, frame));
                 Ok(())
             }
             Verdict::Damage(bit) => {
@@ -96,13 +96,13 @@ impl LinkFaults {
         }
     }
 
-    /// Frames that leave damaged.
+    /// Takes the outbound frames to corrupt.
     pub(super) fn take_damaged(&self) -> Vec<(Bytes, u64)> {
         std::mem::take(&mut *self.damaged.lock())
     }
 
-    /// What is heard of a frame that has come.
-    pub(super) fn hear(&self, frame: Bytes) -> InboundFault {
+    /// Applies the faults to an inbound frame.
+    pub(super) fn inbound(&self, frame: Bytes) -> InboundFault {
         if !self.points.has_messages() {
             return InboundFault::Once(frame);
         }
@@ -115,7 +115,7 @@ impl LinkFaults {
             Verdict::Drop => InboundFault::Nothing,
             Verdict::Duplicate => InboundFault::Twice(frame),
             Verdict::Delay { by, in_order } => {
-                self.arriving.hold(by, in_order, frame.len(), frame);
+                self.delayed_in.hold(by, in_order, frame.len(), frame);
                 InboundFault::Nothing
             }
             Verdict::Damage(_) => InboundFault::Damaged,

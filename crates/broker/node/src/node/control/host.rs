@@ -17,16 +17,17 @@ use crate::node::first_partition::unexpected_response;
 use crate::node::{NodeState, RunningNode};
 use crate::rpc::{NodeRequest, decode, encode};
 
-/// Longest wait for a leader's answer: a hand-over lets the other side catch up first.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+/// Timeout of a request to a leader. A leadership transfer first waits for its target to catch up.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Longest wait for a command of partition 1.
+/// Timeout of a command to partition 1.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Implements [`ReplicaHost`] with requests over the links.
 pub(super) struct ClusterHost {
     inner: Weak<NodeState>,
-    /// A configuration, and the position that views have to reach for it. Under load they would never reach a moving one.
+    /// A configuration version, and the position that views have to reach for it. It is fixed, because under load they
+    /// would never reach a moving one.
     history_target: Mutex<Option<(u64, u64)>>,
 }
 
@@ -40,7 +41,8 @@ impl ClusterHost {
         if let Some((_, position)) = known.filter(|(version, _)| *version == as_of) {
             return Ok(position);
         }
-        let position = decode(&self.ask(partition, NodeRequest::Committed { partition }).await?)?;
+        let position =
+            decode(&self.request_leader(partition, NodeRequest::Committed { partition }).await?)?;
         *self.history_target.lock() = Some((as_of, position));
         Ok(position)
     }
@@ -49,8 +51,12 @@ impl ClusterHost {
         self.inner.upgrade().ok_or_else(|| HostError("this node is stopping".to_owned()))
     }
 
-    /// Asks the leader of a partition.
-    async fn ask(&self, partition: PartitionId, request: NodeRequest) -> Result<Bytes, HostError> {
+    /// Sends a request to the leader of a partition.
+    async fn request_leader(
+        &self,
+        partition: PartitionId,
+        request: NodeRequest,
+    ) -> Result<Bytes, HostError> {
         let inner = self.inner()?;
         let Some(cluster) = &inner.cluster else {
             return Err(HostError("this node is a standalone broker".to_owned()));
@@ -58,15 +64,15 @@ impl ClusterHost {
         let leader = cluster.view.leader(partition);
         let leader = leader
             .ok_or_else(|| HostError(format!("partition {partition} has no known leader")))?;
-        if Some(leader) == inner.shape.node_id {
-            return Ok(inner.answer(request).await?);
+        if Some(leader) == inner.layout.node_id {
+            return Ok(inner.serve(request).await?);
         }
-        Ok(cluster.manage(leader, encode(&request)?, ANSWER_TIMEOUT).await?)
+        Ok(cluster.manage(leader, encode(&request)?, RESPONSE_TIMEOUT).await?)
     }
 }
 
 impl ClusterHost {
-    /// Asks partition 1, which decides about the number of partitions.
+    /// Submits a scaling command to partition 1, which owns the partition count.
     async fn command(
         &self,
         intent: ScaleIntent,
@@ -85,10 +91,10 @@ impl ReplicaHost for ClusterHost {
     fn broker_address(&self, node: u32) -> Option<String> {
         let inner = self.inner.upgrade()?;
         let cluster = inner.cluster.as_ref()?;
-        if inner.shape.node_id == Some(node) {
+        if inner.layout.node_id == Some(node) {
             return Some(cluster.parts.address.clone());
         }
-        // A broker that this one has dialled has not introduced itself.
+        // A broker that this one has dialled has not introduced itself, so fall back to its hello.
         let link = cluster.link(NodeName::Broker(node))?;
         cluster.address_of(node).or_else(|| Some(link.peer.address.clone()))
     }
@@ -98,7 +104,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError> {
-        let answer = self.ask(partition, NodeRequest::Status { partition }).await?;
+        let answer = self.request_leader(partition, NodeRequest::Status { partition }).await?;
         Ok(decode(&answer)?)
     }
 
@@ -109,7 +115,8 @@ impl ReplicaHost for ClusterHost {
         change: &Reconfiguration,
     ) -> Result<(), HostError> {
         let change = change.clone();
-        self.ask(partition, NodeRequest::Reconfigure { as_of, partition, change }).await?;
+        self.request_leader(partition, NodeRequest::Reconfigure { as_of, partition, change })
+            .await?;
         Ok(())
     }
 
@@ -121,7 +128,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn backlog(&self, partition: PartitionId) -> Result<BacklogReport, HostError> {
-        match self.ask(partition, NodeRequest::Backlog { partition }).await {
+        match self.request_leader(partition, NodeRequest::Backlog { partition }).await {
             Ok(answer) => Ok(decode(&answer)?),
             // The leader may run an earlier release, which checks only when it changes the voters.
             Err(_) if self.feature_level() < FeatureLevel::V3 => Ok(BacklogReport::default()),
@@ -131,7 +138,7 @@ impl ReplicaHost for ClusterHost {
 
     async fn missing_data(&self, partition: PartitionId, node: u32) -> Option<String> {
         let inner = self.inner.upgrade()?;
-        if inner.shape.node_id == Some(node) {
+        if inner.layout.node_id == Some(node) {
             return inner.data_obstacle(partition);
         }
         let request = encode(&NodeRequest::MissingData { partition }).ok()?;
@@ -160,7 +167,7 @@ impl ReplicaHost for ClusterHost {
     }
 
     async fn next_purge_id(&self, is_binding: bool) -> Result<u64, HostError> {
-        // No purge has the number 0, so the command only logs the last one.
+        // No purge has the id 0, so the command only reads the last id through the log.
         let intent = if is_binding { PurgeIntent::Purge } else { PurgeIntent::Status };
         let broker = RunningNode(self.inner()?);
         Ok(broker.submit_purge(intent, 0, COMMAND_TIMEOUT).await?.purge_id + 1)

@@ -1,4 +1,4 @@
-//! Brings a dead-letter request to the leaders of all partitions, and merges their responses.
+//! Sends a dead-letter request to the leaders of all partitions, and merges their responses.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use skep_feed::{DeadLetterAction, DeadLetterRequest};
 use skep_protocol::PartitionId;
 
 use crate::node::NodeState;
-use crate::node::exporting::{ANSWER_TIMEOUT, unknown_exporter};
+use crate::node::exporting::{RESPONSE_TIMEOUT, unknown_exporter};
 use crate::rpc::{NodeRequest, decode, encode};
 
 /// The response of one partition's leader.
@@ -48,7 +48,7 @@ impl NodeState {
             let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
             let responses = others.map(async |node| {
                 let request = encode(&NodeRequest::DeadLetters(request.clone())).ok()?;
-                let response = cluster.manage(node, request, ANSWER_TIMEOUT).await.ok()?;
+                let response = cluster.manage(node, request, RESPONSE_TIMEOUT).await.ok()?;
                 decode::<Vec<Served>>(&response).ok()
             });
             served
@@ -64,7 +64,7 @@ impl NodeState {
     }
 }
 
-/// Partitions without a response are named: their dead letters must not look like none.
+/// Merges the responses, and lists the partitions without one, so that they do not seem to have no dead letters.
 fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32) -> ManageResult {
     let served: BTreeMap<_, _> = served.into_iter().map(|it| (it.partition_id, it)).collect();
     if served.is_empty() {
