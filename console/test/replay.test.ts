@@ -1,8 +1,17 @@
-/** Replay and the comparison of versions, on a server with login. `SKEP_SHOTS=DIR` also writes screenshots. */
+/** Replay and the comparison of versions, on a server with login and 10 000 instances. `SKEP_SHOTS=DIR` also writes screenshots. */
 import type { Browser } from "playwright-core";
-import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import type { ProcessInstanceStep } from "../src/api/schema.ts";
-import { constant, decision, forEach, line, script, task, userTask } from "./models.ts";
+import {
+  callActivity,
+  constant,
+  decision,
+  forEach,
+  line,
+  script,
+  task,
+  userTask,
+} from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
 
@@ -12,9 +21,26 @@ const people: Person[] = [];
 const tenantId = "<default>";
 
 beforeAll(async () => {
-  server = await ProtectedServer.start(["--variable-history", "long,many"]);
+  server = await ProtectedServer.start(["--variable-history", "long,many,filler"]);
   browser = await browse();
-});
+  const calls = forEach(
+    "each",
+    "Each",
+    "for i in 1..1000 return i",
+    callActivity("call", "Call", "filler"),
+  );
+  await server.deploy({
+    "fill.bpmn": line("fill", "Fill", [calls]),
+    "filler.bpmn": line("filler", "Filler", []),
+  });
+  for (let thousands = 0; thousands < 10; thousands += 1) await server.startInstance("fill");
+  const filled = () =>
+    server.search("process-instances", { processDefinitionId: "fill", state: "COMPLETED" });
+  await vi.waitFor(async () => expect(await filled()).toHaveLength(10), {
+    timeout: 170_000,
+    interval: 500,
+  });
+}, 200_000);
 
 afterAll(async () => {
   await browser?.close();
@@ -228,7 +254,7 @@ it("lists the results that a decision would change before it is deployed, and st
   await me.page.goto("/console/decisions?decision=fee");
   await me.press("Compare versions");
   await me.sees("1 of 4 results would change.");
-  expect(await rows(me, "Changed rules")).toEqual(["1 changed > 1000 > 500 0 –"]);
+  expect(await rows(me, "Changed rules")).toEqual(["1 changed > 1000 → > 500 0 –"]);
   await me.sees("+<text>&gt; 500</text>");
   await checkLayout(me, "decision-diff");
 }, 180_000);

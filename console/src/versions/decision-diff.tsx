@@ -89,7 +89,8 @@ function LogicDiff({ before, after }: { before: Decision; after: Decision }) {
 
 const Changed = ({ before, after }: Cell) => (
   <>
-    {before !== undefined && <del>{before || "–"}</del>}{" "}
+    {before !== undefined && <del>{before || "–"}</del>}
+    {before !== undefined && after !== undefined && " → "}
     {after !== undefined && <ins>{after || "–"}</ins>}
   </>
 );

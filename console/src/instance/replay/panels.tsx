@@ -133,7 +133,7 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
         <Pair name="Time">
           <Time at={first.timestamp} />
         </Pair>
-        <Pair name="Cause">{first.cause && <Cause step={first} />}</Pair>
+        <Pair name="Triggered by">{first.cause && <Cause step={first} />}</Pair>
         <Pair name="Task completion">
           {submission && submission.causeKey !== first.causeKey && <Cause step={submission} />}
         </Pair>
