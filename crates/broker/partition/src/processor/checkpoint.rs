@@ -53,6 +53,8 @@ enum State {
         log_bytes: u64,
         started_us: u64,
     },
+    /// A snapshot was installed during a write. Its result is still awaited, or it would count for the next checkpoint.
+    Superseded,
     /// The write failed, and is retried after a pause.
     Failed {
         at_us: u64,
@@ -107,7 +109,7 @@ impl Checkpoints {
     /// Bytes of frozen state that the store does not have yet.
     pub(super) fn unwritten_bytes(&self) -> usize {
         match self.state {
-            State::Frozen { .. } | State::Writing { .. } => self.frozen_bytes,
+            State::Frozen { .. } | State::Writing { .. } | State::Superseded => self.frozen_bytes,
             State::Idle | State::Failed { .. } => 0,
         }
     }
@@ -117,7 +119,7 @@ impl Checkpoints {
     }
 
     pub(super) fn is_writing(&self) -> bool {
-        matches!(self.state, State::Writing { .. })
+        matches!(self.state, State::Writing { .. } | State::Superseded)
     }
 
     /// Discards the frozen changes, because the engine is being rebuilt.
@@ -127,7 +129,7 @@ impl Checkpoints {
 
     /// Records that a snapshot as of this entry was installed.
     pub(super) fn snapshot_installed(&mut self, entry: EntryId) {
-        self.state = State::Idle;
+        self.state = if self.is_writing() { State::Superseded } else { State::Idle };
         self.last = Some(entry);
         self.log_bytes = 0;
     }
@@ -243,7 +245,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         let state = std::mem::replace(&mut self.checkpoints.state, State::Idle);
         let State::Writing { changes, entry, position, needed, log_bytes, started_us } = state
         else {
-            self.checkpoints.state = state;
+            if !matches!(state, State::Superseded) {
+                self.checkpoints.state = state;
+            }
             return Ok(());
         };
         if let Err(error) = result {
@@ -276,7 +280,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
     pub(super) fn is_checkpointed(&self) -> bool {
         match self.checkpoints.state {
             State::Idle => self.applied.position <= Committed::stored(&self.engine),
-            State::Frozen { .. } | State::Writing { .. } => false,
+            State::Frozen { .. } | State::Writing { .. } | State::Superseded => false,
             State::Failed { .. } => true,
         }
     }

@@ -58,6 +58,8 @@ pub(super) struct Node {
     pub(super) replica: Arc<RaftReplication>,
     pub(super) status: Arc<SharedStatus>,
     pub(super) store: Store,
+    /// While it is `Some`, checkpoints wait here instead of being written.
+    pub(super) queued_checkpoints: Arc<Mutex<Option<Vec<CheckpointJob>>>>,
     stream: StreamHandle,
     inbox: Arc<Inbox>,
     limiter: Arc<RequestLimiter>,
@@ -371,6 +373,11 @@ struct Start {
     seed: u64,
 }
 
+pub(super) fn write_checkpoint(store: &Store, job: &CheckpointJob) {
+    let result = store.write(&job.checkpoint).map_err(CheckpointError::from);
+    job.inbox.control(ControlMessage::CheckpointDone(result));
+}
+
 async fn start_node(start: Start) -> Node {
     let disk: Arc<dyn Disk> = Arc::new(start.machine.disk.clone());
     let clock: Arc<dyn Clock> = start.machine.clock.clone();
@@ -408,6 +415,8 @@ async fn start_node(start: Start) -> Node {
     let (limiter, status) =
         (Arc::new(RequestLimiter::new()), Arc::new(SharedStatus::new(1, Arc::default())));
     let (sent, state) = (Arc::new(Sent::default()), Arc::new(Mutex::default()));
+    let queued_checkpoints: Arc<Mutex<Option<Vec<CheckpointJob>>>> = Arc::default();
+    let queue = queued_checkpoints.clone();
     let (of_engine, of_checks, of_writer, shared) =
         (store.clone(), store.clone(), store.clone(), Arc::clone(&state));
     let parts = PartitionParts {
@@ -424,9 +433,9 @@ async fn start_node(start: Start) -> Node {
             log_bytes: start.checkpoint_log_bytes,
             interval_us: u64::MAX,
             generation: Box::new(move || of_checks.generation()),
-            write: Box::new(move |job: CheckpointJob| {
-                let result = of_writer.write(&job.checkpoint).map_err(CheckpointError::from);
-                job.inbox.control(ControlMessage::CheckpointDone(result));
+            write: Box::new(move |job: CheckpointJob| match queue.lock().as_mut() {
+                Some(queue) => queue.push(job),
+                None => write_checkpoint(&of_writer, &job),
             }),
             release: Box::new(drop),
         },
@@ -448,7 +457,18 @@ async fn start_node(start: Start) -> Node {
         partition.run().await;
         drop(journal);
     });
-    Node { replica, status, store, stream, inbox, limiter, sent, state, running }
+    Node {
+        replica,
+        status,
+        store,
+        queued_checkpoints,
+        stream,
+        inbox,
+        limiter,
+        sent,
+        state,
+        running,
+    }
 }
 
 const TIMEOUTS: RaftTimeouts = RaftTimeouts {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use skep_env::DiskOperation;
 
-use crate::processor::tests::group::{Group, Look, with_local};
+use crate::processor::tests::group::{Group, Look, with_local, write_checkpoint};
 
 fn count(state: &Look, name: &str) -> u64 {
     state.0.get(name).copied().unwrap_or_default()
@@ -33,6 +33,37 @@ async fn a_follower_far_behind_gets_a_snapshot() {
         group.publish("m").await;
         group.boot(3).await;
         assert_eq!(count(&group.until_equal().await, "m"), 203);
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_checkpoint_that_a_snapshot_overtakes_does_not_count_for_the_next_one() {
+    with_local(async {
+        let group = Group::with_checkpoints(3, 600).await;
+        let leader = group.until_led().await;
+        let (slow, other) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+        let publish = async |times: u32| {
+            for _ in 0..times {
+                group.publish("m").await;
+            }
+        };
+        let queue = group.node(slow).queued_checkpoints.clone();
+        *queue.lock() = Some(Vec::new());
+        publish(50).await;
+        group.network.isolate(slow, &[leader, other]);
+        publish(200).await;
+        group.network.heal_all();
+        group.until("a snapshot came", |group| group.node(slow).first_index() > 100).await;
+        publish(50).await;
+        // The writer reaches the first checkpoint, which is obsolete, and no other.
+        let obsolete = queue.lock().as_mut().unwrap().remove(0);
+        write_checkpoint(&group.node(slow).store, &obsolete);
+        group.sleep_ms(1_000).await;
+        let stored = group.node(slow).store.stored_meta().unwrap().unwrap().entry;
+        assert!(group.node(slow).first_index() <= stored.index + 1, "the log has no gap");
+        assert_eq!(queue.lock().as_ref().unwrap().len(), 1);
+        assert_eq!(count(&group.until_equal().await, "m"), 300);
     })
     .await;
 }
