@@ -1,19 +1,17 @@
 //! Serializes the types of `skep_rest_model`, with embedded JSON text and MessagePack.
 //!
 //! Search results embed rows that the view has serialized, and jobs embed MessagePack variables. `RawValue` would parse
-//! the former again and needs a copy of the latter. So both reach the serializer as bytes, which no response has
-//! otherwise, and [`Output`] appends them in place.
+//! both texts once more. So they reach the serializer as bytes, which no response has
+//! otherwise, and it writes those verbatim.
 
-use std::cell::RefCell;
-use std::io;
+mod serializer;
 
 use serde::ser::{Error as _, Serialize, Serializer};
-use serde_json::ser::Formatter;
 use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::transcode::append_json;
+use crate::transcode::msgpack_to_json;
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
 #[derive(Default)]
@@ -31,12 +29,8 @@ impl Json {
 
     /// Serializes a value. It fails if stored [`MessagePack`] is corrupt.
     pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self, GatewayError> {
-        let buffer = RefCell::new(Vec::with_capacity(256));
-        let output = Output(&buffer);
-        value
-            .serialize(&mut serde_json::Serializer::with_formatter(output, output))
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
-        Ok(Self(buffer.into_inner()))
+        let json = serializer::to_vec(value);
+        json.map(Self).map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -67,50 +61,10 @@ impl Serialize for Json {
 
 impl Serialize for MessagePack<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match *self.0 {
-            [] => serializer.serialize_bytes(b"{}"),
-            [number @ ..=0x7f] => serializer.serialize_u8(number),
-            [..=0x7f, ..] => Err(S::Error::custom("the stored document has trailing bytes")),
-            _ => serializer.serialize_bytes(self.0),
+        if self.0.is_empty() {
+            return serializer.serialize_bytes(b"{}");
         }
-    }
-}
-
-/// Both the writer and the formatter of a serializer, because a formatter cannot reach the buffer of a generic writer.
-#[derive(Clone, Copy)]
-struct Output<'a>(&'a RefCell<Vec<u8>>);
-
-impl io::Write for Output<'_> {
-    #[inline]
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.write_all(bytes).map(|()| bytes.len())
-    }
-
-    #[inline]
-    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.0.borrow_mut().extend_from_slice(bytes);
-        Ok(())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl Formatter for Output<'_> {
-    /// JSON begins with an ASCII byte. Of MessagePack only small integers do, and they do not come here.
-    fn write_byte_array<W: io::Write + ?Sized>(
-        &mut self,
-        writer: &mut W,
-        bytes: &[u8],
-    ) -> io::Result<()> {
-        if bytes.first().is_some_and(u8::is_ascii) {
-            return writer.write_all(bytes);
-        }
-        let mut text = String::from_utf8(self.0.take()).map_err(io::Error::other)?;
-        append_json(bytes, &mut text).map_err(io::Error::other)?;
-        self.0.replace(text.into_bytes());
-        Ok(())
+        serializer.serialize_bytes(msgpack_to_json(self.0).map_err(S::Error::custom)?.as_bytes())
     }
 }
 

@@ -12,7 +12,7 @@ mod read;
 mod write;
 
 pub use read::{document_to_msgpack, document_to_msgpack_or_empty, headers_to_json};
-pub use write::{append_json, append_json_string, msgpack_to_json};
+pub use write::{append_json_string, msgpack_to_json};
 
 /// An empty MessagePack map.
 pub const EMPTY_DOCUMENT: &[u8] = skep_feel::msgpack::EMPTY_MAP;

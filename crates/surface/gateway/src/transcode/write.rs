@@ -6,21 +6,13 @@ use super::TranscodeError;
 
 pub use msgpack::append_json_text as append_json_string;
 
-/// The JSON text of one MessagePack value.
+/// The JSON text of one MessagePack value; no bytes at all stand for an empty object.
 ///
 /// # Errors
 /// When the bytes are not one whole MessagePack value, or nested too deeply.
 pub fn msgpack_to_json(bytes: &[u8]) -> Result<String, TranscodeError> {
     let mut out = String::with_capacity(bytes.len() + bytes.len() / 4 + 16);
-    append_json(bytes, &mut out)?;
+    msgpack::append_json(bytes, &mut out)
+        .map_err(|error| TranscodeError(format!("the stored document is corrupt: {error}")))?;
     Ok(out)
-}
-
-/// Appends the JSON text of one MessagePack value; no bytes at all stand for an empty object.
-///
-/// # Errors
-/// As [`msgpack_to_json`].
-pub fn append_json(bytes: &[u8], out: &mut String) -> Result<(), TranscodeError> {
-    msgpack::append_json(bytes, out)
-        .map_err(|error| TranscodeError(format!("the stored document is corrupt: {error}")))
 }
