@@ -32,6 +32,7 @@ pub mod kubernetes;
 pub mod kubernetes;
 pub mod lock_file;
 mod quiet;
+mod response;
 pub mod soak;
 pub mod suite;
 pub mod testbench;

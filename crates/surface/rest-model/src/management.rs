@@ -1,5 +1,9 @@
 //! The management port. The OpenAPI document does not cover it.
 
+pub mod cluster;
+pub mod exporters;
+pub mod faults;
+
 use std::collections::BTreeMap;
 
 use crate::{Key, OrderedMap, Time};
@@ -83,11 +87,11 @@ responses! {
 
     /// A member of `GET /actuator/partitions/state`.
     pub struct ReplicaState {
-        pub position: i64,
-        pub rows: i64,
+        pub position: u64,
+        pub rows: usize,
         pub digest: String,
         /// The number of rows by table.
-        pub tables: BTreeMap<String, i64>,
+        pub tables: BTreeMap<String, usize>,
     }
 
     /// A member of `GET /actuator/flowControl`.
@@ -152,21 +156,32 @@ responses! {
         pub is_authorized: Option<bool>,
     }
 
-    /// The part of an item of `GET /actuator/exporters` that is read. The brokers write all of it.
-    pub struct Exporter {
-        pub exporter_id: String,
-        pub status: String,
-        pub paused: bool,
-        pub partitions: Vec<ExporterPartition>,
+    /// An item of `GET /actuator/jobstreams/client`.
+    pub struct ClientStream {
+        pub job_type: String,
+        pub id: String,
+        pub metadata: StreamMetadata,
+        pub connected_to: Vec<String>,
     }
 
-    pub struct ExporterPartition {
-        pub partition_id: i64,
-        pub phase: String,
-        pub position: i64,
-        pub lag_records: i64,
-        pub lag_ms: i64,
-        pub last_error: Option<String>,
+    /// An item of `GET /actuator/jobstreams/remote`.
+    pub struct RemoteStream {
+        pub job_type: String,
+        pub metadata: StreamMetadata,
+        pub consumers: Vec<StreamConsumer>,
+    }
+
+    pub struct StreamMetadata {
+        pub worker: String,
+        /// An ISO 8601 duration.
+        pub timeout: String,
+        pub fetch_variables: Vec<String>,
+        pub tenant_ids: Vec<String>,
+    }
+
+    pub struct StreamConsumer {
+        pub id: String,
+        pub receiver: String,
     }
 
     pub struct ScheduledBackup {

@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
+use skep_rest_model::management::exporters::{Exporter, ExporterPartition};
 use skep_terminal::http;
 
 use crate::connection::GlobalConnection;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table};
+use crate::rest::typed;
 
 /// How long a node may take to answer: it asks the others.
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -139,7 +141,7 @@ fn show(exporters: &Value, format: Format) -> Result<(), Failure> {
     if format == Format::Json {
         return format.record(exporters);
     }
-    let rows: Vec<Value> = exporters.as_array().into_iter().flatten().flat_map(rows).collect();
+    let rows: Vec<Value> = typed::<Vec<Exporter>>(exporters)?.iter().flat_map(rows).collect();
     if rows.is_empty() {
         return print_line("No exporter is configured. See docs/operating/exporters.md.");
     }
@@ -159,24 +161,22 @@ fn show(exporters: &Value, format: Format) -> Result<(), Failure> {
 }
 
 /// A row for each partition.
-fn rows(exporter: &Value) -> Vec<Value> {
-    let partitions = exporter["partitions"].as_array().into_iter().flatten();
-    let row = |partition: &Value| {
-        let number = |name: &str| partition[name].as_u64().unwrap_or(0);
+fn rows(exporter: &Exporter) -> Vec<Value> {
+    let row = |partition: &ExporterPartition| {
         json!({
-            "exporter": exporter["exporterId"],
-            "partition": partition["partitionId"],
-            "phase": partition["phase"].as_str().unwrap_or("").to_lowercase(),
-            "position": partition["position"],
-            "lag": partition["lagRecords"],
-            "behind": format!("{} s", number("lagMs") / 1_000),
-            "log": size(number("logBytes")),
-            "skipped": partition["skipped"],
-            "deadLetters": number("deadLetters"),
-            "lastError": partition["lastError"].as_str().unwrap_or(""),
+            "exporter": exporter.exporter_id,
+            "partition": partition.partition_id,
+            "phase": partition.phase.to_lowercase(),
+            "position": partition.position,
+            "lag": partition.lag_records,
+            "behind": format!("{} s", partition.lag_ms / 1_000),
+            "log": size(partition.log_bytes),
+            "skipped": partition.skipped,
+            "deadLetters": partition.dead_letters,
+            "lastError": partition.last_error.as_deref().unwrap_or(""),
         })
     };
-    partitions.map(row).collect()
+    exporter.partitions.iter().map(row).collect()
 }
 
 /// Bytes for people.
@@ -266,7 +266,7 @@ mod tests {
             {"partitionId": 1, "phase": "RETRYING", "lagMs": 61_000, "logBytes": 3_000_000, "lastError": "away"},
             {"partitionId": 2, "phase": "EXPORTING", "lastError": null},
         ]});
-        let rows = rows(&exporter);
+        let rows = rows(&typed(&exporter).unwrap());
         assert_eq!(rows.len(), 2);
         assert_eq!((&rows[0]["behind"], &rows[0]["log"]), (&json!("61 s"), &json!("2 MB")));
         assert_eq!((&rows[1]["phase"], &rows[1]["lastError"]), (&json!("exporting"), &json!("")));

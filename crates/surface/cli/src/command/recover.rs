@@ -4,12 +4,18 @@ use std::time::Instant;
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_rest_model::Time;
+use skep_rest_model::management::RecoveryWindow;
+use skep_rest_model::management::cluster::{
+    Cluster, ClusterChange, PartitionRecovery, PlannedChange, Recovery,
+};
 use skep_terminal::http;
 
 use crate::connection::GlobalConnection;
 use crate::failure::Failure;
 use crate::limits::{RECOVER_POLL, RECOVER_REQUEST_TIMEOUT, RECOVER_WAIT_MAX};
 use crate::output::{Format, print_line};
+use crate::rest::typed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -44,17 +50,17 @@ pub(crate) struct RecoverArgs {
 impl RecoverArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let planned = self.force(true)?;
-        let Some(partitions) = planned["forced"]["partitions"].as_array() else {
+        let Some(Recovery { partitions }) = typed::<PlannedChange>(&planned)?.forced else {
             let message = "every partition has a quorum, so there is nothing to force".to_owned();
             let advice =
                 "Remove or replace brokers with an ordinary change: see docs/operating/cluster.md.";
             return Err(Failure::guided(5, message, advice));
         };
-        let has = |loss: &str| partitions.iter().any(|partition| partition["dataLoss"] == loss);
+        let has = |loss: &str| partitions.iter().any(|partition| partition.data_loss == loss);
         let is_refused = has("TOTAL") || has("POSSIBLE") && !self.accept_data_loss;
         if format != Format::Json {
             partitions.iter().try_for_each(|partition| print_line(&describe(partition)))?;
-            if let Some(at) = self.later_restore_point(partitions) {
+            if let Some(at) = self.later_restore_point(&partitions) {
                 print_line(&format!(
                     "The backup store has a later state: `skep restore --at {at}` may lose less."
                 ))?;
@@ -84,7 +90,7 @@ impl RecoverArgs {
             return Err(Failure::guided(5, format!("{message}; nothing was changed"), advice));
         }
         let forced = self.force(false)?;
-        self.wait_for_leaders(forced["changeId"].as_u64())?;
+        self.wait_for_leaders(typed::<PlannedChange>(&forced)?.change_id)?;
         if format == Format::Json {
             return format.record(&forced);
         }
@@ -96,22 +102,20 @@ impl RecoverArgs {
     }
 
     /// The cluster's last restore point, if it is later than the end of a log that may be incomplete.
-    fn later_restore_point(&self, partitions: &[Value]) -> Option<jiff::Timestamp> {
-        let time = |value: &Value| value.as_str()?.parse::<jiff::Timestamp>().ok();
-        let lossy = partitions.iter().filter(|it| it["dataLoss"] != "NONE");
-        let end = lossy.map(|it| time(&it["lastRecordAt"])).min()?;
+    fn later_restore_point(&self, partitions: &[PartitionRecovery]) -> Option<jiff::Timestamp> {
+        let time = |time: &Time| time.0.parse::<jiff::Timestamp>().ok();
+        let lossy = partitions.iter().filter(|it| it.data_loss != "NONE");
+        let end = lossy.map(|it| it.last_record_at.as_ref().and_then(time)).min()?;
         let ranges = self.request("GET", "/actuator/backups/ranges", None).ok()?;
-        let own = ranges.as_array()?.iter().filter(|it| it["own"] == true);
-        own.map(|it| time(&it["to"])).max().filter(|last| *last > end)?
+        let ranges: Vec<RecoveryWindow> = typed(&ranges).ok()?;
+        let own = ranges.iter().filter(|it| it.own == Some(true));
+        own.map(|it| time(&it.to)).max().filter(|last| *last > end)?
     }
 
     fn force(&self, dry_run: bool) -> Result<Value, Failure> {
         let path = format!("/actuator/cluster?force=true&dryRun={dry_run}");
-        let body = match self.remove.as_slice() {
-            [] => json!({}),
-            lost => json!({ "brokers": { "remove": lost } }),
-        };
-        self.request("PATCH", &path, Some(&body))
+        let change = ClusterChange::default().removing(self.remove.iter().copied().collect());
+        self.request("PATCH", &path, Some(&json!(change)))
     }
 
     fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
@@ -123,17 +127,16 @@ impl RecoverArgs {
         http::ask(&addresses, (method, path), body, RECOVER_REQUEST_TIMEOUT, advice)
     }
 
-    fn wait_for_leaders(&self, change: Option<u64>) -> Result<(), Failure> {
+    fn wait_for_leaders(&self, change: u64) -> Result<(), Failure> {
         let (started, mut state) = (Instant::now(), "the node does not respond".to_owned());
         while started.elapsed() < RECOVER_WAIT_MAX {
             if let Ok(cluster) = self.request("GET", "/actuator/cluster", None) {
-                let known = cluster["lastChange"]["id"]
-                    .as_u64()
-                    .max(cluster["pendingChange"]["id"].as_u64());
-                if known >= change && cluster["outages"] == json!([]) {
+                let Cluster { last_change, pending_change, outages, .. } = typed(&cluster)?;
+                let is_known = last_change.iter().chain(&pending_change).any(|it| it.id >= change);
+                if is_known && outages.as_ref().is_some_and(Vec::is_empty) {
                     return Ok(());
                 }
-                state = cluster["outages"].to_string();
+                state = json!(outages).to_string();
             }
             std::thread::sleep(RECOVER_POLL);
         }
@@ -146,17 +149,12 @@ impl RecoverArgs {
     }
 }
 
-fn describe(partition: &Value) -> String {
-    let loss = match partition["dataLoss"].as_str() {
-        Some("NONE") => "nothing is lost",
-        Some("POSSIBLE") => "data may be lost",
+fn describe(partition: &PartitionRecovery) -> String {
+    let PartitionRecovery { partition_id: id, intact_replicas, replicas, detail, .. } = partition;
+    let loss = match partition.data_loss.as_str() {
+        "NONE" => "nothing is lost",
+        "POSSIBLE" => "data may be lost",
         _ => "all data is lost",
     };
-    format!(
-        "Partition {}, {} of {} replicas intact: {loss}; {}.",
-        partition["partitionId"],
-        partition["intactReplicas"],
-        partition["replicas"],
-        partition["detail"].as_str().unwrap_or_default()
-    )
+    format!("Partition {id}, {intact_replicas} of {replicas} replicas intact: {loss}; {detail}.")
 }

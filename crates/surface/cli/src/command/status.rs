@@ -6,12 +6,13 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::AccessProblem;
 use skep_client::proto::{BrokerInfo, TopologyResponse};
+use skep_rest_model::management::cluster::{Upgrade, Zones};
 use skep_terminal::http;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, rows_as_table};
-use crate::rest::RestArgs;
+use crate::rest::{RestArgs, typed};
 
 /// How long the management port may take to answer.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -63,12 +64,12 @@ impl StatusArgs {
             Err(failure) if failure.is_about(http::NO_SUCH_PATH) => None,
             zones => zones?,
         };
-        let zones = zones.filter(|report| report["zones"] != json!([]));
-        if let Some(report) = &zones {
-            json["zones"] = report["zones"].clone();
-            json["zoneWarnings"] = report["warnings"].clone();
-            for warning in report["warnings"].as_array().into_iter().flatten() {
-                note!("warning: {}", warning.as_str().unwrap_or_default());
+        let Zones { zones, warnings } = zones.as_ref().map(typed).transpose()?.unwrap_or_default();
+        if !zones.is_empty() {
+            json["zones"] = json!(zones);
+            json["zoneWarnings"] = json!(warnings);
+            for warning in warnings {
+                note!("warning: {warning}");
             }
         }
         if let Some(distributions) = &distributions {
@@ -95,11 +96,11 @@ impl StatusArgs {
         let columns = ["node", "address", "version", "partition", "role", "health"];
         print_line(&rows_as_table(&columns, &rows))?;
         if let Some(upgrade) = &upgrade {
-            print_line(&upgrade_text(upgrade))?;
+            print_line(&upgrade_text(&typed(upgrade)?))?;
         }
-        if let Some(zones) = zones.as_ref().and_then(|report| report["zones"].as_array()) {
+        if !zones.is_empty() {
             let columns = ["name", "brokers", "criticalPartitions"];
-            print_line(&format!("\nzones:\n{}", rows_as_table(&columns, zones)))?;
+            print_line(&format!("\nzones:\n{}", rows_as_table(&columns, &zones)))?;
         }
         if let Some(view) = view.as_ref().and_then(Value::as_array).filter(|view| !view.is_empty())
         {
@@ -153,20 +154,17 @@ impl StatusArgs {
 }
 
 /// The feature level; during an upgrade also the releases of the nodes, and what it waits for.
-fn upgrade_text(upgrade: &Value) -> String {
-    let (level, supported) = (&upgrade["featureLevel"], &upgrade["supportedFeatureLevel"]);
+fn upgrade_text(upgrade: &Upgrade) -> String {
+    let (level, supported) = (upgrade.feature_level, upgrade.supported_feature_level);
     if level == supported {
         return format!("\nfeature level {level}");
     }
-    let list = |name: &str| upgrade[name].as_array().map_or(&[][..], Vec::as_slice);
     let columns = ["node", "address", "version", "supportedFeatureLevel", "maxFeatureLevel"];
     let mut lines = vec![
         format!("\nfeature level {level} of {supported}; a rollback is possible"),
-        rows_as_table(&columns, list("nodes")),
+        rows_as_table(&columns, &upgrade.nodes),
     ];
-    lines.extend(
-        list("waitingFor").iter().filter_map(Value::as_str).map(|it| format!("waiting: {it}")),
-    );
+    lines.extend(upgrade.waiting_for.iter().map(|it| format!("waiting: {it}")));
     lines.join("\n")
 }
 

@@ -189,18 +189,16 @@ impl Known {
 
 /// In the order of their keys.
 async fn list(api: &Api, state: &str) -> Result<Vec<Definition>, ApiError> {
-    let (mut all, mut after) = (Vec::new(), Value::Null);
+    let (mut all, mut after) = (Vec::new(), None::<String>);
     loop {
         let page = json!({"limit": DISCOVERY_PAGE_ROWS, "after": after});
         let request = json!({"filter": {"state": state}, "sort": [{"field": "processDefinitionKey"}], "page": page});
-        let found = api.post(SEARCH, &request).await?;
-        let items: Vec<Definition> =
-            serde::Deserialize::deserialize(&found["items"]).map_err(ApiError::unavailable)?;
-        if items.is_empty() {
+        let found: SearchResult = typed(&api.post(SEARCH, &request).await?)?;
+        if found.items.is_empty() {
             return Ok(all);
         }
-        all.extend(items);
-        after = found["page"]["endCursor"].clone();
+        all.extend(typed::<Vec<Definition>>(&found.items.into())?);
+        after = found.page.end_cursor;
     }
 }
 

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use skep_rest_model::cluster;
+use skep_rest_model::management::cluster::Cluster;
 use skep_terminal::http;
 
 use super::layout::NodeKind;
 use super::state::{ClusterState, Node};
+use crate::response::parse;
 
 /// What a node says about itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -187,11 +189,11 @@ fn is_changing(cluster: &ClusterState) -> bool {
     let brokers = cluster.of_kind(NodeKind::Broker);
     let answer = brokers.into_iter().find_map(|node| {
         match http::get(node.addresses.management, "/actuator/cluster") {
-            Some((200, body)) => serde_json::from_str::<Value>(&body).ok(),
+            Some((200, body)) => parse::<Cluster>(&body).ok(),
             _ => None,
         }
     });
-    answer.is_some_and(|view| !view["pendingChange"].is_null())
+    answer.is_some_and(|view| view.pending_change.is_some())
 }
 
 /// The topology, from whoever answers: entrances first.

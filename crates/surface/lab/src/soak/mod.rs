@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use skep_check::check::Violation;
+use skep_env::{Clock, SystemClock};
 use skep_env::{OsRandom, Random};
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
@@ -187,7 +188,7 @@ impl Soak {
         let began = Instant::now();
         let done = run(&mut command, &folder.join("run.log"), None, &self.stop);
         let took = began.elapsed();
-        let healed_ms = round::healed_ms(&folder.join("journal.json"), promises::now_ms());
+        let healed_ms = round::healed_ms(&folder.join("journal.json"), SystemClock.now_ms());
         let seen = watch.end()?;
         let broken = seen.findings().to_vec();
         let (code, checked_for) = (done?.code, Duration::ZERO);

@@ -1,9 +1,9 @@
 //! Holds what the brokers committed against the promises that the simulation checks.
 
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use skep_check::check::{Calm, Violation};
+use skep_env::{Clock, SystemClock};
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
@@ -45,7 +45,7 @@ impl Promises {
         // First the states: what is in one is written down soon after.
         let states =
             if is_whole { states(&ClusterState::load(&self.cluster)?) } else { States::new() };
-        let now_ms = now_ms();
+        let now_ms = SystemClock.now_ms();
         let mut broken = gathered.look(&states)?;
         let calm = match healed_ms {
             None => Calm::Troubled,
@@ -67,7 +67,7 @@ impl Promises {
     /// for, and judges whether they ended.
     pub(super) fn finish(&mut self, finish: &Finish<'_>) -> Result<Vec<Violation>, Failure> {
         let Some(gathered) = &mut self.gathered else { return Ok(Vec::new()) };
-        let healed_ms = now_ms();
+        let healed_ms = SystemClock.now_ms();
         let mut broken = Vec::new();
         let mut attempt = finish.begin();
         let left = loop {
@@ -84,7 +84,12 @@ impl Promises {
                 it.key, it.process, it.partition, it.jobs
             )
         });
-        broken.extend(gathered.check(Calm::AtRest, healed_ms, now_ms(), left.collect()));
+        broken.extend(gathered.check(
+            Calm::AtRest,
+            healed_ms,
+            SystemClock.now_ms(),
+            left.collect(),
+        ));
         Ok(self.new_of(broken))
     }
 
@@ -95,25 +100,13 @@ impl Promises {
     }
 }
 
-/// Epoch milliseconds.
-pub(super) fn now_ms() -> i64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
-}
-
 /// Position and digest of every replica that can be asked.
 fn states(cluster: &Option<ClusterState>) -> States {
     let mut states = States::new();
     for node in cluster.iter().flat_map(|cluster| cluster.of_kind(NodeKind::Broker)) {
         let replicas = states_of(&node.addresses.management.into()).unwrap_or_default();
         for (partition, replica) in replicas.into_iter().flatten() {
-            let (Some(position), Some(digest)) =
-                (replica["position"].as_u64(), replica["digest"].as_str())
-            else {
-                continue;
-            };
-            let replicas: &mut Vec<_> = states.entry(partition).or_default();
-            replicas.push((position, digest.to_owned()));
+            states.entry(partition).or_default().push((replica.position, replica.digest));
         }
     }
     states

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use skep_client::Client;
 use skep_client::proto::CreateProcessInstanceRequest;
 use skep_client::search_proto::SearchRequest;
+use skep_rest_model::search::{Incident, SearchResult};
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
@@ -18,6 +19,7 @@ use super::bench::Bench;
 use super::orchestrator::Orchestrator;
 use super::report::REPORT;
 use super::{Settings, builds, cluster, models, report, work};
+use crate::response::parse;
 
 /// How long the engine may take until it serves.
 const READY_MAX: Duration = Duration::from_secs(60);
@@ -201,11 +203,12 @@ async fn incidents(client: &Client) -> Result<Vec<(String, String)>, Failure> {
         history: true,
         ..SearchRequest::default()
     };
-    let answer: Value =
-        serde_json::from_str(&client.search(request).await?.answer).unwrap_or_default();
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let items = answer["items"].as_array().cloned().unwrap_or_default();
-    Ok(items.iter().map(|it| (text(&it["incidentKey"]), text(&it["errorMessage"]))).collect())
+    let found: SearchResult<Incident> = parse(&client.search(request).await?.answer)?;
+    Ok(found
+        .items
+        .into_iter()
+        .map(|it| (it.incident_key.to_string(), it.error_message.into()))
+        .collect())
 }
 
 /// Ends every cluster of the bench: whoever interrupted a test does not want any.

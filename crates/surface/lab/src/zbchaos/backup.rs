@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use skep_broker_api::StoredNodeIdentity;
 use skep_env::{Clock, OsDisk, SystemClock};
+use skep_rest_model::management::Backup;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
@@ -134,8 +135,8 @@ async fn setup(context: &Context) -> Result<(), Failure> {
 async fn wait(context: &Context, id: u64) -> Result<(), Failure> {
     let began = Instant::now();
     loop {
-        let seen = context.target.ask("GET", &format!("/actuator/backup-runtime/{id}"), None);
-        let state = seen.as_ref().ok().and_then(|seen| seen["state"].as_str()).unwrap_or("unknown");
+        let seen = context.target.get::<Backup>(&format!("/actuator/backup-runtime/{id}"));
+        let state = seen.as_ref().map_or("unknown", |backup| &backup.state);
         match state {
             "COMPLETED" => return context.say.line(&format!("Backup {id} is COMPLETED")),
             "FAILED" | "DOES_NOT_EXIST" => {

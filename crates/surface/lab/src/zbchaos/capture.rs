@@ -102,7 +102,7 @@ pub(super) fn incidents(context: &Context) -> Result<BTreeMap<u32, u64>, Failure
     let mut incidents = BTreeMap::new();
     for address in context.target.brokers()? {
         for (partition, replica) in states_of(&address)?.into_iter().flatten() {
-            let count = replica["tables"]["incidents"].as_u64().unwrap_or(0);
+            let count = replica.tables.get("incidents").map_or(0, |rows| *rows as u64);
             let most = incidents.entry(partition).or_insert(0);
             *most = count.max(*most);
         }

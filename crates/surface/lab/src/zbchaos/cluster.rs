@@ -1,9 +1,10 @@
 //! `zbchaos cluster`: what the cluster consists of, shown and changed while it works.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use skep_rest_model::management::cluster::{Cluster, ClusterChange};
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
@@ -116,29 +117,24 @@ enum Progress {
 }
 
 /// Where a change stands in an answer of `GET /actuator/cluster`; id 0 is whichever is there.
-fn progress(status: &Value, id: u64) -> Progress {
-    let (last, pending) = (&status["lastChange"], &status["pendingChange"]);
-    let (last_id, pending_id) = (last["id"].as_u64(), pending["id"].as_u64());
-    let Some(id) =
-        [Some(id).filter(|id| *id > 0), pending_id, last_id].into_iter().flatten().next()
-    else {
+fn progress(status: &Cluster, id: u64) -> Progress {
+    let (last, pending) = (status.last_change.as_ref(), status.pending_change.as_ref());
+    let Some(id) = Some(id).filter(|id| *id > 0).or(pending.or(last).map(|it| it.id)) else {
         return Progress::Done("There is no change.".to_owned());
     };
-    if pending_id == Some(id) {
-        let count = |name: &str| pending[name].as_array().map_or(0, Vec::len);
-        let (done, open) = (count("completed"), count("pending"));
+    if let Some(pending) = pending.filter(|it| it.id == id) {
+        let (status, done) = (&pending.status, pending.completed.len());
+        let all = done + pending.remaining().len();
         return Progress::Pending(format!(
-            "Change {id} is {} with {done}/{} operations complete",
-            pending["status"].as_str().unwrap_or("PENDING"),
-            done + open
+            "Change {id} is {status} with {done}/{all} operations complete"
         ));
     }
-    match last_id {
-        Some(last_id) if last_id == id => match last["status"].as_str() {
-            Some("COMPLETED") => Progress::Done(format!("Change {id} completed successfully")),
-            other => Progress::Failed(format!("Change {id} is {}", other.unwrap_or("unknown"))),
+    match last {
+        Some(last) if last.id == id => match last.status.as_str() {
+            "COMPLETED" => Progress::Done(format!("Change {id} completed successfully")),
+            other => Progress::Failed(format!("Change {id} is {other}")),
         },
-        Some(last_id) if last_id > id => Progress::Done(format!("Change {id} is OUTDATED")),
+        Some(last) if last.id > id => Progress::Done(format!("Change {id} is OUTDATED")),
         _ => Progress::Unknown,
     }
 }
@@ -147,7 +143,7 @@ pub(super) async fn wait(context: &Context, id: u64, patience: Duration) -> Resu
     let began = Instant::now();
     let mut said = String::new();
     loop {
-        let status = context.target.ask("GET", "/actuator/cluster", None);
+        let status = context.target.status();
         match status.as_ref().map(|status| progress(status, id)) {
             Ok(Progress::Done(text)) => return context.say.line(&text),
             Ok(Progress::Failed(text)) => {
@@ -180,29 +176,23 @@ impl ScaleArgs {
                 "name at least one of --brokers, --replicationFactor, --partitionCount".to_owned(),
             ));
         }
-        let status = context.target.ask("GET", "/actuator/cluster", None)?;
-        if !status["pendingChange"].is_null() {
+        let status = context.target.status()?;
+        if status.pending_change.is_some() {
             return Err(Failure::guided(
                 5,
                 "cluster is already scaling".to_owned(),
                 "Wait with `skep zbchaos cluster wait`.",
             ));
         }
-        let now = status["brokers"].as_array().map_or(0, Vec::len);
+        let now = status.brokers.len();
         let wanted = self.brokers as usize;
         if wanted > now {
             add_brokers(context, wanted).await?;
         }
-        let mut body = json!({});
-        if wanted > 0 {
-            body["brokers"] = json!({"count": wanted});
-        }
-        if partitions.is_some() || factor.is_some() {
-            body["partitions"] = json!({"count": partitions, "replicationFactor": factor});
-        }
-        let answer = context.target.ask("PATCH", "/actuator/cluster", Some(&body))?;
-        let id = answer["changeId"].as_u64().unwrap_or(0);
-        let steps = answer["plannedChanges"].as_array().map_or(0, Vec::len);
+        let change =
+            ClusterChange::scale(Some(self.brokers).filter(|it| *it > 0), partitions, factor);
+        let planned = context.target.change(&change, false)?;
+        let (id, steps) = (planned.change_id, planned.planned_changes.len());
         context.say.line(&format!("Change {id} was requested: {steps} operations"))?;
         if wanted > 0 && wanted < now {
             wait(context, id, SHRINK_MAX).await?;
@@ -260,13 +250,12 @@ fn surplus(cluster: &ClusterState, wanted: usize) -> Vec<String> {
     brokers.filter(|node| node.joins).map(|node| node.name.clone()).collect()
 }
 
-/// Asks for a change without the brokers that it removes. Those that are left may still be electing.
-async fn force(context: &Context, body: &Value) -> Result<Value, Failure> {
+/// Forces a change and returns its id. The remaining brokers may still be electing.
+async fn force(context: &Context, change: &ClusterChange) -> Result<u64, Failure> {
     let began = Instant::now();
     loop {
-        let failure = match context.target.ask("PATCH", "/actuator/cluster?force=true", Some(body))
-        {
-            Ok(answer) => return Ok(answer),
+        let failure = match context.target.change(change, true) {
+            Ok(planned) => return Ok(planned.change_id),
             Err(failure) => failure,
         };
         let has_no_leader = failure.is_about("HTTP 501") || failure.is_about("HTTP 503");
@@ -279,51 +268,50 @@ async fn force(context: &Context, body: &Value) -> Result<Value, Failure> {
 
 impl FailoverArgs {
     async fn run(self, context: &Context) -> Result<(), Failure> {
-        let status = context.target.ask("GET", "/actuator/cluster", None)?;
-        let body = self.change(&status)?;
-        let answer = force(context, &body).await?;
-        let id = answer["changeId"].as_u64().unwrap_or(0);
+        let id = force(context, &self.change(&context.target.status()?)?).await?;
         wait(context, id, readiness::PATIENCE).await
     }
 
     /// The change that leaves only the brokers of the region, and no more replicas than there are
     /// brokers for.
-    fn change(&self, status: &Value) -> Result<Value, Failure> {
+    fn change(&self, status: &Cluster) -> Result<ClusterChange, Failure> {
         if self.region >= self.regions {
             return Err(Failure::Usage(format!(
                 "there is no region {} of {}: they are counted from 0",
                 self.region, self.regions
             )));
         }
-        let brokers = status["brokers"].as_array().into_iter().flatten();
-        let known: Vec<u64> = brokers.filter_map(|broker| broker["id"].as_u64()).collect();
-        if known.len() != self.brokers as usize {
+        let known = status.brokers.len();
+        if known != self.brokers as usize {
             return Err(Failure::guided(
                 5,
-                format!("the cluster has {} brokers, not {}", known.len(), self.brokers),
+                format!("the cluster has {known} brokers, not {}", self.brokers),
                 "Nothing was changed.",
             ));
         }
-        let (regions, region) = (u64::from(self.regions), u64::from(self.region));
-        let (left, lost): (Vec<u64>, Vec<u64>) =
-            known.into_iter().partition(|id| id % regions == region);
-        let mut body = json!({"brokers": {"remove": lost}});
-        if status["replicationFactor"].as_u64().is_some_and(|factor| factor > left.len() as u64) {
-            body["partitions"] = json!({"replicationFactor": left.len()});
-        }
-        Ok(body)
+        let (left, lost): (BTreeSet<u32>, _) =
+            status.broker_ids().partition(|id| id % self.regions == self.region);
+        let factor = u32::try_from(left.len()).ok().filter(|it| *it < status.replication_factor);
+        Ok(ClusterChange::scale(None, None, factor).removing(lost))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::response::typed;
+
+    fn progress(status: &Value, id: u64) -> Progress {
+        super::progress(&typed(status).unwrap(), id)
+    }
 
     #[test]
     fn a_change_is_pending_complete_outdated_or_unknown() {
         let status = json!({
             "lastChange": {"id": 3, "status": "COMPLETED"},
-            "pendingChange": {"id": 4, "status": "IN_PROGRESS", "completed": [1], "pending": [1, 2]},
+            "pendingChange": {"id": 4, "status": "IN_PROGRESS", "completed": [{}], "pending": [{}, {}]},
         });
         let text = "Change 4 is IN_PROGRESS with 1/3 operations complete".to_owned();
         assert_eq!(progress(&status, 4), Progress::Pending(text.clone()));
@@ -340,15 +328,15 @@ mod tests {
     fn a_failover_leaves_one_region_and_no_more_replicas_than_brokers() {
         let status = |brokers: u64| {
             let brokers: Vec<Value> = (0..brokers).map(|id| json!({ "id": id })).collect();
-            json!({"brokers": brokers, "replicationFactor": 3})
+            typed::<Cluster>(&json!({"brokers": brokers, "replicationFactor": 3})).unwrap()
         };
         let args = |brokers, regions, region| FailoverArgs { brokers, regions, region };
         assert_eq!(
-            args(3, 2, 0).change(&status(3)).unwrap(),
+            json!(args(3, 2, 0).change(&status(3)).unwrap()),
             json!({"brokers": {"remove": [1]}, "partitions": {"replicationFactor": 2}})
         );
         assert_eq!(
-            args(6, 2, 1).change(&status(6)).unwrap(),
+            json!(args(6, 2, 1).change(&status(6)).unwrap()),
             json!({"brokers": {"remove": [0, 2, 4]}})
         );
         assert_eq!(args(3, 2, 2).change(&status(3)).unwrap_err().exit_code(), 2);

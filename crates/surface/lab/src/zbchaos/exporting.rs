@@ -4,6 +4,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use skep_rest_model::management::exporters::Exporting;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
@@ -55,8 +56,8 @@ impl ExportingCommand {
             Self::Resume(_) => ("/actuator/exporting/resume", "EXPORTING"),
         };
         context.target.ask("POST", path, None)?;
-        let answer = context.target.ask("GET", "/actuator/exporting", None)?;
-        let state = answer["state"].as_str().unwrap_or("unknown");
+        let Exporting { state } = context.target.get("/actuator/exporting")?;
+        let state = state.as_deref().unwrap_or("unknown");
         if state != wanted {
             return Err(Failure::guided(
                 5,

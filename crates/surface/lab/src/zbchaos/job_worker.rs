@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use skep_client::{Delivery, JobOutcome, Worker};
 use skep_env::process::{ProcessState, Signal};
+use skep_rest_model::management::JobStreams;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
@@ -104,12 +105,9 @@ async fn wait_for_streams(context: &Context, wanted: u32) -> Result<(), Failure>
     let job_type = context.run.name(JOB_TYPE);
     let began = Instant::now();
     loop {
-        let streams = context.target.ask_each("/actuator/jobstreams")?;
-        let open = streams
-            .iter()
-            .flat_map(|answer| answer["client"].as_array().into_iter().flatten())
-            .filter(|stream| stream["jobType"] == job_type.as_str())
-            .count();
+        let nodes: Vec<JobStreams> = context.target.ask_each("/actuator/jobstreams")?;
+        let open =
+            nodes.iter().flat_map(|it| &it.client).filter(|it| it.job_type == job_type).count();
         if open >= wanted as usize {
             return Ok(());
         }

@@ -60,14 +60,11 @@ impl PublishArgs {
 async fn partitions(context: &Context) -> Result<u32, Failure> {
     let routed = match context.target {
         Target::Folder(_) | Target::Kubernetes(_) => {
-            let cluster = context.target.ask("GET", "/actuator/cluster", None);
-            cluster
-                .ok()
-                .and_then(|json| json["routing"]["messageCorrelation"]["partitionCount"].as_u64())
+            context.target.status().ok().map(|it| it.routing.message_correlation.partition_count)
         }
         Target::Addresses(..) => None,
     };
-    match routed.and_then(|count| u32::try_from(count).ok()).filter(|count| *count > 0) {
+    match routed.filter(|count| *count > 0) {
         Some(count) => Ok(count),
         None => Ok(context.topology().await?.partitions),
     }

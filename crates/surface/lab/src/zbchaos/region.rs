@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use skep_rest_model::management::cluster::{BrokersChange, Cluster, ClusterChange};
 use skep_terminal::failure::Failure;
 
 use super::cluster;
@@ -44,7 +44,7 @@ pub(super) struct FailbackArgs {}
 
 impl FailbackArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let status = context.target.ask("GET", "/actuator/cluster", None)?;
+        let status = context.target.status()?;
         let mut admin = context.target.admin()?;
         let ids = admin.state.of_kind(NodeKind::Broker).map(|node| u32::from(node.id));
         let removed = removed(ids, &status)?;
@@ -58,11 +58,13 @@ impl FailbackArgs {
         let (_, state) = admin.release();
         if !removed.is_empty() {
             cluster::await_responses(context, &state, &names).await?;
-            let partitions = json!({"replicationFactor": state.replication_factor});
-            let change = json!({"brokers": {"add": removed}, "partitions": partitions});
-            let accepted = context.target.ask("PATCH", "/actuator/cluster", Some(&change))?;
-            cluster::wait(context, accepted["changeId"].as_u64().unwrap_or(0), FAILBACK_MAX)
-                .await?;
+            let add = Some(removed.iter().copied().collect());
+            let change = ClusterChange {
+                brokers: Some(BrokersChange { add, ..BrokersChange::default() }),
+                ..ClusterChange::scale(None, None, Some(state.replication_factor.into()))
+            };
+            let id = context.target.change(&change, false)?.change_id;
+            cluster::wait(context, id, FAILBACK_MAX).await?;
         }
         readiness::wait(context, FAILBACK_MAX).await?;
         let mut admin = context.target.admin()?;
@@ -73,19 +75,26 @@ impl FailbackArgs {
 }
 
 /// Those of these brokers that a response of `GET /actuator/cluster` does not list.
-pub(super) fn removed(ids: impl Iterator<Item = u32>, status: &Value) -> Result<Vec<u32>, Failure> {
-    let members = status["brokers"].as_array().filter(|members| !members.is_empty());
-    let members =
-        members.ok_or_else(|| Failure::Answer(format!("no brokers are listed in {status}")))?;
-    Ok(ids.filter(|id| members.iter().all(|member| member["id"] != *id)).collect())
+pub(super) fn removed(
+    ids: impl Iterator<Item = u32>,
+    status: &Cluster,
+) -> Result<Vec<u32>, Failure> {
+    if status.brokers.is_empty() {
+        return Err(Failure::Answer("no brokers are listed in /actuator/cluster".to_owned()));
+    }
+    Ok(ids.filter(|id| status.broker_ids().all(|member| member != *id)).collect())
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::response::typed;
 
     #[test]
     fn only_brokers_that_a_valid_response_lacks_are_emptied() {
+        let removed = |ids, json: &Value| removed(ids, &typed(json)?);
         assert_eq!(removed(0..3, &json!({"brokers": [{"id": 1}]})).unwrap(), [0, 2]);
         assert!(removed(0..3, &json!({"brokers": []})).is_err());
         assert!(removed(0..3, &Value::Null).is_err());

@@ -1,9 +1,13 @@
 //! The cluster under test: a local one, a release on Kubernetes, or any by its addresses.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use skep_rest_model::management::ReplicaState;
+use skep_rest_model::management::cluster::{Cluster, ClusterChange, PlannedChange};
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
@@ -15,6 +19,7 @@ use crate::cluster::admin::{self, Admin};
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, Node, NodeState};
 use crate::kubernetes::Release;
+use crate::response::{parse, typed};
 
 /// The folder of the local cluster if none is named.
 const FOLDER_DEFAULT: &str = "skep-cluster";
@@ -129,8 +134,28 @@ impl Target {
     }
 
     /// Asks every node; those that do not answer are left out.
-    pub(super) fn ask_each(&self, path: &str) -> Result<Vec<Value>, Failure> {
+    pub(super) fn ask_each<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>, Failure> {
         ask_each(&self.all()?, path)
+    }
+
+    /// The typed response to a GET.
+    pub(super) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+        typed(&self.ask("GET", path, None)?)
+    }
+
+    /// The brokers and the changes of the cluster.
+    pub(super) fn status(&self) -> Result<Cluster, Failure> {
+        self.get("/actuator/cluster")
+    }
+
+    /// Requests a cluster change.
+    pub(super) fn change(
+        &self,
+        change: &ClusterChange,
+        force: bool,
+    ) -> Result<PlannedChange, Failure> {
+        let path = if force { "/actuator/cluster?force=true" } else { "/actuator/cluster" };
+        typed(&self.ask("PATCH", path, Some(&json!(change)))?)
     }
 
     /// Asks whichever node answers first.
@@ -155,11 +180,13 @@ impl Target {
 }
 
 /// The JSON responses of these nodes; those that do not respond are left out.
-pub(super) fn ask_each(nodes: &[Server], path: &str) -> Result<Vec<Value>, Failure> {
+pub(super) fn ask_each<T: DeserializeOwned>(
+    nodes: &[Server],
+    path: &str,
+) -> Result<Vec<T>, Failure> {
     let mut responses = Vec::new();
     for node in nodes {
-        responses
-            .extend(ask_one(node, path)?.and_then(|it| serde_json::from_str::<Value>(&it).ok()));
+        responses.extend(ask_one(node, path)?.and_then(|it| parse::<T>(&it).ok()));
     }
     Ok(responses)
 }
@@ -175,13 +202,10 @@ pub(super) fn ask_one(node: &Server, path: &str) -> Result<Option<String>, Failu
 
 /// The whole states of the replicas of a broker, by partition; nothing when it does not answer. Reading
 /// one takes its partition's time.
-pub(crate) fn states_of(node: &Server) -> Result<Option<Vec<(u32, Value)>>, Failure> {
+pub(crate) fn states_of(node: &Server) -> Result<Option<Vec<(u32, ReplicaState)>>, Failure> {
     let Some(text) = ask_one(node, "/actuator/partitions/state")? else { return Ok(None) };
-    let shown: Value = serde_json::from_str(&text).unwrap_or_default();
-    let replicas = shown.as_object().into_iter().flatten();
-    Ok(Some(
-        replicas.filter_map(|(id, replica)| Some((id.parse().ok()?, replica.clone()))).collect(),
-    ))
+    let replicas = parse::<BTreeMap<String, ReplicaState>>(&text)?.into_iter();
+    Ok(Some(replicas.filter_map(|(id, replica)| Some((id.parse().ok()?, replica))).collect()))
 }
 
 fn ports_of(release: &Release, kind: NodeKind) -> Result<Vec<Server>, Failure> {

@@ -1,12 +1,14 @@
 //! `skep exporters dead-letters`: the records that an exporter's sink rejected.
 
 use clap::{ArgGroup, Args, Subcommand};
-use serde_json::Value;
+use serde_json::{Value, json};
 use skep_env::rfc3339;
+use skep_rest_model::management::exporters::{DeadLetter, DeadLetters};
 
 use super::OneArgs;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table};
+use crate::rest::typed;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
@@ -66,36 +68,33 @@ pub(super) struct DiscardArgs {
 
 impl Command {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
-        let response = match self {
+        let response = match &self {
             Self::List(ListArgs { selection, after, limit }) => {
-                let response = selection.ask("GET", "", &[("after", after), ("limit", limit)])?;
-                show(&response, format)?;
-                response
+                selection.ask("GET", "", &[("after", *after), ("limit", *limit)])?
             }
+            Self::Retry(selection) => selection.ask("POST", "/retry", &[])?,
+            Self::Discard(args) => args.selection.ask("POST", "/discard", &[])?,
+        };
+        let DeadLetters { count, unavailable_partitions, items } = typed(&response)?;
+        match self {
+            _ if format == Format::Json => format.record(&response)?,
+            Self::List(_) => print_table(&items, count)?,
             Self::Retry(selection) => {
-                let response = selection.ask("POST", "/retry", &[])?;
-                let (count, name) = (&response["count"], &selection.one.exporter);
+                let name = selection.one.exporter;
                 let sentence = format!(
                     "Dead letters queued for another attempt: {count}. \
                      `skep exporters dead-letters list {name}` shows those that remain."
                 );
                 format.done(&sentence, &response)?;
-                response
             }
-            Self::Discard(DiscardArgs { selection, .. }) => {
-                let response = selection.ask("POST", "/discard", &[])?;
-                format
-                    .done(&format!("Dead letters discarded: {}.", response["count"]), &response)?;
-                response
-            }
-        };
-        let unavailable = &response["unavailablePartitions"];
-        if unavailable.as_array().is_none_or(Vec::is_empty) {
+            Self::Discard(_) => print_line(&format!("Dead letters discarded: {count}."))?,
+        }
+        if unavailable_partitions.is_empty() {
             return Ok(());
         }
         Err(Failure::guided(
             UNAVAILABLE,
-            format!("the leaders of partitions {unavailable} did not respond"),
+            format!("the leaders of partitions {} did not respond", json!(unavailable_partitions)),
             "Check `skep status`, and repeat the command for those partitions.",
         ))
     }
@@ -119,29 +118,31 @@ impl Selection {
     }
 }
 
-fn show(response: &Value, format: Format) -> Result<(), Failure> {
-    if format == Format::Json {
-        return format.record(response);
+fn reason(letter: &DeadLetter) -> &str {
+    match &letter.retry_error {
+        _ if letter.retrying => "(retry pending)",
+        Some(error) => error,
+        None => &letter.reason,
     }
-    let mut rows = response["items"].as_array().cloned().unwrap_or_default();
-    for row in &mut rows {
-        row["partition"] = row["partitionId"].clone();
-        row["rejectedAt"] = rfc3339(row["rejectedAt"].as_i64().unwrap_or(0)).into();
-        if row["retrying"] == true {
-            row["reason"] = "(retry pending)".into();
-        } else if row["retryError"].is_string() {
-            row["reason"] = row["retryError"].clone();
-        }
-    }
-    let count = response["count"].as_u64().unwrap_or(0);
+}
+
+fn print_table(letters: &[DeadLetter], count: u64) -> Result<(), Failure> {
     if count == 0 {
         return print_line("No dead letters.");
     }
+    let row = |it: &DeadLetter| {
+        json!({
+            "partition": it.partition_id, "position": it.position, "valueType": it.value_type, "intent": it.intent,
+            "rejectedAt": rfc3339(it.rejected_at), "reason": reason(it),
+        })
+    };
+    let rows: Vec<Value> = letters.iter().map(row).collect();
     let columns = ["partition", "position", "valueType", "intent", "rejectedAt", "reason"];
     print_line(&rows_as_cut_table(&columns, &rows))?;
-    for row in rows.iter().filter(|row| !row["record"].is_null()) {
-        let reason = row["reason"].as_str().unwrap_or_default();
-        print_line(&format!("\n{reason}\n{:#}", row["record"]))?;
+    for letter in letters {
+        if let Some(record) = &letter.record {
+            print_line(&format!("\n{}\n{record:#}", reason(letter)))?;
+        }
     }
     if count > rows.len() as u64 {
         let shown = rows.len();

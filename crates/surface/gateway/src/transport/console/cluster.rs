@@ -12,7 +12,7 @@ use skep_rest_model::console::{
     BrokerOverview, ClusterPage, DiskSpace, ExporterLag, ExporterOverview, JobTypeOverview,
     ReplicaOverview, ViewLag,
 };
-use skep_rest_model::management::{Exporter, ExporterPartition};
+use skep_rest_model::management::exporters::{Exporter, ExporterPartition};
 
 use crate::error::GatewayError;
 use crate::json::{Json, saturate};

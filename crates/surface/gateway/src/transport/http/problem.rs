@@ -36,6 +36,10 @@ impl Problem {
     pub(crate) fn bad_request(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, "Bad Request", detail)
     }
+
+    pub(crate) fn not_found(detail: impl Into<String>) -> Self {
+        Self::new(StatusCode::NOT_FOUND, "NOT_FOUND", detail)
+    }
 }
 
 impl From<GatewayError> for Problem {
@@ -147,9 +151,7 @@ fn accepts_json(accept: Option<&HeaderValue>) -> bool {
 
 /// No such path.
 pub(crate) async fn not_found() -> Problem {
-    Problem::new(
-        StatusCode::NOT_FOUND,
-        "NOT_FOUND",
+    Problem::not_found(
         "No endpoint has this path; the REST API is under /v2, see /openapi.json on the REST port",
     )
 }

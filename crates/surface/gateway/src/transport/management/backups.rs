@@ -11,13 +11,13 @@ use skep_broker_api::{
 };
 use skep_rest_model::management::{Backup, PartitionBackup, RecoveryWindow, ScheduledBackup, Take};
 
-use super::Management;
 use super::route::{Route, Rule, route};
+use super::{Management, Reply, number};
 use crate::json::{Json, non_empty, time};
 use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
-type Reply = Result<Response, Problem>;
+const ID: &str = "id of a backup";
 
 async fn ask<T: DeserializeOwned>(management: &Management, call: BackupCall) -> Result<T, Problem> {
     let answer = management.gateway().node().manage(ManageRequest::Backups(call)).await?;
@@ -52,7 +52,7 @@ async fn take_named(State(management): State<Management>, Path(id): Path<String>
         let id: u64 = ask(&management, BackupCall::TakeNext).await?;
         return Ok(started(id, Some(id)));
     }
-    start(&management, number(&id)?).await
+    start(&management, number(ID, &id)?).await
 }
 
 async fn list(State(management): State<Management>) -> Reply {
@@ -66,21 +66,16 @@ async fn show(State(management): State<Management>, Path(id): Path<String>) -> R
             &ask::<Vec<RestoreRange>>(&management, BackupCall::Ranges).await?,
         ))
     } else {
-        Json::of(&backup_response(&ask(&management, BackupCall::Get { id: number(&id)? }).await?))
+        Json::of(&backup_response(
+            &ask(&management, BackupCall::Get { id: number(ID, &id)? }).await?,
+        ))
     };
     Ok(json.into_response())
 }
 
 async fn delete(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    ask::<()>(&management, BackupCall::Delete { id: number(&id)? }).await?;
+    ask::<()>(&management, BackupCall::Delete { id: number(ID, &id)? }).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
-}
-
-fn number(text: &str) -> Result<u64, Problem> {
-    let wrong = |_| {
-        Problem::bad_request(format!("Expected the id of a backup in the path, found '{text}'"))
-    };
-    text.parse().map_err(wrong)
 }
 
 fn state_name(state: BackupState) -> &'static str {

@@ -6,15 +6,15 @@
 use std::collections::BTreeSet;
 
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
-use http::{StatusCode, header};
-use serde::Deserialize;
+use http::StatusCode;
 use skep_broker_api::{
     BrokerSelection, ExportingState, ManageRequest, Refusal, RefusalKind, TopologyChange,
 };
+use skep_rest_model::management::cluster::{BrokersChange, ClusterChange, Flags, Join, PurgeFlags};
+use skep_rest_model::management::exporters::Pause;
 
-use super::Management;
 use super::route::{READ, Route, Rule, route};
+use super::{Management, Reply, ask, number};
 use crate::service::Operation;
 use crate::transport::http::{Body, OptionalBody, Problem, Query};
 
@@ -30,28 +30,6 @@ impl From<Refusal> for Problem {
         };
         Self::new(status, title, refusal.reason)
     }
-}
-
-type Reply = Result<Response, Problem>;
-
-async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
-    let answer = management.gateway().node().manage(request).await?;
-    let text = answer.to_string();
-    Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
-}
-
-/// The query parameters of a change.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Flags {
-    /// Return the plan without applying it.
-    #[serde(default)]
-    dry_run: bool,
-    /// Proceed without the brokers that are lost.
-    #[serde(default)]
-    force: bool,
-    /// The replicas of each partition afterwards.
-    replication_factor: Option<u32>,
 }
 
 async fn change(management: &Management, wanted: TopologyChange, flags: &Flags) -> Reply {
@@ -74,41 +52,17 @@ async fn cluster(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Cluster).await
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct BrokersChange {
-    count: Option<u32>,
-    add: Option<BTreeSet<u32>>,
-    remove: Option<BTreeSet<u32>>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct PartitionsChange {
-    count: Option<u32>,
-    replication_factor: Option<u32>,
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ClusterChange {
-    brokers: Option<BrokersChange>,
-    partitions: Option<PartitionsChange>,
-}
-
-impl BrokersChange {
-    fn wanted(self) -> Result<Option<BrokerSelection>, Problem> {
-        match (self.count, self.add, self.remove) {
-            (None, None, None) => Ok(None),
-            (Some(count), None, None) => Ok(Some(BrokerSelection::Count(count))),
-            (None, add, remove) => Ok(Some(BrokerSelection::Other {
-                add: add.unwrap_or_default(),
-                remove: remove.unwrap_or_default(),
-            })),
-            (Some(_), _, _) => Err(Problem::bad_request(
-                "Expected either a count of brokers or brokers to add and remove, but found both",
-            )),
-        }
+fn selection(change: BrokersChange) -> Result<Option<BrokerSelection>, Problem> {
+    match (change.count, change.add, change.remove) {
+        (None, None, None) => Ok(None),
+        (Some(count), None, None) => Ok(Some(BrokerSelection::Count(count))),
+        (None, add, remove) => Ok(Some(BrokerSelection::Other {
+            add: add.unwrap_or_default(),
+            remove: remove.unwrap_or_default(),
+        })),
+        (Some(_), _, _) => Err(Problem::bad_request(
+            "Expected either a count of brokers or brokers to add and remove, but found both",
+        )),
     }
 }
 
@@ -119,7 +73,7 @@ async fn patch(
 ) -> Reply {
     let partitions = asked.partitions.unwrap_or_default();
     let wanted = TopologyChange::Shape {
-        brokers: asked.brokers.map_or(Ok(None), BrokersChange::wanted)?,
+        brokers: selection(asked.brokers.unwrap_or_default())?,
         partition_count: partitions.count,
         replication_factor: partitions.replication_factor.or(flags.replication_factor),
     };
@@ -145,7 +99,8 @@ async fn add_broker(
     Query(flags): Query<Flags>,
 ) -> Reply {
     refuse_factor(&flags)?;
-    change(&management, TopologyChange::AddBroker(number("a broker", &broker)?), &flags).await
+    change(&management, TopologyChange::AddBroker(number("number of a broker", &broker)?), &flags)
+        .await
 }
 
 async fn remove_broker(
@@ -153,7 +108,7 @@ async fn remove_broker(
     Path(broker): Path<String>,
     Query(flags): Query<Flags>,
 ) -> Reply {
-    let broker = number("a broker", &broker)?;
+    let broker = number("number of a broker", &broker)?;
     let wanted = match flags.replication_factor {
         None => TopologyChange::RemoveBroker(broker),
         factor => TopologyChange::Shape {
@@ -168,12 +123,6 @@ async fn remove_broker(
     change(&management, wanted, &flags).await
 }
 
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Join {
-    priority: Option<u32>,
-}
-
 async fn join(
     State(management): State<Management>,
     Path((broker, partition)): Path<(String, String)>,
@@ -182,8 +131,8 @@ async fn join(
 ) -> Reply {
     refuse_factor(&flags)?;
     let wanted = TopologyChange::Join {
-        broker: number("a broker", &broker)?,
-        partition: number("a partition", &partition)?,
+        broker: number("number of a broker", &broker)?,
+        partition: number("number of a partition", &partition)?,
         priority: asked.priority.unwrap_or(1),
     };
     change(&management, wanted, &flags).await
@@ -196,35 +145,20 @@ async fn leave(
 ) -> Reply {
     refuse_factor(&flags)?;
     let wanted = TopologyChange::Leave {
-        broker: number("a broker", &broker)?,
-        partition: number("a partition", &partition)?,
+        broker: number("number of a broker", &broker)?,
+        partition: number("number of a partition", &partition)?,
     };
     change(&management, wanted, &flags).await
 }
 
-fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
-    let wrong = |_| {
-        Problem::bad_request(format!("Expected the number of {what} in the path, found '{text}'"))
-    };
-    text.parse().map_err(wrong)
-}
-
 async fn show_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    let id = number("a change", &id)?;
+    let id = number("number of a change", &id)?;
     ask(&management, StatusCode::OK, ManageRequest::ShowChange { id }).await
 }
 
 async fn cancel_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    let id = number("a change", &id)?;
+    let id = number("number of a change", &id)?;
     ask(&management, StatusCode::OK, ManageRequest::CancelChange { id }).await
-}
-
-/// Strict, because a misspelt `dryRun` must not purge.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct PurgeFlags {
-    #[serde(default)]
-    dry_run: bool,
 }
 
 async fn purge(
@@ -244,13 +178,6 @@ async fn zones(State(management): State<Management>) -> Reply {
 
 async fn exporting(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Exporting { state: None }).await
-}
-
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Pause {
-    #[serde(default)]
-    soft: bool,
 }
 
 async fn pause_exporting(

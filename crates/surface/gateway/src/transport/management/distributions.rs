@@ -1,7 +1,6 @@
 //! Pending command distributions between partitions: deployments, deletions and new partitions.
 
 use axum::extract::State;
-use axum::response::{IntoResponse, Response};
 use skep_rest_model::Key;
 use skep_rest_model::management::{Distribution, Distributions};
 
@@ -10,7 +9,7 @@ use crate::json::{Json, saturate};
 use crate::service::distributions::{age_ms, is_late};
 
 /// `GET /actuator/distributions`: empty when all is well.
-pub(super) async fn pending(State(management): State<Management>) -> Response {
+pub(super) async fn pending(State(management): State<Management>) -> Json {
     let backend = management.gateway().node();
     let now_ms = backend.now_ms();
     let distributions = backend.distributions();
@@ -27,5 +26,5 @@ pub(super) async fn pending(State(management): State<Management>) -> Response {
         away: one.away,
         late: is_late(one, now_ms),
     });
-    Json::of(&Distributions { distributions: entries.collect() }).into_response()
+    Json::of(&Distributions { distributions: entries.collect() })
 }

@@ -5,39 +5,17 @@ mod dead_letters;
 use std::collections::BTreeMap;
 
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
-use http::{StatusCode, header};
-use serde::Deserialize;
+use http::StatusCode;
 use skep_broker_api::{ExporterChange, ManageRequest};
-use skep_protocol::PartitionId;
+use skep_rest_model::management::exporters::Details;
 
-use super::Management;
 use super::route::{READ, Route, Rule, route};
+use super::{Management, Reply, ask};
 use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
 
-type Reply = Result<Response, Problem>;
-
-async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
-    let answer = management.gateway().node().manage(request).await?;
-    let text = answer.to_string();
-    Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
-}
-
 async fn all(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Exporters).await
-}
-
-/// The query parameters of an action.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Details {
-    /// How long a pause is, in milliseconds.
-    for_ms: Option<u64>,
-    /// Records up to here are skipped,
-    position: Option<u64>,
-    /// of this partition.
-    partition: Option<PartitionId>,
 }
 
 async fn change(
@@ -80,13 +58,9 @@ fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange
             },
         },
         other => {
-            return Err(Problem::new(
-                StatusCode::NOT_FOUND,
-                "NOT_FOUND",
-                format!(
-                    "Expected enable, disable, pause, resume, skip or reset, but found '{other}'"
-                ),
-            ));
+            return Err(Problem::not_found(format!(
+                "Expected enable, disable, pause, resume, skip or reset, but found '{other}'"
+            )));
         }
     })
 }

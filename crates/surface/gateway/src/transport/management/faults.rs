@@ -6,12 +6,13 @@ use axum::extract::{Path, Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, StatusCode, header};
-use serde::Serialize;
 use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
+use skep_rest_model::management::faults::{ClearedFaults, CrashPoint, FaultTargets, Faults};
 use subtle::ConstantTimeEq;
 
 use super::Management;
 use super::route::{Route, Rule, route};
+use crate::json::Json;
 use crate::transport::http::{Body, Problem};
 
 /// The fault points of this node, and the token that protects them.
@@ -62,9 +63,7 @@ pub(super) async fn guard(management: &Management, request: Request, next: Next)
 }
 
 fn unarmed() -> Problem {
-    Problem::new(
-        StatusCode::NOT_FOUND,
-        "NOT_FOUND",
+    Problem::not_found(
         "Fault injection is disabled on this node; start it with --chaos and a token (--chaos-token-file)",
     )
 }
@@ -74,15 +73,7 @@ fn chaos(management: &Management) -> Result<&Chaos, Problem> {
 }
 
 fn no_such(id: &str) -> Problem {
-    let detail = format!("there is no fault {id}; it may have expired");
-    Problem::new(StatusCode::NOT_FOUND, "NOT_FOUND", detail)
-}
-
-fn json(status: StatusCode, value: &impl Serialize) -> Result<Response, Problem> {
-    let text = serde_json::to_string(value).map_err(|error| {
-        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", error.to_string())
-    })?;
-    Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
+    Problem::not_found(format!("there is no fault {id}; it may have expired"))
 }
 
 impl From<Refusal> for Problem {
@@ -96,57 +87,48 @@ impl From<Refusal> for Problem {
     }
 }
 
-async fn list(State(management): State<Management>) -> Result<Response, Problem> {
+async fn list(State(management): State<Management>) -> Result<Json, Problem> {
     let points = &chaos(&management)?.points;
-    let all = serde_json::json!({
-        "node": points.own(),
-        "faults": points.list(),
-        "ended": points.ended(),
-    });
-    json(StatusCode::OK, &all)
+    let node = Some(points.own().to_owned());
+    Ok(Json::of(&Faults { node, faults: points.list(), ended: points.ended() }))
 }
 
 async fn one(
     State(management): State<Management>,
     Path(id): Path<String>,
-) -> Result<Response, Problem> {
+) -> Result<Json, Problem> {
     let faults = chaos(&management)?.points.list();
-    let found = faults.iter().find(|fault| fault.id == id).ok_or_else(|| no_such(&id))?;
-    json(StatusCode::OK, found)
+    faults.iter().find(|fault| fault.id == id).map(Json::of).ok_or_else(|| no_such(&id))
 }
 
 async fn arm(
     State(management): State<Management>,
     Body(spec): Body<FaultSpec>,
-) -> Result<Response, Problem> {
+) -> Result<(StatusCode, Json), Problem> {
     let targets = management.gateway().node().fault_targets();
-    let status = chaos(&management)?.points.arm(spec, &targets)?;
-    json(StatusCode::CREATED, &status)
+    Ok((StatusCode::CREATED, Json::of(&chaos(&management)?.points.arm(spec, &targets)?)))
 }
 
 async fn clear(
     State(management): State<Management>,
     Path(id): Path<String>,
-) -> Result<Response, Problem> {
-    let ended = chaos(&management)?.points.clear(&id).ok_or_else(|| no_such(&id))?;
-    json(StatusCode::OK, &ended)
+) -> Result<Json, Problem> {
+    Ok(Json::of(&chaos(&management)?.points.clear(&id).ok_or_else(|| no_such(&id))?))
 }
 
-async fn clear_all(State(management): State<Management>) -> Result<Response, Problem> {
-    let ended = chaos(&management)?.points.clear_all();
-    json(StatusCode::OK, &serde_json::json!({ "ended": ended }))
+async fn clear_all(State(management): State<Management>) -> Result<Json, Problem> {
+    Ok(Json::of(&ClearedFaults { ended: chaos(&management)?.points.clear_all() }))
 }
 
-async fn points(State(management): State<Management>) -> Result<Response, Problem> {
+async fn points(State(management): State<Management>) -> Result<Json, Problem> {
     let points = &chaos(&management)?.points;
     let places = points.crash_points().iter();
-    let places = places.map(|it| serde_json::json!({"name": it.name, "place": it.place}));
-    let all = serde_json::json!({
-        "node": points.own(),
-        "points": places.collect::<Vec<_>>(),
-        "commands": points.commands(),
-    });
-    json(StatusCode::OK, &all)
+    let places = places.map(|it| CrashPoint { name: it.name.into(), place: it.place.into() });
+    Ok(Json::of(&FaultTargets {
+        node: points.own().to_owned(),
+        points: places.collect(),
+        commands: points.commands().iter().map(|&name| name.into()).collect(),
+    }))
 }
 
 #[cfg(test)]

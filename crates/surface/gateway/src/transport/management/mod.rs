@@ -25,11 +25,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
+use axum::response::{IntoResponse, Response};
+use http::StatusCode;
+use skep_broker_api::ManageRequest;
 
 use self::route::{READ, Route, Rule, route};
+use crate::json::Json;
 use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
-use crate::transport::http::problem;
+use crate::transport::http::{Problem, problem};
 pub use backups::{backup_response, ranges_response};
 pub use faults::Chaos;
 pub(crate) use health::probe_while_starting;
@@ -117,6 +121,21 @@ impl Management {
     fn gateway(&self) -> &Gateway {
         &self.inner.gateway
     }
+}
+
+type Reply = Result<Response, Problem>;
+
+/// Sends a request to the brokers. Their response is forwarded unchanged, because a later release may add fields.
+async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
+    let response = management.gateway().node().manage(request).await?;
+    Ok((status, Json::of(&response)).into_response())
+}
+
+/// A number in a path.
+fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
+    let wrong =
+        |_| Problem::bad_request(format!("Expected the {what} in the path, found '{text}'"));
+    text.parse().map_err(wrong)
 }
 
 /// Every route with its rule.

@@ -7,9 +7,9 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
-use serde::Deserialize;
 use skep_broker_api::PartitionRole;
 use skep_protocol::PartitionId;
+use skep_rest_model::management::exporters::PullQuery;
 
 use super::Management;
 use crate::transport::http::{Problem, Query};
@@ -45,17 +45,6 @@ pub trait PullRecords: Send + Sync {
     ) -> Pulled;
 }
 
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct PullQuery {
-    partition: PartitionId,
-    #[serde(default)]
-    after: u64,
-    exporter: Option<String>,
-    #[serde(default)]
-    wait_ms: u64,
-}
-
 /// `GET /actuator/records?partition=1&after=4711`.
 pub(super) async fn after(
     State(management): State<Management>,
@@ -77,7 +66,7 @@ pub(super) async fn after(
             Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], lines).into_response())
         }
         Pulled::LedElsewhere => Err(elsewhere(&management, partition)),
-        Pulled::NoExporter(reason) => Err(Problem::new(StatusCode::NOT_FOUND, "NOT_FOUND", reason)),
+        Pulled::NoExporter(reason) => Err(Problem::not_found(reason)),
     }
 }
 

@@ -9,6 +9,7 @@ use skep_broker_api::{
 };
 use skep_protocol::PartitionId;
 use skep_rest_model::OrderedMap;
+use skep_rest_model::management::exporters::Exporting;
 use skep_rest_model::management::{Flow, FlowControl, Replica, ReplicaState, RequestLimit};
 
 use super::Management;
@@ -20,8 +21,9 @@ use crate::transport::http::{Body, Problem};
 async fn partitions(State(management): State<Management>) -> Response {
     // Without a coordinator the replicas are shown all the same.
     let exporting = management.gateway().node().manage(ManageRequest::Exporting { state: None });
-    let exporting = exporting.await.ok();
-    let exporting = exporting.as_ref().and_then(|answer| answer["state"].as_str());
+    let exporting: Exporting =
+        skep_rest_model::read(&exporting.await.unwrap_or_default()).unwrap_or_default();
+    let exporting = exporting.state.as_deref();
     let replicas = management.gateway().node().replicas();
     by_partition(replicas.iter().map(|replica| (replica.status.id, entry(replica, exporting))))
 }
@@ -66,14 +68,10 @@ async fn control(
         "resumeExporting" => ReplicaControl::PauseExporting(false),
         "takeSnapshot" => ReplicaControl::TakeSnapshot,
         _ => {
-            return Err(Problem::new(
-                StatusCode::NOT_FOUND,
-                "NOT_FOUND",
-                format!(
-                    "Expected takeSnapshot, pauseProcessing, resumeProcessing, pauseExporting or \
+            return Err(Problem::not_found(format!(
+                "Expected takeSnapshot, pauseProcessing, resumeProcessing, pauseExporting or \
                      resumeExporting, but found '{action}'"
-                ),
-            ));
+            )));
         }
     };
     management.gateway().node().control_replicas(control)?;
@@ -86,11 +84,10 @@ async fn state(State(management): State<Management>) -> Response {
     let mut states = Vec::new();
     for replica in backend.replicas() {
         let Some(summary) = backend.summarize(replica.status.id).await else { continue };
-        let tables =
-            summary.tables.iter().map(|(name, rows)| ((*name).to_owned(), saturate(*rows)));
+        let tables = summary.tables.iter().map(|(&name, &rows)| (name.to_owned(), rows));
         let state = ReplicaState {
-            position: summary.position.cast_signed(),
-            rows: saturate(summary.rows),
+            position: summary.position,
+            rows: summary.rows,
             digest: format!("{:016x}", summary.digest),
             tables: tables.collect(),
         };

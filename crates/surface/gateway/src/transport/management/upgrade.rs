@@ -1,12 +1,11 @@
 //! The feature level and the progress of a rolling upgrade.
 
-use axum::Json;
 use axum::extract::State;
-use axum::response::{IntoResponse, Response};
 
 use super::Management;
+use crate::json::Json;
 
 /// `GET /actuator/upgrade`.
-pub(super) async fn status(State(management): State<Management>) -> Response {
-    Json(management.gateway().node().upgrade_status()).into_response()
+pub(super) async fn status(State(management): State<Management>) -> Json {
+    Json::of(&management.gateway().node().upgrade_status())
 }

@@ -1,7 +1,6 @@
 //! The status of each partition's view on this node.
 
 use axum::extract::State;
-use axum::response::{IntoResponse, Response};
 use skep_rest_model::management::{ViewStatus, Views};
 use skep_view::{Phase, Report};
 
@@ -9,9 +8,9 @@ use super::Management;
 use crate::json::{Json, non_empty, saturate, time};
 
 /// `GET /actuator/view`: empty without a view, and at a gateway.
-pub(super) async fn all(State(management): State<Management>) -> Response {
+pub(super) async fn all(State(management): State<Management>) -> Json {
     let reports = management.gateway().node().views();
-    Json::of(&Views { view: reports.iter().map(of_partition).collect() }).into_response()
+    Json::of(&Views { view: reports.iter().map(of_partition).collect() })
 }
 
 fn of_partition(report: &Report) -> ViewStatus {

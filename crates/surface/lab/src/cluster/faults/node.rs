@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use skep_client::Credentials;
 use skep_env::fault::{FaultKind, FaultSpec, FaultStatus};
 use skep_env::process::ProcessState;
+use skep_rest_model::management::faults::Faults;
 use skep_terminal::failure::Failure;
 use skep_terminal::http::read_answer;
 use skep_terminal::server::Server;
@@ -14,6 +15,7 @@ use super::{Backend, ClusterFault};
 use crate::cluster::admin::LOOK_PAUSE;
 use crate::cluster::routes::wait_until;
 use crate::cluster::state::Process;
+use crate::response::typed;
 
 /// How long a node may take: it answers from memory.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -58,17 +60,17 @@ pub fn add(port: &NodePort, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
 
 /// What faults call this node.
 pub fn own_name(port: &NodePort) -> Result<String, Failure> {
-    let answer = ask(port, ("GET", PATH), None)?;
-    answer["node"]
-        .as_str()
-        .map(str::to_owned)
-        .ok_or_else(|| Failure::Local(format!("{} does not report its node name", port.name)))
+    let Faults { node, .. } = armed(port)?;
+    node.ok_or_else(|| Failure::Local(format!("{} does not report its node name", port.name)))
 }
 
 /// What is armed there.
 pub fn list(port: &NodePort) -> Result<Vec<ClusterFault>, Failure> {
-    let answer = ask(port, ("GET", PATH), None)?;
-    read_all(port, &answer["faults"])
+    armed(port)?.faults.into_iter().map(|fault| read(port, fault)).collect()
+}
+
+fn armed(port: &NodePort) -> Result<Faults, Failure> {
+    typed(&ask(port, ("GET", PATH), None)?)
 }
 
 /// What is armed there, as soon as it answers: a node that has just been started opens its ports first.
@@ -129,11 +131,6 @@ fn advice(status: u16) -> &'static str {
         }
         _ => "Nothing was armed.",
     }
-}
-
-fn read_all(port: &NodePort, faults: &Value) -> Result<Vec<ClusterFault>, Failure> {
-    let faults = faults.as_array().cloned().unwrap_or_default();
-    faults.into_iter().map(|fault| read(port, fault)).collect()
 }
 
 fn read(port: &NodePort, answer: Value) -> Result<ClusterFault, Failure> {

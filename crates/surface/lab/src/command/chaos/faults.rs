@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_env::fault::FaultKind;
+use skep_rest_model::management::faults::FaultTargets;
 use skep_terminal::connection::GlobalConnection;
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
@@ -17,6 +18,7 @@ use crate::cluster::faults::node::NodePort;
 use crate::cluster::faults::remote::Remote;
 use crate::cluster::faults::{self, ClusterFault, Which, node};
 use crate::command::release::ReleaseArgs;
+use crate::response::typed;
 
 /// What can be done with faults.
 #[derive(Debug, Subcommand)]
@@ -306,10 +308,8 @@ impl PointsArgs {
         if format == Format::Json {
             return format.done("", &all);
         }
-        let rows = |value: &Value| value.as_array().cloned().unwrap_or_default();
-        format.list(&["name", "place"], &rows(&all["points"]))?;
-        let commands = rows(&all["commands"]);
-        let commands: Vec<&str> = commands.iter().filter_map(Value::as_str).collect();
+        let FaultTargets { points, commands, .. } = typed(&all)?;
+        format.list(&["name", "place"], &points.iter().map(|it| json!(it)).collect::<Vec<_>>())?;
         format.done(&format!("\nCommands for --name:\n  {}", commands.join("\n  ")), &Value::Null)
     }
 }

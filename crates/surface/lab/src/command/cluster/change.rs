@@ -1,9 +1,14 @@
 //! `skep cluster scale`, `rebalance`, `changes`: a cluster changed while it works, here or elsewhere.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_rest_model::management::cluster::{
+    AbandonedData, ChangeStatus, Cluster, ClusterChange, LeaderTransfer, Operation, PlannedChange,
+    Rebalance,
+};
 use skep_terminal::connection::GlobalConnection;
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
@@ -15,6 +20,7 @@ use skep_terminal::server::Server;
 use super::FolderArgs;
 use crate::cluster::state::{ClusterState, NodeState};
 use crate::cluster::{admin, state};
+use crate::response::typed;
 
 /// How long a node may take to answer: it may have to ask the coordinator, which may have to wait
 /// for a decision.
@@ -114,30 +120,36 @@ pub(crate) struct ScaleArgs {
 
 impl ScaleArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let mut body = self.body();
+        let mut change =
+            ClusterChange::scale(self.brokers, self.partitions, self.replication_factor);
         if let Some(first) = self.remove_from {
             let cluster = self.target.cluster()?;
-            let surplus = brokers_from(&cluster, first, self.force)?;
+            let surplus = brokers_from(&typed(&cluster)?, first, self.force)?;
             if surplus.is_empty() {
                 let sentence = format!("Nothing to do: no broker has the ID {first} or higher.");
                 return format.done(&sentence, &cluster);
             }
-            body["brokers"] = json!({ "remove": surplus });
+            change = change.removing(surplus);
         }
-        let planned = self.target.ask("PATCH", &self.path(), Some(&body))?;
-        if let Some(warning) = planned["warning"].as_str() {
+        let response = self.target.ask("PATCH", &self.path(), Some(&json!(change)))?;
+        let planned: PlannedChange = typed(&response)?;
+        if let Some(warning) = &planned.warning {
             note!("{warning}");
         }
         if self.dry_run || self.no_wait {
-            return show_plan(format, &planned);
+            return if format == Format::Json {
+                format.record(&response)
+            } else {
+                print_plan(&planned)
+            };
         }
-        let id = planned["changeId"].as_u64().unwrap_or(0);
-        let steps = planned["plannedChanges"].as_array().map_or(0, Vec::len);
+        let (id, steps) = (planned.change_id, planned.planned_changes.len());
         let ended = wait_for(&self.target, id, self.timeout)?;
-        for line in given_up(&ended) {
-            note!("{line}");
+        let ChangeStatus { status, given_up, .. } = typed(&ended)?;
+        for data in &given_up {
+            note!("{}", abandoned(data));
         }
-        let status = ended["status"].as_str().unwrap_or("").to_lowercase();
+        let status = status.to_lowercase();
         let sentence = format!("Change {id} is {status}: {steps} operations.");
         // The caller may stop brokers next, so only a completed change is a success.
         if status == "cancelled" || (status == "outdated" && self.remove_from.is_some()) {
@@ -152,40 +164,24 @@ impl ScaleArgs {
         let force = if self.force { "&force=true" } else { "" };
         format!("/actuator/cluster?dryRun={}{force}", self.dry_run)
     }
-
-    fn body(&self) -> Value {
-        let mut body = json!({});
-        if let Some(count) = self.brokers {
-            body["brokers"] = json!({ "count": count });
-        }
-        if self.partitions.is_some() || self.replication_factor.is_some() {
-            body["partitions"] = json!({
-                "count": self.partitions,
-                "replicationFactor": self.replication_factor,
-            });
-        }
-        body
-    }
 }
 
 /// The members with this ID or a higher one. A pending change may still add some, so it is a conflict,
 /// unless it removes some of them and is to be forced: the coordinator then checks that it is the same change.
-fn brokers_from(cluster: &Value, first: u64, force: bool) -> Result<Vec<u64>, Failure> {
-    let mut pending = cluster["pendingChange"]["pending"].as_array().into_iter().flatten();
+fn brokers_from(cluster: &Cluster, first: u64, force: bool) -> Result<BTreeSet<u32>, Failure> {
+    let is_surplus = |id: u32| u64::from(id) >= first;
     let removes =
-        |it: &Value| it["operation"] == "BROKER_REMOVE" && it["brokerId"].as_u64() >= Some(first);
-    if let Some(id) = cluster["pendingChange"]["id"].as_u64()
-        && !(force && pending.any(removes))
+        |it: &Operation| it.operation == "BROKER_REMOVE" && it.broker_id.is_some_and(is_surplus);
+    if let Some(change @ ChangeStatus { id, .. }) = &cluster.pending_change
+        && !(force && change.remaining().iter().any(removes))
     {
         let remedy = "Wait for it, or cancel it with `skep cluster changes --cancel`.";
         return Err(Failure::guided(5, format!("cluster change {id} is in progress"), remedy));
     }
-    let members = cluster["brokers"].as_array().into_iter().flatten();
-    let ids: Vec<u64> = members.filter_map(|broker| broker["id"].as_u64()).collect();
-    if ids.is_empty() {
+    if cluster.brokers.is_empty() {
         return Err(Failure::guided(7, "the node knows no broker yet".to_owned(), advice(503)));
     }
-    Ok(ids.into_iter().filter(|id| *id >= first).collect())
+    Ok(cluster.broker_ids().filter(|id| is_surplus(*id)).collect())
 }
 
 /// Waits for the end of a change, and says now and then what it waits for.
@@ -196,10 +192,11 @@ fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, F
         // A node that is restarted meanwhile is no reason to give up.
         let change = target.ask("GET", &format!("/actuator/cluster/changes/{id}"), None);
         if let Ok(change) = &change {
-            if change["pending"].is_null() {
+            let status: ChangeStatus = typed(change)?;
+            if status.pending.is_none() {
                 return Ok(change.clone());
             }
-            let text = progress(change);
+            let text = progress(&status);
             if text != last {
                 note!("{text}");
                 last = text;
@@ -217,55 +214,43 @@ fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, F
     }
 }
 
-/// The data that forced changes have given up, a line for each replica.
-fn given_up(json: &Value) -> impl Iterator<Item = String> {
-    json["givenUp"].as_array().into_iter().flatten().map(|it| {
-        let reason = it["reason"].as_str().unwrap_or("");
-        let (change, broker, partition) = (&it["changeId"], &it["brokerId"], &it["partitionId"]);
-        format!(
-            "Change {change} gave up partition {partition} on broker {broker}, although: {reason}"
-        )
-    })
+fn abandoned(data: &AbandonedData) -> String {
+    let AbandonedData { change_id: id, broker_id: broker, partition_id: partition, reason } = data;
+    format!("Change {id} gave up partition {partition} on broker {broker}, although: {reason}")
 }
 
-fn progress(change: &Value) -> String {
-    let count = |name: &str| change[name].as_array().map_or(0, Vec::len);
-    let (completed, pending) = (count("completed"), count("pending"));
-    let next = operation(&change["pending"][0]);
-    let waiting = change["waitingFor"].as_str().map(|it| format!(" ({it})")).unwrap_or_default();
-    format!("{completed} of {} done, next {next}{waiting}", completed + pending)
+fn progress(change: &ChangeStatus) -> String {
+    let (completed, pending) = (change.completed.len(), change.remaining());
+    let next = pending.first().map(operation).unwrap_or_default();
+    let waiting = change.waiting_for.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+    format!("{completed} of {} done, next {next}{waiting}", completed + pending.len())
 }
 
 /// An operation on a line.
-fn operation(json: &Value) -> String {
-    let mut text = json["operation"].as_str().unwrap_or("").to_owned();
-    for (name, word) in [
-        ("brokerId", "broker"),
-        ("partitionId", "partition"),
-        ("priority", "priority"),
-        ("desiredPartitionCount", "partitions"),
-        ("replicationFactor", "replicas"),
+fn operation(step: &Operation) -> String {
+    let mut text = step.operation.clone();
+    for (word, number) in [
+        ("broker", step.broker_id),
+        ("partition", step.partition_id),
+        ("priority", step.priority),
+        ("partitions", step.desired_partition_count),
+        ("replicas", step.replication_factor),
     ] {
-        if let Some(number) = json[name].as_u64() {
-            text.push_str(&format!(" {word} {number}"));
-        }
+        text.extend(number.map(|number| format!(" {word} {number}")));
     }
     text
 }
 
-fn show_plan(format: Format, planned: &Value) -> Result<(), Failure> {
-    if format == Format::Json {
-        return format.record(planned);
-    }
-    let operations = planned["plannedChanges"].as_array().cloned().unwrap_or_default();
-    if operations.is_empty() {
+fn print_operations(steps: &[Operation]) -> Result<(), Failure> {
+    steps.iter().try_for_each(|step| print_line(&format!("  {}", operation(step))))
+}
+
+fn print_plan(planned: &PlannedChange) -> Result<(), Failure> {
+    if planned.planned_changes.is_empty() {
         return print_line("Nothing to do: the cluster already has this configuration.");
     }
-    print_line(&format!("Change {}:", planned["changeId"]))?;
-    for json in &operations {
-        print_line(&format!("  {}", operation(json)))?;
-    }
-    Ok(())
+    print_line(&format!("Change {}:", planned.change_id))?;
+    print_operations(&planned.planned_changes)
 }
 
 #[derive(Debug, Args)]
@@ -281,24 +266,14 @@ impl RebalanceArgs {
         if format == Format::Json {
             return format.record(&answer);
         }
-        for partition in answer["partitions"].as_array().into_iter().flatten() {
-            let id = &partition["partitionId"];
-            let line = match partition["error"].as_str() {
-                Some(error) => format!("Partition {id}: {error}"),
-                None if partition["from"] == partition["to"] => {
-                    format!(
-                        "Partition {id}: broker {} is already the preferred leader",
-                        partition["to"]
-                    )
-                }
-                None => {
-                    format!(
-                        "Partition {id}: leadership moved from broker {} to {}",
-                        partition["from"], partition["to"]
-                    )
-                }
+        let Rebalance { partitions } = typed(&answer)?;
+        for LeaderTransfer { partition_id, from, to, error } in partitions {
+            let outcome = match error {
+                Some(error) => error,
+                None if from == to => format!("broker {to} is already the preferred leader"),
+                None => format!("leadership moved from broker {from} to {to}"),
             };
-            print_line(&line)?;
+            print_line(&format!("Partition {partition_id}: {outcome}"))?;
         }
         Ok(())
     }
@@ -319,7 +294,7 @@ impl ChangesArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let mut cluster = self.target.cluster()?;
         if self.cancel {
-            let Some(id) = cluster["pendingChange"]["id"].as_u64() else {
+            let Some(ChangeStatus { id, .. }) = typed::<Cluster>(&cluster)?.pending_change else {
                 return format.done("No change is in progress.", &cluster);
             };
             cluster =
@@ -328,31 +303,24 @@ impl ChangesArgs {
         if format == Format::Json {
             return format.record(&cluster);
         }
-        if let Some(last) = cluster["lastChange"].as_object() {
-            let text = |name: &str| last.get(name).and_then(Value::as_str).unwrap_or("");
-            print_line(&format!(
-                "Change {}: {} at {}",
-                last.get("id").unwrap_or(&Value::Null),
-                text("status").to_lowercase(),
-                text("completedAt")
-            ))?;
+        let Cluster { last_change, given_up, pending_change, .. } = typed(&cluster)?;
+        if let Some(ChangeStatus { id, status, completed_at, .. }) = last_change {
+            print_line(&format!("Change {id}: {} at {}", status.to_lowercase(), completed_at.0))?;
         }
-        given_up(&cluster).try_for_each(|line| print_line(&line))?;
-        if cluster["pendingChange"].is_null() {
-            return print_line("No change is in progress.");
-        }
-        let pending = &cluster["pendingChange"];
-        print_line(&format!("Change {}: {}", pending["id"], progress(pending)))?;
-        for json in pending["pending"].as_array().into_iter().flatten() {
-            print_line(&format!("  {}", operation(json)))?;
-        }
-        Ok(())
+        given_up.iter().try_for_each(|data| print_line(&abandoned(data)))?;
+        let Some(pending) = pending_change else { return print_line("No change is in progress.") };
+        print_line(&format!("Change {}: {}", pending.id, progress(&pending)))?;
+        print_operations(pending.remaining())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn brokers_from(cluster: &Value, first: u64, force: bool) -> Result<Vec<u32>, Failure> {
+        super::brokers_from(&typed(cluster).unwrap(), first, force).map(Vec::from_iter)
+    }
 
     #[test]
     fn brokers_are_removed_by_id_and_only_from_a_settled_cluster() {
@@ -373,11 +341,14 @@ mod tests {
         let join = json!({
             "operation": "PARTITION_JOIN", "brokerId": 3, "partitionId": 2, "priority": 1
         });
-        assert_eq!(operation(&join), "PARTITION_JOIN broker 3 partition 2 priority 1");
+        assert_eq!(
+            operation(&typed(&join).unwrap()),
+            "PARTITION_JOIN broker 3 partition 2 priority 1"
+        );
         let change = json!({
             "completed": [join.clone()], "pending": [join.clone(), join], "waitingFor": "its lag"
         });
-        let text = progress(&change);
+        let text = progress(&typed(&change).unwrap());
         assert!(text.starts_with("1 of 3 done, next PARTITION_JOIN broker 3"), "{text}");
         assert!(text.ends_with("(its lag)"), "{text}");
     }

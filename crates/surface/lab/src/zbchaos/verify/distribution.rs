@@ -8,8 +8,9 @@ use clap::Args;
 use skep_rest_model::management::{Distributions, Replica};
 use skep_terminal::failure::Failure;
 
-use super::{typed, until_right};
+use super::until_right;
 use crate::quiet::Quiet;
+use crate::response::parse;
 use crate::zbchaos::capture;
 use crate::zbchaos::context::Context;
 use crate::zbchaos::target::ask_one;
@@ -50,7 +51,7 @@ pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
         let Some(text) = ask_one(&address, "/actuator/distributions")? else {
             return Ok(Some(format!("{address} does not report its distributions")));
         };
-        for one in typed::<Distributions>(&text)?.distributions {
+        for one in parse::<Distributions>(&text)?.distributions {
             pending.push(format!(
                 "{} from partition {} to {}",
                 one.pending, one.partition_id, one.receiver
@@ -166,7 +167,7 @@ fn positions(context: &Context, partition: u32) -> Result<BTreeMap<String, u64>,
     let mut positions = BTreeMap::new();
     for address in context.target.brokers()? {
         let Some(text) = ask_one(&address, "/actuator/partitions")? else { continue };
-        let replicas: BTreeMap<String, Replica> = typed(&text)?;
+        let replicas: BTreeMap<String, Replica> = parse(&text)?;
         let replica = replicas.get(&partition.to_string());
         let position = replica.and_then(|it| u64::try_from(it.processed_position).ok());
         positions.extend(position.map(|position| (address.to_string(), position)));

@@ -26,7 +26,7 @@ impl FencedArgs {
         let cluster = context.target.cluster()?;
         let find_removed = || {
             let ids = cluster.of_kind(NodeKind::Broker).map(|node| u32::from(node.id));
-            removed(ids, &context.target.ask("GET", "/actuator/cluster", None)?)
+            removed(ids, &context.target.status()?)
         };
         let ids = find_removed()?;
         if ids.is_empty() {

@@ -12,7 +12,8 @@ use skep_rest_model::management::Views;
 use skep_rest_model::search::SearchResult;
 use skep_terminal::failure::Failure;
 
-use super::{typed, until_right};
+use super::until_right;
+use crate::response::parse;
 use crate::zbchaos::context::Context;
 use crate::zbchaos::publish::partition_of;
 use crate::zbchaos::target::ask_one;
@@ -79,7 +80,7 @@ async fn find(client: &Client, key: i64) -> Result<usize, Failure> {
         history: true,
         ..SearchRequest::default()
     };
-    Ok(typed::<SearchResult>(&client.search(request).await?.answer)?.items.len())
+    Ok(parse::<SearchResult>(&client.search(request).await?.answer)?.items.len())
 }
 
 #[derive(Debug, Args)]
@@ -124,7 +125,7 @@ fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
         let text = ask_one(&address, "/actuator/view")?.ok_or_else(|| {
             Failure::Unreachable(format!("{address} does not report the status of its views"))
         })?;
-        for one in typed::<Views>(&text)?.view {
+        for one in parse::<Views>(&text)?.view {
             let position = one.position.map(i64::cast_unsigned);
             let end = position.unwrap_or(0) + one.lag_records.cast_unsigned();
             let partition = one.partition_id.cast_unsigned();

@@ -11,7 +11,8 @@ use skep_client::search_proto::SearchRequest;
 use skep_rest_model::search::{ProcessInstance, SearchResult};
 use skep_terminal::failure::Failure;
 
-use super::{typed, until_right};
+use super::until_right;
+use crate::response::parse;
 use crate::zbchaos::context::Context;
 
 /// Keys in one search: the default size of a page.
@@ -80,7 +81,7 @@ async fn find(client: &Client, keys: &[i64]) -> Result<BTreeSet<i64>, Failure> {
             history: true,
             ..SearchRequest::default()
         };
-        let result: SearchResult<ProcessInstance> = typed(&client.search(request).await?.answer)?;
+        let result: SearchResult<ProcessInstance> = parse(&client.search(request).await?.answer)?;
         found.extend(result.items.iter().map(|it| it.process_instance_key.0));
     }
     Ok(found)

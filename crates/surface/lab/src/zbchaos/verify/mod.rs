@@ -15,18 +15,10 @@ mod unchanged;
 use std::time::{Duration, Instant};
 
 use clap::Subcommand;
-use serde::de::DeserializeOwned;
 use skep_terminal::failure::Failure;
 
 use super::context::{Context, LOOK_PAUSE};
 use crate::kubernetes::is_denied;
-
-/// The typed form of a response.
-fn typed<T: DeserializeOwned>(text: &str) -> Result<T, Failure> {
-    serde_json::from_str(text)
-        .and_then(|json| skep_rest_model::read(&json))
-        .map_err(|error| Failure::Answer(format!("unexpected response: {error}")))
-}
 
 #[derive(Debug, Subcommand)]
 pub(super) enum VerifyCommand {

@@ -92,9 +92,8 @@ fn nodes(context: &Context) -> Result<Option<String>, Failure> {
 
 /// A replica that has not reached its leader's position of the first look.
 fn lag(context: &Context, wanted: &mut BTreeMap<u64, u64>) -> Result<Option<String>, Failure> {
-    let shown = ask_each(&context.target.brokers()?, "/actuator/partitions")?;
     let nodes: Vec<BTreeMap<String, Replica>> =
-        shown.iter().filter_map(|node| skep_rest_model::read(node).ok()).collect();
+        ask_each(&context.target.brokers()?, "/actuator/partitions")?;
     let replicas = || nodes.iter().flatten();
     for (partition, replica) in replicas().filter(|(_, replica)| replica.role == "LEADER") {
         let Ok(partition) = partition.parse() else { continue };

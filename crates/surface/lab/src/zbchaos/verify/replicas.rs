@@ -40,9 +40,7 @@ pub(super) fn different(context: &Context) -> Result<Option<String>, Failure> {
             return Ok(Some(format!("{address} does not report its state digests")));
         };
         for (partition, replica) in replicas {
-            let position = replica["position"].as_u64().unwrap_or(0);
-            let digest = replica["digest"].as_str().unwrap_or_default().to_owned();
-            states.entry(partition).or_default().push((position, digest));
+            states.entry(partition).or_default().push((replica.position, replica.digest));
         }
     }
     Ok(compare(&states))

@@ -2,31 +2,16 @@
 
 use axum::extract::{Path, State};
 use http::StatusCode;
-use serde::Deserialize;
 use skep_broker_api::{DeadLetterAction, DeadLetterRequest, ManageRequest};
-use skep_protocol::PartitionId;
+use skep_rest_model::management::exporters::{
+    DeadLetterPage as Page, DeadLetterSelection as Selection,
+};
 
 use super::{Management, Reply, ask};
 use crate::limits::{DEAD_LETTERS_LISTED, DEAD_LETTERS_LISTED_MAX};
 use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
 use crate::transport::management::route::{Route, Rule, route};
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Selection {
-    partition: Option<PartitionId>,
-    position: Option<u64>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Page {
-    partition: Option<PartitionId>,
-    position: Option<u64>,
-    after: Option<u64>,
-    limit: Option<usize>,
-}
 
 async fn list(
     State(management): State<Management>,

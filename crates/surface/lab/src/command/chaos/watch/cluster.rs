@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde_json::Value;
+use skep_rest_model::management::Replica;
 use skep_terminal::http;
 
 use crate::cluster::faults::{self, ClusterFault};
@@ -11,6 +11,7 @@ use crate::cluster::health;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, NodeState};
 use crate::cluster::{admin, state};
+use crate::response::parse;
 
 /// A cluster, as one look at it has shown.
 #[derive(Debug, Default)]
@@ -46,9 +47,8 @@ impl ClusterView {
         let Some((200, text)) = http::get(node.addresses.management, "/actuator/partitions") else {
             return;
         };
-        let Ok(Value::Object(partitions)) = serde_json::from_str(&text) else { return };
-        for (partition, replica) in partitions {
-            let position = replica["processedPosition"].as_u64();
+        for (partition, replica) in parse::<BTreeMap<String, Replica>>(&text).unwrap_or_default() {
+            let position = u64::try_from(replica.processed_position).ok();
             if let (Ok(partition), Some(position)) = (partition.parse(), position) {
                 let furthest = self.records.entry(partition).or_default();
                 *furthest = position.max(*furthest);
