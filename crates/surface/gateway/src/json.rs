@@ -1,8 +1,8 @@
 //! Serializes the types of `skep_rest_model`, with embedded JSON text and MessagePack.
 //!
 //! Search results embed rows that the view has serialized, and jobs embed MessagePack variables. `RawValue` would parse
-//! both texts once more. So they reach the serializer as bytes, which no response has
-//! otherwise, and it writes those verbatim.
+//! both texts once more. So they reach the serializer as bytes, which no response has otherwise, and it writes
+//! those verbatim.
 
 mod serializer;
 

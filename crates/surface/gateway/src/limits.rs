@@ -159,9 +159,6 @@ pub const REQUEST_TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// Jobs that one poll may ask for; more do not fit an answer anyway.
 pub const JOBS_MAX: u32 = 100_000;
 
-/// Answers of one poll that wait for a slow client before the poll pauses.
-pub const POLL_ANSWERS_BUFFERED: usize = 4;
-
 /// Longest name, key or id of anything, in bytes.
 pub const NAME_BYTES_MAX: usize = skep_protocol::limits::NAME_BYTES_MAX;
 
@@ -257,9 +254,6 @@ pub const SEARCH_PAGE_DEFAULT: usize = 100;
 
 /// Rows of the largest page, how far a page may begin by its number, and how far rows are counted.
 pub const SEARCH_WINDOW_MAX: usize = 10_000;
-
-/// Characters of a variable's value that searches show, unless all of it is asked for.
-pub const VARIABLE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHARS_MAX;
 
 /// Bytes of the rows of one page, before they are written as JSON; what is behind them is on the next page.
 /// The texts of 10 000 incidents can have hundreds of megabytes.

@@ -1,7 +1,7 @@
 //! A `serde_json` serializer that embeds JSON text and does not scan field names.
 //!
-//! `serde_json` checks every string for escapes byte by byte, and field names are half of a response's text. That scan
-//! made an activated job half as expensive again. Everything else, including the items of lists, is left to `serde_json`.
+//! `serde_json` checks every string for escapes byte by byte, and field names are half of a response's text, so that scan
+//! dominates the cost of an activated job. Everything else, including the items of lists, is left to `serde_json`.
 
 use std::io;
 

@@ -5,20 +5,30 @@ use skep_rest_model::user_tasks::TaskAttributes;
 
 use super::changed_task;
 use crate::error::GatewayError;
-use crate::service::{Scope, validate};
+use crate::service::{Call, Operation, validate};
 
-impl Scope {
-    /// Completes, fails or updates a job, or throws an error from it.
+impl Call {
+    /// Completes, fails or updates a job, or throws an error from it. An invalid `record` is reported after authorization.
     pub(crate) async fn change_job(
-        &self,
+        self,
         key: i64,
         operation_reference: u64,
         intent: JobIntent,
-        record: JobRecord,
+        record: Result<JobRecord, GatewayError>,
     ) -> Result<(), GatewayError> {
-        validate::text("an error code", &record.error_code)?;
-        let payload = |_| Payload::Job(intent, record);
-        self.execute_by_key(key, operation_reference, payload).await.map(drop)
+        let operation = match intent {
+            JobIntent::Complete => Operation::CompleteJob,
+            JobIntent::Fail => Operation::FailJob,
+            JobIntent::ThrowError => Operation::ThrowError,
+            _ => Operation::UpdateJob,
+        };
+        self.run(operation, async |scope| {
+            let record = record?;
+            validate::text("an error code", &record.error_code)?;
+            let payload = |_| Payload::Job(intent, record);
+            scope.execute_by_key(key, operation_reference, payload).await.map(drop)
+        })
+        .await
     }
 }
 

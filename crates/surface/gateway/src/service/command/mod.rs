@@ -4,10 +4,8 @@
 //! reach the client verbatim.
 
 mod batch_operations;
-mod cluster_variables;
 mod decision_instances;
 mod evaluation;
-mod global_listeners;
 mod instances;
 mod jobs;
 mod messages;

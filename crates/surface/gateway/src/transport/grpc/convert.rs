@@ -64,9 +64,6 @@ pub(super) fn creation(
 
 /// A stored document as JSON text. A corrupt one is an internal error.
 pub(super) fn document_out(bytes: &[u8]) -> Result<String, GatewayError> {
-    if bytes.is_empty() {
-        return Ok("{}".to_owned());
-    }
     transcode::msgpack_to_json(bytes)
         .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
 }

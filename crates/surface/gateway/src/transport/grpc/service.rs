@@ -58,15 +58,12 @@ async fn unary<T, F: Future<Output = Result<T, GatewayError>>>(
 
 async fn change_job<T: Default>(
     call: Call,
-    operation: Operation,
     key: i64,
     operation_reference: Option<u64>,
     intent: JobIntent,
     record: Result<JobRecord, GatewayError>,
 ) -> Reply<T> {
-    let reference = operation_reference.unwrap_or(0);
-    call.run(operation, async |scope| scope.change_job(key, reference, intent, record?).await)
-        .await?;
+    call.change_job(key, operation_reference.unwrap_or(0), intent, record).await?;
     Ok(Response::new(T::default()))
 }
 
@@ -283,15 +280,7 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::CompleteJobResponse> {
         let (call, request) = self.call(request);
         let key = request.job_key;
-        change_job(
-            call,
-            Operation::CompleteJob,
-            key,
-            None,
-            JobIntent::Complete,
-            completion(request),
-        )
-        .await
+        change_job(call, key, None, JobIntent::Complete, completion(request)).await
     }
 
     async fn fail_job(
@@ -301,7 +290,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let (call, request) = self.call(request);
         let key = request.job_key;
         let record = failure(request);
-        change_job(call, Operation::FailJob, key, None, JobIntent::Fail, record).await
+        change_job(call, key, None, JobIntent::Fail, record).await
     }
 
     async fn throw_error(
@@ -311,7 +300,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let (call, request) = self.call(request);
         let key = request.job_key;
         let record = thrown_error(request);
-        change_job(call, Operation::ThrowError, key, None, JobIntent::ThrowError, record).await
+        change_job(call, key, None, JobIntent::ThrowError, record).await
     }
 
     async fn update_job_retries(
@@ -322,15 +311,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let lease_token = request.job_lease_token.unwrap_or_default();
         let record = JobRecord { retries: request.retries, lease_token, ..JobRecord::default() };
         let reference = request.operation_reference;
-        change_job(
-            call,
-            Operation::UpdateJob,
-            request.job_key,
-            reference,
-            JobIntent::UpdateRetries,
-            Ok(record),
-        )
-        .await
+        change_job(call, request.job_key, reference, JobIntent::UpdateRetries, Ok(record)).await
     }
 
     async fn update_job_timeout(
@@ -341,15 +322,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let lease_token = request.job_lease_token.unwrap_or_default();
         let record = JobRecord { timeout_ms: request.timeout, lease_token, ..JobRecord::default() };
         let reference = request.operation_reference;
-        change_job(
-            call,
-            Operation::UpdateJob,
-            request.job_key,
-            reference,
-            JobIntent::UpdateTimeout,
-            Ok(record),
-        )
-        .await
+        change_job(call, request.job_key, reference, JobIntent::UpdateTimeout, Ok(record)).await
     }
 
     async fn update_job_priority(
@@ -358,15 +331,7 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::UpdateJobPriorityResponse> {
         let (call, request) = self.call(request);
         let (key, reference) = (request.job_key, request.operation_reference);
-        change_job(
-            call,
-            Operation::UpdateJob,
-            key,
-            reference,
-            JobIntent::Update,
-            changed_priority(request),
-        )
-        .await
+        change_job(call, key, reference, JobIntent::Update, changed_priority(request)).await
     }
 
     async fn set_variables(

@@ -123,14 +123,8 @@ pub(super) async fn migrate_instances(
 ) -> Result<Json, GatewayError> {
     let plan = migration(request.migration_plan)
         .map(|plan| BatchOperationRecord { migration: Some(Box::new(plan)), ..Default::default() });
-    create(
-        call,
-        BatchOperationType::MigrateProcessInstance,
-        (request.filter, rate),
-        request.operation_reference,
-        plan,
-    )
-    .await
+    let kind = BatchOperationType::MigrateProcessInstance;
+    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
 }
 
 pub(super) async fn modify_instances(
@@ -143,14 +137,8 @@ pub(super) async fn modify_instances(
         let plan = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
         BatchOperationRecord { modification: Some(Box::new(plan)), ..Default::default() }
     });
-    create(
-        call,
-        BatchOperationType::ModifyProcessInstance,
-        (request.filter, rate),
-        request.operation_reference,
-        plan,
-    )
-    .await
+    let kind = BatchOperationType::ModifyProcessInstance;
+    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
 }
 
 pub(super) async fn update_jobs(
@@ -160,14 +148,8 @@ pub(super) async fn update_jobs(
 ) -> Result<Json, GatewayError> {
     let plan = job_update(request.changeset)
         .map(|job| BatchOperationRecord { job: Some(Box::new(job)), ..Default::default() });
-    create(
-        call,
-        BatchOperationType::UpdateJob,
-        (request.filter, rate),
-        request.operation_reference,
-        plan,
-    )
-    .await
+    let kind = BatchOperationType::UpdateJob;
+    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
 }
 
 macro_rules! changes {

@@ -12,8 +12,7 @@ pub(super) async fn evaluate(
     call: Call,
     Body(request): Body<Evaluation>,
 ) -> Result<Json, GatewayError> {
-    let tenant_id = request.tenant_id;
-    call.for_tenants(tenant_id)
+    call.for_tenants(request.tenant_id)
         .run(Operation::EvaluateConditionals, async |scope| {
             let variables = document("variables", Some(&request.variables))?;
             // An invalid key must match nothing; it must not mean "all".

@@ -15,10 +15,9 @@ use crate::transport::http::{Body, OptionalBody, PathKey, document};
 
 pub(super) async fn evaluate(
     call: Call,
-    Body(mut request): Body<Evaluation>,
+    Body(request): Body<Evaluation>,
 ) -> Result<Json, GatewayError> {
-    let tenant_id = request.tenant_id.take();
-    call.for_tenants(tenant_id)
+    call.for_tenants(request.tenant_id)
         .run(Operation::EvaluateDecision, async |scope| {
             let variables = document("variables", request.variables.as_deref())?;
             let key = request.decision_definition_key.map_or(NO_KEY, |key| {

@@ -1,7 +1,7 @@
 //! Forms and other deployed files.
 
 use axum::response::{IntoResponse, Response};
-use http::{HeaderValue, StatusCode, header};
+use http::{StatusCode, header};
 use serde_json::value::RawValue;
 use skep_protocol::FormRecord;
 
@@ -64,7 +64,5 @@ pub(super) async fn binary(call: Call, PathKey(key): PathKey) -> Result<Response
 }
 
 fn file(content: bytes::Bytes, kind: &'static str) -> Response {
-    let mut response = content.into_response();
-    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
-    response
+    ([(header::CONTENT_TYPE, kind)], content).into_response()
 }

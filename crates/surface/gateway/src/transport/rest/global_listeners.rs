@@ -10,8 +10,8 @@ use skep_rest_model::global_listeners::{Creation, Update};
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::LISTENER_ID_CHARS_MAX;
+use crate::service::global_listeners::{ALL_EVENTS, LISTENER_EVENTS};
 use crate::service::query::state::StateEntity;
-use crate::service::query::state::global_listeners::{ALL_EVENTS, LISTENER_EVENTS};
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Body, OptionalBody, json_response};
 
@@ -98,8 +98,7 @@ pub(super) async fn update(
 ) -> Result<Json, GatewayError> {
     let Update { job_type, event_types, retries, after_non_global, priority } = request;
     let request = Creation { id, job_type, event_types, retries, after_non_global, priority };
-    let updated = change(call, GlobalListenerIntent::Update, record(request)).await?;
-    Ok(updated)
+    change(call, GlobalListenerIntent::Update, record(request)).await
 }
 
 pub(super) async fn delete(call: Call, Path(id): Path<String>) -> Result<StatusCode, GatewayError> {

@@ -1,9 +1,5 @@
 //! Job activation and job commands.
 
-use skep_rest_model::jobs::{
-    ActivatedJob, ActivatedJobs, Activation, Changeset, Completion, Failure, JobUserTask,
-    ThrownError, Update,
-};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -13,6 +9,10 @@ use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Frame;
 use skep_protocol::{JobIntent, JobRecord, UserTaskRecord};
+use skep_rest_model::jobs::{
+    ActivatedJob, ActivatedJobs, Activation, Changeset, Completion, Failure, JobUserTask,
+    ThrownError, Update,
+};
 
 use super::job_result::job_result;
 use crate::backend::Delivery;
@@ -141,21 +141,6 @@ fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
     }
 }
 
-async fn command(
-    call: Call,
-    operation: Operation,
-    job_key: i64,
-    operation_reference: u64,
-    intent: JobIntent,
-    record: Result<JobRecord, GatewayError>,
-) -> Result<StatusCode, GatewayError> {
-    call.run(operation, async |scope| {
-        scope.change_job(job_key, operation_reference, intent, record?).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
 pub(super) async fn complete(
     call: Call,
     PathKey(job_key): PathKey,
@@ -170,7 +155,8 @@ pub(super) async fn complete(
             ..JobRecord::default()
         })
     };
-    command(call, Operation::CompleteJob, job_key, 0, JobIntent::Complete, record()).await
+    call.change_job(job_key, 0, JobIntent::Complete, record()).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn fail(
@@ -188,7 +174,8 @@ pub(super) async fn fail(
             ..JobRecord::default()
         })
     };
-    command(call, Operation::FailJob, job_key, 0, JobIntent::Fail, record()).await
+    call.change_job(job_key, 0, JobIntent::Fail, record()).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn throw_error(
@@ -206,7 +193,8 @@ pub(super) async fn throw_error(
             ..JobRecord::default()
         })
     };
-    command(call, Operation::ThrowError, job_key, 0, JobIntent::ThrowError, record()).await
+    call.change_job(job_key, 0, JobIntent::ThrowError, record()).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// The record of the update.
@@ -241,5 +229,6 @@ pub(super) async fn update(
         Ok(JobRecord { lease_token, ..job_update(request.changeset)? })
     };
     let reference = request.operation_reference.0;
-    command(call, Operation::UpdateJob, job_key, reference, JobIntent::Update, record()).await
+    call.change_job(job_key, reference, JobIntent::Update, record()).await?;
+    Ok(StatusCode::NO_CONTENT)
 }

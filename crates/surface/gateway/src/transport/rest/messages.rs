@@ -12,10 +12,9 @@ use crate::transport::http::{Body, document};
 
 pub(super) async fn publish(
     call: Call,
-    Body(mut request): Body<Publication>,
+    Body(request): Body<Publication>,
 ) -> Result<Json, GatewayError> {
-    let tenant_id = request.tenant_id.take();
-    call.for_tenants(tenant_id)
+    call.for_tenants(request.tenant_id)
         .run(Operation::PublishMessage, async |scope| {
             validate::unsupported(request.business_id.is_some(), "a business id on a message")?;
             let record = MessageRecord {
@@ -35,10 +34,9 @@ pub(super) async fn publish(
 
 pub(super) async fn correlate(
     call: Call,
-    Body(mut request): Body<Correlation>,
+    Body(request): Body<Correlation>,
 ) -> Result<Json, GatewayError> {
-    let tenant_id = request.tenant_id.take();
-    call.for_tenants(tenant_id)
+    call.for_tenants(request.tenant_id)
         .run(Operation::CorrelateMessage, async |scope| {
             validate::unsupported(request.business_id.is_some(), "a business id on a message")?;
             let record = MessageCorrelationRecord {
@@ -60,10 +58,9 @@ pub(super) async fn correlate(
 
 pub(super) async fn broadcast(
     call: Call,
-    Body(mut request): Body<Broadcast>,
+    Body(request): Body<Broadcast>,
 ) -> Result<Json, GatewayError> {
-    let tenant_id = request.tenant_id.take();
-    call.for_tenants(tenant_id)
+    call.for_tenants(request.tenant_id)
         .run(Operation::BroadcastSignal, async |scope| {
             let record = SignalRecord {
                 signal_name: request.signal_name,

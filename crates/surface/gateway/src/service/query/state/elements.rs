@@ -1,14 +1,12 @@
 //! Active element instances.
 
-use skep_broker_api::read::{
-    Cell, Element, ElementField, Page, Search, StateQuery, StateResult, Wait, WaitKind,
-};
+use skep_broker_api::read::{Cell, Element, ElementField, Wait, WaitKind};
 use skep_protocol::NO_KEY;
 use skep_rest_model::search as model;
 use skep_search::Field;
 use skep_view::entity::ELEMENT_INSTANCES;
 
-use super::{StateEntity, declared};
+use super::{StateEntity, declared, queried_as};
 use crate::json::{Json, non_empty, optional_key, tenant, time};
 
 const ACTIVE: &str = "ACTIVE";
@@ -30,16 +28,7 @@ impl StateEntity for Element {
         ELEMENT_INSTANCES.of_its_partition
     }
 
-    fn query(search: Search) -> StateQuery {
-        StateQuery::Elements(search)
-    }
-
-    fn rows(result: StateResult) -> Option<Page<Self>> {
-        match result {
-            StateResult::Elements(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(Elements);
 
     fn json(&self) -> Json {
         let record = &self.record;

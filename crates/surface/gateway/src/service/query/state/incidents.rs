@@ -1,11 +1,11 @@
 //! Open incidents.
 
-use skep_broker_api::read::{Cell, Incident, IncidentField, Page, Search, StateQuery, StateResult};
+use skep_broker_api::read::{Cell, Incident, IncidentField};
 use skep_rest_model::search as model;
 use skep_search::Field;
 use skep_view::entity::INCIDENTS;
 
-use super::{StateEntity, declared};
+use super::{StateEntity, declared, queried_as};
 use crate::json::{Json, optional_key, tenant, time};
 
 const ACTIVE: &str = "ACTIVE";
@@ -22,16 +22,7 @@ impl StateEntity for Incident {
         INCIDENTS.of_its_partition
     }
 
-    fn query(search: Search) -> StateQuery {
-        StateQuery::Incidents(search)
-    }
-
-    fn rows(result: StateResult) -> Option<Page<Self>> {
-        match result {
-            StateResult::Incidents(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(Incidents);
 
     fn json(&self) -> Json {
         let record = &self.record;

@@ -1,11 +1,11 @@
 //! Open user tasks.
 
-use skep_broker_api::read::{Cell, Page, Search, StateQuery, StateResult, UserTask, UserTaskField};
+use skep_broker_api::read::{Cell, UserTask, UserTaskField};
 use skep_rest_model::{Time, search as model};
 use skep_search::Field;
 use skep_view::entity::USER_TASKS;
 
-use super::{StateEntity, declared};
+use super::{StateEntity, declared, queried_as};
 use crate::json::{Json, non_empty, optional_key, tenant, time};
 
 impl StateEntity for UserTask {
@@ -26,16 +26,7 @@ impl StateEntity for UserTask {
         USER_TASKS.of_its_partition
     }
 
-    fn query(search: Search) -> StateQuery {
-        StateQuery::UserTasks(search)
-    }
-
-    fn rows(result: StateResult) -> Option<Page<Self>> {
-        match result {
-            StateResult::UserTasks(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(UserTasks);
 
     fn json(&self) -> Json {
         let record = &self.record;

@@ -2,14 +2,14 @@
 
 use serde_json::Value;
 use skep_broker_api::read::{
-    Page, Search, StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
+    StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
 };
 use skep_protocol::ListenerEvent;
 use skep_rest_model::search as model;
 use skep_search::{Field, FieldKind as Kind};
 use skep_view::entity::ELEMENT_TYPES;
 
-use super::StateEntity;
+use super::{StateEntity, queried_as};
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{Json, non_empty, optional_key, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
@@ -43,16 +43,7 @@ impl StateEntity for WaitState {
         &["elementInstanceKey", "processInstanceKey", "rootProcessInstanceKey"]
     }
 
-    fn query(search: Search) -> StateQuery {
-        StateQuery::WaitStates(search)
-    }
-
-    fn rows(result: StateResult) -> Option<Page<Self>> {
-        match result {
-            StateResult::WaitStates(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(WaitStates);
 
     fn json(&self) -> Json {
         Json::of(&model::WaitState {

@@ -1,20 +1,22 @@
-//! Cluster variables. Only the engine's state has them.
+//! Cluster variables: commands and searches. Only the engine's state has them.
 
 use serde_json::{Value, json};
-use skep_broker_api::read;
-use skep_broker_api::read::{
-    Cell, ClusterVariable, ClusterVariableField as Of, Search, StateQuery, StateResult,
+use skep_broker_api::read::{Cell, ClusterVariable, ClusterVariableField as Of};
+use skep_protocol::limits::CLUSTER_VARIABLE_NAME_CHARS_MAX;
+use skep_protocol::{
+    ClusterVariableIntent, ClusterVariableRecord, DEFAULT_TENANT, EntityType, Payload, permission,
 };
-use skep_protocol::{ClusterVariableRecord, permission};
 use skep_rest_model::cluster_variables as model;
 use skep_search::{Field, FieldKind as Kind};
 use skep_view::Values;
 
-use super::StateEntity;
+use super::Scope;
+use super::command::FIRST_PARTITION;
+use super::query::Page;
+use super::query::state::{StateEntity, queried_as};
+use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{Json, non_empty};
-use crate::service::Scope;
-use crate::service::query::Page;
 use crate::transcode::msgpack_to_json;
 
 /// The only kind of variable that Skep has.
@@ -38,20 +40,7 @@ impl StateEntity for ClusterVariable {
         FIELDS.to_vec()
     }
 
-    fn partition_local() -> &'static [&'static str] {
-        &[]
-    }
-
-    fn query(search: Search) -> StateQuery {
-        StateQuery::ClusterVariables(search)
-    }
-
-    fn rows(result: StateResult) -> Option<read::Page<Self>> {
-        match result {
-            StateResult::ClusterVariables(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(ClusterVariables);
 
     fn json(&self) -> Json {
         json_with(&self.record, &self.json, None)
@@ -76,6 +65,37 @@ fn item(variable: &ClusterVariable, preview: Option<&str>) -> Json {
 }
 
 impl Scope {
+    /// Creates, updates or deletes a variable, and returns it as stored.
+    pub(crate) async fn change_cluster_variable(
+        &self,
+        intent: ClusterVariableIntent,
+        record: ClusterVariableRecord,
+    ) -> Result<ClusterVariable, GatewayError> {
+        check_name(&record.name)?;
+        if record.is_connector_state() {
+            return Err(no_tenant(&record.tenant_id));
+        }
+        let tenant_id = &*record.tenant_id;
+        if intent == ClusterVariableIntent::Create && !["", DEFAULT_TENANT].contains(&tenant_id) {
+            self.require(permission!(ClusterVariable: Create), &record.name)?;
+            self.require_tenant(tenant_id).await?;
+        }
+        match self
+            .execute(FIRST_PARTITION, 0, Payload::ClusterVariable(intent, record))
+            .await?
+            .payload
+        {
+            Payload::ClusterVariable(_, record) => Ok(record.into()),
+            _ => Err(GatewayError::unexpected_response(intent.name())),
+        }
+    }
+
+    /// Fails unless the tenant exists.
+    pub(super) async fn require_tenant(&self, id: &str) -> Result<(), GatewayError> {
+        let exists = self.gateway().with_directory(|it| it.get(EntityType::Tenant, id).is_some());
+        exists.await?.then_some(()).ok_or_else(|| no_tenant(id))
+    }
+
     pub(crate) async fn search_cluster_variables(
         &self,
         mut request: Value,
@@ -109,7 +129,7 @@ impl Scope {
     }
 
     /// The JSON of a variable, if it exists and the caller may read it.
-    pub(in crate::service) async fn find_cluster_variable(
+    pub(super) async fn find_cluster_variable(
         &self,
         tenant_id: &str,
         name: &str,
@@ -119,7 +139,28 @@ impl Scope {
             id => json!(id),
         };
         let request = json!({"filter": {"name": name, "tenantId": tenant}});
-        let found = self.search_state::<ClusterVariable>(&request).await?.complete()?.rows.pop();
-        Ok(found.map(|row| row.json))
+        let found = self.search_state::<ClusterVariable>(&request).await?.complete()?;
+        Ok(found.items().next().map(str::to_owned))
     }
+}
+
+fn no_tenant(id: &str) -> GatewayError {
+    let reason = format!("Expected a tenant '{}', but there is none: create it first", excerpt(id));
+    GatewayError::new(ErrorKind::NotFound, reason)
+}
+
+fn check_name(name: &str) -> Result<(), GatewayError> {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_~@.+-".contains(it);
+    // Clients would remove a name of dots from the path.
+    if !["", ".", ".."].contains(&name)
+        && name.len() <= CLUSTER_VARIABLE_NAME_CHARS_MAX
+        && name.chars().all(is_allowed)
+    {
+        return Ok(());
+    }
+    Err(GatewayError::invalid(format!(
+        "Expected the name of a cluster variable to have 1 to {CLUSTER_VARIABLE_NAME_CHARS_MAX} ASCII letters, \
+         digits and _~@.+-, but found '{}'",
+        excerpt(name)
+    )))
 }

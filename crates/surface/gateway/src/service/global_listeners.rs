@@ -1,19 +1,18 @@
-//! Global task listeners. Only the engine's state has them.
+//! Global task listeners: commands and searches. Only the engine's state has them.
 
 use serde_json::{Value, json};
-use skep_broker_api::read;
-use skep_broker_api::read::{
-    Cell, GlobalListener, GlobalListenerField, Search, StateQuery, StateResult,
-};
+use skep_broker_api::read::{Cell, GlobalListener, GlobalListenerField};
+use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord, Payload};
 use skep_rest_model::global_listeners::GlobalTaskListener;
 use skep_search::{Field, FieldKind as Kind};
 
-use super::StateEntity;
+use super::Scope;
+use super::command::FIRST_PARTITION;
+use super::query::Page;
+use super::query::state::{StateEntity, queried_as};
+use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
-use crate::service::Scope;
-use crate::service::query::Page;
-use crate::service::validate::excerpt;
 
 /// The event types, as records name them.
 pub(crate) const LISTENER_EVENTS: &[&str] =
@@ -49,20 +48,7 @@ impl StateEntity for GlobalListener {
         FIELDS.to_vec()
     }
 
-    fn partition_local() -> &'static [&'static str] {
-        &[]
-    }
-
-    fn query(search: Search) -> StateQuery {
-        StateQuery::GlobalListeners(search)
-    }
-
-    fn rows(result: StateResult) -> Option<read::Page<Self>> {
-        match result {
-            StateResult::GlobalListeners(page) => Some(page),
-            _ => None,
-        }
-    }
+    queried_as!(GlobalListeners);
 
     fn json(&self) -> Json {
         Json::of(&GlobalTaskListener {
@@ -78,6 +64,19 @@ impl StateEntity for GlobalListener {
 }
 
 impl Scope {
+    /// Creates, updates or deletes a listener, and returns it as stored.
+    pub(crate) async fn change_global_listener(
+        &self,
+        intent: GlobalListenerIntent,
+        record: GlobalListenerRecord,
+    ) -> Result<GlobalListener, GatewayError> {
+        let payload = Payload::GlobalListener(intent, record);
+        match self.execute(FIRST_PARTITION, 0, payload).await?.payload {
+            Payload::GlobalListener(_, record) => Ok(GlobalListener { record }),
+            _ => Err(GatewayError::unexpected_response(intent.name())),
+        }
+    }
+
     /// Searches listeners. The event type `all` matches those that listen to every event.
     pub(crate) async fn search_global_listeners(
         &self,
@@ -95,8 +94,8 @@ impl Scope {
     /// The JSON of the listener with this id.
     pub(crate) async fn global_listener(&self, id: &str) -> Result<String, GatewayError> {
         let request = json!({"filter": {"id": {"$eq": id}}});
-        let found = self.search_global_listeners(&request).await?.rows.pop().map(|row| row.json);
-        found.ok_or_else(|| {
+        let found = self.search_global_listeners(&request).await?;
+        found.items().next().map(str::to_owned).ok_or_else(|| {
             let reason =
                 format!("Expected a global task listener '{}', but found none", excerpt(id));
             GatewayError::new(ErrorKind::NotFound, reason)
