@@ -7,6 +7,7 @@ const SLOW: &[(&str, &str)] = &[
     ("system", "cluster::nothing_is_lost"),
     ("system", "disaster_recovery::"),
     ("system", "faults::"),
+    ("cli", "cluster::the_tables_of_changes"),
     ("cli", "testbench::a_build_is_tested"),
     ("cli", "testbench::a_cluster_that_is_there"),
     // Brokers in one process. New disks, an exchanged broker and added partitions remain.

@@ -175,6 +175,32 @@ fn a_broker_is_restarted_while_others_are_down() {
     assert_eq!(cluster.json(&["status"])["partitionsLed"], 3);
 }
 
+/// Brokers write these responses, and `skep_rest_model` reads a field that it does not find as its default.
+#[test]
+fn the_tables_of_changes_show_what_brokers_report() {
+    let cluster = Cluster::new();
+    cluster.json(&["start", "--plan", "production-s"]);
+    let table = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_skep"));
+        command.arg("cluster").args(arguments).env("SKEP_CLUSTER_DIR", cluster.path());
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let scale = ["scale", "--partitions", "4", "--dry-run"];
+    let (id, plan) = (cluster.json(&scale)["changeId"].clone(), table(&scale));
+    assert!(plan.starts_with(&format!("Change {id}:")), "{plan}");
+    for words in ["PARTITION_BOOTSTRAP broker ", " partition 4 priority ", " partitions 4"] {
+        assert!(plan.contains(words), "{plan}");
+    }
+    let removal = cluster.refused(&["scale", "--remove-from", "2", "--dry-run"]).1;
+    assert!(removal.contains("replica"), "three replicas need three brokers: {removal}");
+    assert!(table(&["rebalance"]).contains("Partition 3: "));
+    let at = cluster.json(&["scale", "--replication-factor", "2"])["completedAt"].clone();
+    let last = format!("Change {id}: completed at {}", at.as_str().unwrap());
+    assert_eq!(table(&["changes"]), format!("{last}\nNo change is in progress.\n"));
+}
+
 #[test]
 fn a_launcher_that_died_leaves_a_cluster_that_can_be_stopped() {
     let cluster = Cluster::new();
