@@ -23,6 +23,9 @@ pub(super) const COUNTS: &str = "counts";
 /// Duration of the run with retention. `--drift` runs for an hour.
 const DRIFT_MINUTES: u32 = 2;
 
+/// A name, and its measurement.
+type Section<'a> = (&'a str, &'a dyn Fn() -> Result<String, String>);
+
 /// Measures everything, and rewrites the page only if every measurement succeeds.
 pub(super) fn publish(
     root: &Path,
@@ -36,7 +39,7 @@ pub(super) fn publish(
     let (seconds, instances) = (options.seconds, options.instances);
     let builds = [("Skep", binary.to_owned())];
     let view = Measured { root: Some(root), binary, load, seconds, instances };
-    let sections: [(&str, &dyn Fn() -> Result<String, String>); 7] = [
+    let sections: [Section<'_>; 7] = [
         ("run", &|| describe_run(root)),
         ("access", &|| access::run(binary, None, load, target, seconds)),
         ("history", &|| view.run()),
