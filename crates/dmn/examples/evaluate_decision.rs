@@ -1,5 +1,5 @@
 //! Evaluates a decision of a file from the command line:
-//! `cargo run --example evaluate -- dish.dmn dish '{"season": "Winter", "guests": 8}'`.
+//! `cargo run --example evaluate_decision -- dish.dmn dish '{"season": "Winter", "guests": 8}'`.
 //!
 //! Without a decision it lists those of the file; with `--dmn` in front it reads the file in the dialect
 //! of the standard.
