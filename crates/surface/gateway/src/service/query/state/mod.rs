@@ -198,9 +198,9 @@ mod tests {
         let searchable = |fields: Vec<Field>| -> Vec<&str> {
             fields.iter().filter(|it| it.filters || it.sorts).map(|it| it.name).collect()
         };
-        // Only the view computes causes; a search of the state rejects that filter as unknown.
+        // Only the view computes these; a search of the state rejects them as unknown filters.
         let mut declared = searchable(entity.fields());
-        declared.retain(|name| *name != "causeHashCode");
+        declared.retain(|name| !["causeHashCode", "completedBy", "keywords"].contains(name));
         assert_eq!(searchable(E::fields()), declared, "{}", entity.name);
         let numbers: BTreeSet<i32> = E::fields().iter().map(|field| field.number).collect();
         assert_eq!(numbers.len(), E::fields().len(), "{}", entity.name);
