@@ -70,7 +70,9 @@ fn forget_place(database: &Path) {
     let flags = rusqlite::OpenFlags::default();
     let database =
         rusqlite::Connection::open_with_flags_and_vfs(database, flags, c"skep-checksums").unwrap();
-    database.execute("UPDATE place SET next_entry = 0, position = 0", []).unwrap();
+    // If the positions differed, the server would take it for a rollback, and recount the history.
+    let reset = "UPDATE place SET next_entry = 0, position = 0, bodies_position = 0, assignments_position = 0";
+    database.execute(reset, []).unwrap();
 }
 
 /// Processor time of this process.
