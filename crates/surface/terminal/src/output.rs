@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use serde_json::{Value, json};
 
 use crate::failure::Failure;
-use crate::print::{note, print_line};
+use crate::print::{note, print_line, printable};
 use crate::table::{fields_as_table, rows_as_table};
 
 static HINT_REWRITER: OnceLock<fn(&str) -> String> = OnceLock::new();
@@ -54,7 +54,7 @@ impl Format {
     pub fn done(self, sentence: &str, json: &Value) -> Result<(), Failure> {
         match self {
             Self::Json => self.json(json),
-            Self::Table => print_line(&placed(sentence)),
+            Self::Table => print_line(&printable(&placed(sentence))),
         }
     }
 
@@ -64,7 +64,7 @@ impl Format {
         let advice = placed(failure.advice());
         match self {
             _ if matches!(failure, Failure::Said(_)) => {}
-            Self::Table => note!("error: {message}\n{advice}"),
+            Self::Table => note!("error: {}\n{advice}", printable(&message)),
             Self::Json => {
                 let error = json!({"kind": failure.kind(), "message": message, "advice": advice});
                 note!("{}", json!({"error": error}));

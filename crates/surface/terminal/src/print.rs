@@ -14,6 +14,19 @@ pub fn print_line(line: &str) -> Result<(), Failure> {
     }
 }
 
+/// Escapes control characters but line breaks and tabs, so that users' text cannot control the terminal.
+pub fn printable(text: &str) -> String {
+    let mut printable = String::with_capacity(text.len());
+    for character in text.replace("\r\n", "\n").chars() {
+        if character.is_control() && !matches!(character, '\n' | '\t') {
+            printable += &format!("\\u{:04x}", u32::from(character));
+        } else {
+            printable.push(character);
+        }
+    }
+    printable
+}
+
 /// Whether nobody reads any more: the next program of a pipe has ended (`| head`), or the terminal is closed.
 pub fn is_gone(error: &std::io::Error) -> bool {
     /// What a terminal answers that is no longer there.

@@ -4,11 +4,13 @@ use comfy_table::{ContentArrangement, Table, presets};
 use console::{Term, measure_text_width, truncate_str};
 use serde_json::Value;
 
+use crate::print::printable;
+
 /// The fields of an object, one a line.
 pub fn fields_as_table(json: &Value) -> String {
     let mut table = plain_table();
     for (name, value) in json.as_object().into_iter().flatten() {
-        table.add_row([spaced(name), cell(value)]);
+        table.add_row([printable(&spaced(name)), cell(value)]);
     }
     table.trim_fmt()
 }
@@ -86,8 +88,8 @@ fn plain_table() -> Table {
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
+        Value::String(text) => printable(text),
+        other => printable(&other.to_string()),
     }
 }
 
@@ -112,6 +114,13 @@ mod tests {
     #[test]
     fn names_are_spaced_for_people() {
         assert_eq!(spaced("processInstanceKey"), "process instance key");
+    }
+
+    #[test]
+    fn control_characters_are_escaped() {
+        let rows = [json!({"why": "a\u{1b}[31mb\0\r", "value": ["\u{7f}\u{9b}"]})];
+        let table = cut_table_within(Some(80), &["value", "why"], &rows);
+        assert!(table.ends_with(r#"["\u007f\u009b"]  a\u001b[31mb\u0000\u000d"#), "{table}");
     }
 
     #[test]

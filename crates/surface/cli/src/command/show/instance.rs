@@ -87,7 +87,7 @@ impl Instance {
     }
 
     pub(super) fn print_table(&self) -> Result<(), Failure> {
-        print_line(&self.title())?;
+        print_line(&skep_terminal::print::printable(&self.title()))?;
         let (elements, joins) = (self.elements.rows()?, self.joins.rows()?);
         let elements: Vec<Value> =
             elements.iter().map(element_row).chain(joins.iter().map(join_row)).collect();
