@@ -59,7 +59,10 @@ impl Coordinator {
                     Some(Duration::from_millis(skep_env::knob!(CHANGE_STEP_PAUSE_MS)))
                 }
                 Some(Step::Propose(config)) => match self.group.propose(*config).await {
-                    Ok(()) => continue,
+                    Ok(()) => {
+                        self.wait_for(None);
+                        continue;
+                    }
                     Err(error) => {
                         self.wait_for(Some(error.to_string()));
                         Some(Duration::from_millis(skep_env::knob!(CHANGE_STEP_PAUSE_MS)))
