@@ -13,8 +13,7 @@ pub const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// and a timer can fire this much early after a failover.
 pub const CLOCK_SKEW_MAX_MS: u64 = 500;
 
-/// Age from which a pending distribution is reported as a warning, in milliseconds: a failover takes one or two
-/// seconds.
+/// Age from which a pending distribution is reported as a warning, in milliseconds: far longer than a failover.
 pub const DISTRIBUTION_LATE_MS: u64 = 30_000;
 
 /// Interval at which the backup scheduler reads the clock: the resolution of cron.
