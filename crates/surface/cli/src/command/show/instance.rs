@@ -14,7 +14,9 @@ use crate::failure::Failure;
 use crate::hints::placed;
 use crate::limits::SEARCH_PAGE_MAX;
 use crate::models::connectors;
-use crate::output::{Format, note, or_empty, print_line, rows_as_cut_table, rows_as_table};
+use crate::output::{
+    Format, note, or_empty, print_line, printable, rows_as_cut_table, rows_as_table,
+};
 use crate::rest::typed;
 use crate::search::{Found, named, search, search_history, search_joins};
 
@@ -87,7 +89,7 @@ impl Instance {
     }
 
     pub(super) fn print_table(&self) -> Result<(), Failure> {
-        print_line(&skep_terminal::print::printable(&self.title()))?;
+        print_line(&printable(&self.title()))?;
         let (elements, joins) = (self.elements.rows()?, self.joins.rows()?);
         let elements: Vec<Value> =
             elements.iter().map(element_row).chain(joins.iter().map(join_row)).collect();
