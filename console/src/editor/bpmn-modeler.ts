@@ -24,6 +24,7 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
   const xml = await withDiagram(trip.input);
   const modeler = new BpmnModeler({
     container: canvas,
+    debounceInput: false,
     propertiesPanel: { parent: panel, feelPopupContainer: panel },
     moddleExtensions: { zeebe },
     additionalModules: [

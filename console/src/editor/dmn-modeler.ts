@@ -57,6 +57,7 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
   if (!text.includes(DMN_1_3)) throw new Error("It supports only DMN 1.3.");
   const manager: Manager = new DmnModeler({
     container: canvas,
+    common: { debounceInput: false },
     moddleExtensions: { zeebe },
     drd: {
       propertiesPanel: { parent: panel },

@@ -50,15 +50,20 @@ function withAncestors({ findings }: LintReport, content: string): Finding[] {
 
 interface Props {
   lint: ReturnType<typeof useFindings>;
+  /** The visual editor has failed on this text. */
+  cannotOpen: boolean;
   onReveal: (finding: Finding) => void;
 }
 
-export function Findings({ lint: { report, error, isStale, retry }, onReveal }: Props) {
+export function Findings({ lint: { report, error, isStale, retry }, cannotOpen, onReveal }: Props) {
   const findings = report?.findings ?? [];
   const errors = findings.filter((it) => it.severity === "error").length;
+  const accepted = cannotOpen
+    ? "The server would accept this file, but the editor cannot show it"
+    : "No problems";
   const summary =
     findings.length === 0
-      ? "No problems"
+      ? accepted
       : `${many(errors, "error")}, ${many(findings.length - errors, "warning")}`;
   return (
     <section class="findings" aria-label="Problems">

@@ -17,9 +17,32 @@ const roundedNumbers = (json: string): string[] =>
     .filter((it) => it[0] !== '"' && it.length > EXACT_DIGITS && String(Number(it)) !== it)
     .map((it) => `the last digits of the number ${it}`);
 
+interface Field {
+  id: string;
+  layout?: { row?: string };
+  components?: Field[];
+}
+
+/**
+ * form-js gives a field without `layout.row` a random row after each edit. That mounts the field again, and it then takes
+ * the focus from the properties panel.
+ */
+function keepRows(layouter: { calculateLayout(parent: Field): void }): void {
+  const calculate = layouter.calculateLayout.bind(layouter);
+  const withRow = (it: Field): Field => ({
+    ...it,
+    layout: { ...it.layout, row: it.layout?.row || `Row_${it.id}` },
+  });
+  layouter.calculateLayout = (parent) =>
+    calculate(
+      parent.components ? { ...parent, components: parent.components.map(withRow) } : parent,
+    );
+}
+
 export async function open({ canvas, text, onChange }: Options): Promise<Modeler> {
   const schema = JSON.parse(text);
-  const editor = new FormEditor({ container: canvas });
+  const editor = new FormEditor({ container: canvas, debounce: false });
+  keepRows(editor.get("formLayouter"));
   try {
     await editor.importSchema(schema);
   } catch (error) {

@@ -23,6 +23,7 @@ export interface Options {
   canvas: HTMLElement;
   panel: HTMLElement;
   text: string;
+  /** Called for each keystroke: a debounced edit would miss a deployment, a download or a reload. */
   onChange: () => void;
 }
 

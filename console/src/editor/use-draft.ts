@@ -8,7 +8,7 @@ import { DraftStore } from "./draft-store.ts";
 const stores = new Map<string, DraftStore>();
 
 addEventListener("beforeunload", (event) => {
-  // A properties panel commits a field after a pause, or when it loses the focus.
+  // Some fields are committed only when they lose the focus.
   document.querySelector<HTMLElement>(".modeler :focus")?.blur();
   if ([...stores.values()].some((it) => it.hasUnstored)) event.preventDefault();
 });
@@ -52,11 +52,18 @@ export function useDraft(initial: Draft) {
       setStorageFault(store.put(latest.current));
       setTheirs(undefined);
     },
-    deployed(base: Base | undefined): void {
+    /** Returns false if the draft has changed since `sent`, and so remains a draft. */
+    deployed(sent: Draft, base: Base | undefined): boolean {
+      if (latest.current.text !== sent.text) {
+        set({ ...latest.current, base });
+        setStorageFault(store.put(latest.current));
+        return false;
+      }
       set({ ...latest.current, base, removed: [], editedAt: undefined });
       // Another tab's edit is still a draft.
       if (!theirs) store.remove(initial.id);
       setStorageFault(undefined);
+      return true;
     },
   };
 }

@@ -8,6 +8,7 @@ import { DeployDialog } from "../processes/deploy-dialog.tsx";
 import { DiscardButton } from "./discard.tsx";
 import { type Base, type Draft, fileOf, KINDS } from "./draft.ts";
 import { Findings, useFindings } from "./findings.tsx";
+import { FormChanges } from "./form-changes.tsx";
 import type { Finding, Modeler } from "./modeler.ts";
 import { Losses, NewerVersion, OtherDrafts, useNewerVersion, Warning } from "./notices.tsx";
 import { baseOf, type Source } from "./source.ts";
@@ -56,13 +57,12 @@ export function Workspace({ initial, onMove }: Props) {
     await newer.check();
     setIsDeploying(true);
   };
-  const onDeployed = (deployment: Deployment) => {
+  const onDeployed = (deployment: Deployment, sent: Draft) => {
     const next = baseAfter(deployment, draft);
     const expected = (newer.newer ?? base)?.version;
     const isSame = next && next.id === base?.id && next.tenantId === base.tenantId;
     setSkipped(isSame && expected && next.version > expected + 1 ? skippedText(next) : undefined);
-    store.deployed(next);
-    if (next) onMove({ parameter: KINDS[kind], value: next.key });
+    if (store.deployed(sent, next) && next) onMove({ parameter: KINDS[kind], value: next.key });
   };
   const removed = <Losses of={draft.removed}>The visual editor has removed:</Losses>;
   const overwritten = skipped && <Warning>{skipped}</Warning>;
@@ -138,7 +138,10 @@ export function Workspace({ initial, onMove }: Props) {
           spellcheck={false}
           wrap="off"
           value={draft.text}
-          onInput={(event) => edit({ text: event.currentTarget.value })}
+          onInput={(event) => {
+            edit({ text: event.currentTarget.value });
+            setFailure(undefined);
+          }}
         />
       ) : (
         <Workbench
@@ -152,7 +155,7 @@ export function Workspace({ initial, onMove }: Props) {
           onFailure={(error) => show(true, error)}
         />
       )}
-      <Findings lint={lint} onReveal={reveal} />
+      <Findings lint={lint} cannotOpen={failure !== undefined} onReveal={reveal} />
       {isDeploying && (
         <Deploy
           draft={draft}
@@ -169,12 +172,35 @@ export function Workspace({ initial, onMove }: Props) {
   );
 }
 
-type DeployProps = Omit<Parameters<typeof DeployDialog>[0], "files"> & { draft: Draft };
+type DeployProps = Omit<Parameters<typeof DeployDialog>[0], "files" | "onDeployed"> & {
+  draft: Draft;
+  onDeployed: (deployment: Deployment, sent: Draft) => void;
+};
 
-/** The dialog is modal, so the file is that of the moment when it opens. */
-function Deploy({ draft, ...rest }: DeployProps) {
-  const [files] = useState(() => [fileOf(draft)]);
-  return <DeployDialog files={files} {...rest} />;
+/** Deploys the draft as it is when the dialog opens. */
+function Deploy({ draft, onDeployed, children, ...rest }: DeployProps) {
+  const [sent] = useState(draft);
+  const [files] = useState(() => [fileOf(sent)]);
+  const preview =
+    sent.kind === "form" && sent.base ? (
+      <FormChanges base={sent.base} text={sent.text} />
+    ) : undefined;
+  return (
+    <DeployDialog
+      files={files}
+      preview={preview}
+      onDeployed={(it) => onDeployed(it, sent)}
+      {...rest}
+    >
+      {draft.text !== sent.text && (
+        <Warning>
+          The draft changed after this dialog opened. This deployment lacks that edit: close the
+          dialog and deploy again.
+        </Warning>
+      )}
+      {children}
+    </DeployDialog>
+  );
 }
 
 function statusOf({ base, editedAt }: Draft, storageFault: string | undefined): string {
