@@ -25,11 +25,13 @@ interface Props {
   tenant?: string | undefined;
   /** Warnings. */
   children?: ComponentChildren;
+  /** Replaces the comparison of the first file. */
+  preview?: ComponentChildren;
   onDeployed?: (deployment: Deployment) => void;
   onClose: () => void;
 }
 
-export function DeployDialog({ onDeployed, onClose, children, ...given }: Props) {
+export function DeployDialog({ onDeployed, onClose, children, preview, ...given }: Props) {
   const [added, setAdded] = useState<File[]>([]);
   const files = useMemo(() => [...given.files, ...added], [given.files, added]);
   const client = useQueryClient();
@@ -74,7 +76,8 @@ export function DeployDialog({ onDeployed, onClose, children, ...given }: Props)
             <h3>
               {it.file.name} <span class="quiet">{bytes(it.file.size)}</span>
             </h3>
-            {!sent.data && <Preview dropped={it} tenant={tenant} />}
+            {!sent.data &&
+              ((it.file === files[0] && preview) || <Preview dropped={it} tenant={tenant} />)}
             {it.model && sent.error instanceof Refusal && (
               <Findings dropped={it} refusal={sent.error.message} />
             )}

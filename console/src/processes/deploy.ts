@@ -5,7 +5,6 @@ import { call, callForText, post } from "../api/client.ts";
 import type { Deployment } from "../api/schema.ts";
 import type { Definition, Found } from "../api/types.ts";
 import { type Model, readModel } from "../model/model.ts";
-import { differences } from "../operations/mapping.ts";
 
 /** Files that a deployment takes. */
 export const KINDS = ".bpmn,.dmn,.form,.xml,.json,.rpa";
@@ -28,6 +27,8 @@ export async function look(
   access: Access,
 ): Promise<Dropped> {
   if (/\.dmn$/i.test(file.name)) return { file, changes: [], dmn: await textOf(file) };
+  if (/\.form$/i.test(file.name))
+    return { file, changes: ["Not compared with a deployed version: the API cannot search forms"] };
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
   const processes = [...model.elements.values()].filter(
@@ -35,7 +36,7 @@ export async function look(
   );
   const found = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
   const deployedXml = found.find((it) => it.deployedXml)?.deployedXml;
-  return { file, model, deployedXml, changes: found.flatMap((it) => it.changes) };
+  return { file, model, deployedXml, changes: [...new Set(found.flatMap((it) => it.changes))] };
 }
 
 /** Decodes UTF-16, the encoding of the XML declaration, or UTF-8. */
@@ -61,31 +62,13 @@ async function changesOf(
   });
   const [newest] = items;
   if (!newest) return { changes: [`${process} is new`] };
-  const before = readModel(
-    await callForText("GET", `/v2/process-definitions/${newest.processDefinitionKey}/xml`),
-  );
-  const changes = compare(before, model);
-  if (changes.length === 0)
-    changes.push(`${process} has the same elements as version ${newest.version}`);
-  return { changes, deployedXml: before.xml };
-}
-
-/** Elements that came, went or do something else. */
-export function compare(before: Model, after: Model): string[] {
-  const named = (it: { name: string }) => `"${it.name}"`;
-  const came = [...after.elements.values()].filter((it) => !before.elements.has(it.id));
-  const went = [...before.elements.values()].filter((it) => !after.elements.has(it.id));
-  const changed = [...after.elements.values()].flatMap((it) => {
-    const old = before.elements.get(it.id);
-    return old
-      ? differences(old, it).map((difference) => `${named(it)}: ${difference.split(";")[0]}`)
-      : [];
-  });
-  return [
-    ...(came.length > 0 ? [`Added: ${came.map(named).join(", ")}`] : []),
-    ...(went.length > 0 ? [`Removed: ${went.map(named).join(", ")}`] : []),
-    ...changed,
-  ];
+  const path = `/v2/process-definitions/${newest.processDefinitionKey}/xml`;
+  const deployedXml = await callForText("GET", path);
+  const { summarize } = await import("../versions/change-summary.ts");
+  return {
+    changes: await summarize(deployedXml, model.xml, `version ${newest.version} of ${process}`),
+    deployedXml,
+  };
 }
 
 export type { Deployment };

@@ -135,7 +135,7 @@ function Changed({ name, outcomes }: { name: string; outcomes: readonly Outcome[
           </tr>
         </thead>
         <tbody>
-          {outcomes.slice(0, max).map(({ trace, result }) => (
+          {outcomes.slice(0, max).map(({ trace, result, inputs }) => (
             <tr key={trace.decisionEvaluationInstanceKey}>
               <td>
                 {/* A new tab keeps the dialog and its files. */}
@@ -148,11 +148,7 @@ function Changed({ name, outcomes }: { name: string; outcomes: readonly Outcome[
                 </a>
                 <div class="quiet">version {trace.decisionDefinitionVersion}</div>
               </td>
-              <td class="value">
-                {trace.evaluatedInputs
-                  .map((it) => `${it.inputName || it.inputId} = ${it.inputValue}`)
-                  .join(", ")}
-              </td>
+              <td class="value">{inputs.join(", ")}</td>
               <td>
                 <del class="value">{trace.state === "FAILED" ? "failed" : trace.result}</del>
                 {rules(trace.matchedRules.map((it) => it.ruleIndex))}

@@ -3,6 +3,7 @@
  *
  * The history has the values of input expressions, not variables. So the variables are rebuilt, and an evaluation counts
  * only if its own version reproduces the recorded result from them, and neither version reads one that is unknown.
+ * Where that fails, the recorded results of unchanged decisions stand in for those decisions.
  */
 import { callForText, post, Raw } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
@@ -14,6 +15,13 @@ import { readTrace, xmlPath } from "../decisions/queries.ts";
 import { readDecisions } from "../decisions/table.ts";
 import { VARIABLES } from "../instance/scopes.ts";
 import { children, object } from "../json.ts";
+import {
+  isExact,
+  isResultVariable,
+  resultVariable,
+  unchangedDecisions,
+  withRecordedResults,
+} from "./recorded-results.ts";
 
 const INSTANCES = "/v2/decision-instances/search";
 /** Evaluations in one request. */
@@ -29,6 +37,8 @@ export interface Outcome {
   reason: string;
   /** Variables that were not recorded, for which the instance's current values were used. */
   assumed: string[];
+  /** The inputs of the recorded evaluation, as `name = value`. */
+  inputs: string[];
 }
 
 export interface Check {
@@ -43,6 +53,8 @@ export interface Check {
 interface Case {
   trace: DecisionTrace;
   inputs: Inputs;
+  /** The traces of the decision and of those that it requires. */
+  related: readonly DecisionTrace[];
 }
 
 /** The outcomes for the latest evaluations, the newest first. */
@@ -88,10 +100,8 @@ async function checkChunk(
       const scopes = [trace.processInstanceKey, trace.elementInstanceKey];
       const current = scopes.flatMap((scope) => variables.filter((it) => it.scopeKey === scope));
       const values = new Map(current.map((it) => [it.name, it.value]));
-      return {
-        trace,
-        inputs: rebuildInputs(together.get(trace.decisionEvaluationKey) ?? [], decisions, values),
-      };
+      const related = together.get(trace.decisionEvaluationKey) ?? [];
+      return { trace, related, inputs: rebuildInputs(related, decisions, values) };
     });
   const runBoth = async (cases: Case[]) => ({
     cases,
@@ -115,11 +125,58 @@ async function checkChunk(
     );
     if (found.items.length > 0) run = await runBoth(casesWith(found.items));
   }
-  return run.cases.flatMap((it, at) => {
-    const [before, after] = [run.before[at], run.after[at]];
+  const outcomes = judgeAll(run.cases, run.before, run.after);
+  const unknown = run.cases.filter((it) =>
+    outcomes.some(({ trace, verdict }) => trace === it.trace && verdict === "unknown"),
+  );
+  const retried = await checkWithResults(check, old, unknown);
+  return outcomes.map((it) => retried.find(({ trace }) => trace === it.trace) ?? it);
+}
+
+/** Checks cases with the recorded results of the decisions that the new file leaves unchanged. */
+async function checkWithResults(
+  { xml, signal }: Check,
+  old: string,
+  cases: readonly Case[],
+): Promise<Outcome[]> {
+  if (cases.length === 0) return [];
+  const unchanged = unchangedDecisions(old, xml);
+  const usable = ({ related }: Case) =>
+    new Map(
+      related
+        .filter(
+          (it) =>
+            it.state !== "FAILED" && unchanged.has(it.decisionDefinitionId) && isExact(it.result),
+        )
+        .map((it) => [it.decisionDefinitionId, it.result]),
+    );
+  const outcomes: Outcome[] = [];
+  for (const [key, group] of Map.groupBy(cases, (it) =>
+    JSON.stringify([...usable(it).keys()].sort()),
+  )) {
+    const ids: string[] = JSON.parse(key);
+    if (ids.length === 0) continue;
+    const filled = group.map((it) => {
+      const [variables, results] = [children(it.inputs.variables), usable(it)];
+      for (const [at, id] of ids.entries())
+        variables.set(resultVariable(at), results.get(id) ?? "null");
+      return { ...it, inputs: { ...it.inputs, variables: object(variables) } };
+    });
+    const run = (file: string) => dryRun(withRecordedResults(file, ids), filled, signal);
+    outcomes.push(...judgeAll(filled, await run(old), await run(xml)));
+  }
+  return outcomes;
+}
+
+const judgeAll = (
+  cases: readonly Case[],
+  old: readonly DryRunResult[],
+  next: readonly DryRunResult[],
+): Outcome[] =>
+  cases.flatMap((it, at) => {
+    const [before, after] = [old[at], next[at]];
     return before && after ? judge(it, before, after) : [];
   });
-}
 
 async function dryRun(
   xml: string,
@@ -145,7 +202,11 @@ async function dryRun(
   return (await post<DecisionDryRun>("/v2/decision-definitions/dry-run", body, signal)).results;
 }
 
-function judge({ trace, inputs }: Case, before: DryRunResult, after: DryRunResult): Outcome {
+function judge(
+  { trace, inputs, related }: Case,
+  before: DryRunResult,
+  after: DryRunResult,
+): Outcome {
   const known = children(inputs.variables);
   const read = [...new Set([...before.variablesRead, ...after.variablesRead])];
   const missing = read.filter((it) => !known.has(it));
@@ -160,10 +221,22 @@ function judge({ trace, inputs }: Case, before: DryRunResult, after: DryRunResul
         ? ""
         : "Its own version gives another result from the recorded inputs";
   const assumed = inputs.hasCurrent
-    ? after.variablesRead.filter((it) => !inputs.recorded.includes(it))
+    ? after.variablesRead.filter((it) => !inputs.recorded.includes(it) && !isResultVariable(it))
     : [];
   const verdict = reason ? "unknown" : isRecorded(after) ? "same" : "changed";
-  return { trace, verdict, result: after, reason, assumed };
+  // A literal expression records no inputs.
+  const shown =
+    trace.evaluatedInputs.length > 0
+      ? trace.evaluatedInputs.map((it) => `${it.inputName || it.inputId} = ${it.inputValue}`)
+      : [
+          ...before.variablesRead
+            .filter((it) => !isResultVariable(it))
+            .map((it) => `${it} = ${known.get(it)}`),
+          ...related
+            .filter((it) => it !== trace)
+            .map((it) => `${it.decisionDefinitionId} = ${it.result}`),
+        ];
+  return { trace, verdict, result: after, reason, assumed, inputs: shown };
 }
 
 /** The same JSON text for equal values, whatever the order of their members. */

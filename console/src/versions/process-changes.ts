@@ -50,7 +50,8 @@ export async function processChanges(before: string, after: string): Promise<Ele
   for (const [id, element] of new Map([...from, ...to])) {
     if (!LISTED.test(element.localName)) continue;
     const [was, is] = [from.get(id), to.get(id)];
-    const properties = compare(propertiesOf(was, from), propertiesOf(is, to));
+    const sides = [propertiesOf(was, from), propertiesOf(is, to)] as const;
+    const properties = [...compare(...sides), ...reordered(...sides)];
     const has = (ids: Ids) => Object.hasOwn(ids, id);
     // The differ reports a change of a process at its pool, and the process is listed itself.
     const isChanged = has(found._changed) && !element.hasAttribute("processRef");
@@ -130,3 +131,20 @@ const compare = (
   [...new Set([...before.keys(), ...after.keys()])]
     .map((name) => ({ name, before: before.get(name), after: after.get(name) }))
     .filter((it) => it.before !== it.after);
+
+/** A mapping can read the targets of earlier ones, so their order matters. */
+function reordered(
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+): PropertyChange[] {
+  return ["input", "output"].flatMap((tag) => {
+    const pattern = new RegExp(`^ioMapping › ${tag} (.*) › source$`);
+    const [was, is] = [before, after].map((side) =>
+      [...side.keys()]
+        .filter((it) => before.has(it) && after.has(it))
+        .flatMap((it) => pattern.exec(it)?.[1] ?? [])
+        .join(", "),
+    );
+    return was === is ? [] : { name: `ioMapping › order of ${tag}s`, before: was, after: is };
+  });
+}

@@ -103,6 +103,11 @@ function Changes({
               </tr>
             </thead>
             <tbody>
+              {properties.length === 0 && (
+                <tr>
+                  <td colSpan={3}>The XML below shows the change.</td>
+                </tr>
+              )}
               {properties.map(({ name, before, after }) => (
                 <tr key={name}>
                   <td>{name}</td>
