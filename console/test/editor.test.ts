@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import type { Browser, Locator } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, inject, it } from "vitest";
-import { callActivity, constant, forEach, line, task, userTask } from "./models.ts";
+import { callActivity, constant, forEach, line, script, task, userTask } from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
 import { until } from "./until.ts";
@@ -110,6 +110,12 @@ const openFile = (me: Person, name: string, content: string | Buffer) =>
     .getByLabel("File to edit")
     .setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(content) });
 
+async function drop(me: Person, name: string, content: string): Promise<void> {
+  const file = { name, mimeType: "text/xml", buffer: Buffer.from(content) };
+  await me.page.getByLabel("Files to deploy").setInputFiles(file);
+  await me.page.getByRole("dialog").getByLabel("Tenant").selectOption("<default>");
+}
+
 /** A trial click fails if the watermark is hidden or covered. */
 const seesWatermark = (me: Person) =>
   me.page
@@ -131,7 +137,9 @@ it("corrects the model of an instance, deploys it and migrates the old version's
   await setProperty(me, "taskDefinition", "Job type", "");
   await me.page.locator('[data-container-id="charge"] .finding.error').waitFor();
   await me.sees("Error in Charge");
-  await setProperty(me, "taskDefinition", "Job type", "right");
+  await (await property(me, "taskDefinition", "Job type")).pressSequentially("right", {
+    delay: 30,
+  });
   await me.sees("No problems");
   expect(await me.page.locator(".finding").count()).toBe(0);
   await me.page.reload();
@@ -243,7 +251,7 @@ it("edits a decision table, and warns of a version that was deployed meanwhile",
   const type = async (text: string) => {
     await cell.click();
     await me.key("ControlOrMeta+a");
-    await me.page.keyboard.insertText(text);
+    await me.page.keyboard.type(text);
   };
   await type("1 +");
   await me.sees(/1 (error|warning)/);
@@ -293,6 +301,101 @@ it("edits the form of a process", async () => {
   const [it] = await server.search("user-tasks", { processInstanceKey });
   const { schema } = await server.api<{ schema: string }>("GET", `/v2/forms/${it?.formKey}`);
   expect(JSON.parse(schema).components).toMatchObject([{ ...field, label: "Why?" }]);
+});
+
+it("keeps the last keystroke of a form, and never shows a later edit as deployed", async () => {
+  const components = [{ id: "f", type: "textfield", key: "why", label: "Old" }];
+  const me = await as("admin", "/editor");
+  await openFile(me, "quick.form", JSON.stringify({ id: "quick", type: "default", components }));
+  await deploy(me, "<default>");
+  await me.sees("quick.form version 1");
+  await me.key("Escape");
+  const label = async (text: string) => {
+    await me.page.locator('.modeler [data-id="f"]').click();
+    await (await property(me, "general", "Field label")).click();
+    await me.key("ControlOrMeta+a");
+    await me.page.keyboard.type(text);
+  };
+  await label("Before a reload");
+  await me.page.reload();
+  expect(await downloaded(me)).toContain('"Before a reload"');
+  await label("At once");
+  await me.press("Deploy…");
+  await me.page.locator(".text-diff .added", { hasText: '"At once"' }).waitFor();
+  await button(me, "Undo").dispatchEvent("click");
+  await me.sees("This deployment lacks that edit");
+  await me.press("Deploy");
+  await me.sees("quick.form version 2");
+  await me.sees("Draft of version 2");
+  await me.page.reload();
+  await me.sees("Draft of version 2");
+});
+
+it("takes an expression that is typed key by key into the BPMN properties panel", async () => {
+  const me = await as("admin", "/editor");
+  await openFile(me, "typed.bpmn", line("typed", "Typed", [task("work", "Work")]));
+  await shape(me, "work").click();
+  await (await property(me, "taskDefinition", "Job type")).click();
+  await me.key("ControlOrMeta+a");
+  await me.key("=");
+  await me.page.locator(".modeler .cm-content:focus").waitFor();
+  await me.page.keyboard.type("first + second", { delay: 30 });
+  await me.page.reload();
+  expect(await downloaded(me)).toContain('type="=first + second"');
+});
+
+it("does not call a form that it cannot open free of problems", async () => {
+  const me = await as("admin", "/editor");
+  await openFile(me, "x.form", '{"id":"x","components":[{"type":"nope"},null]}');
+  await me.sees("The server would accept this file, but the editor cannot show it");
+});
+
+it("lists changed expressions, names and mapping orders before a deployment", async () => {
+  const [a, b] = ["a", "b"].map((it) => `<zeebe:input source="=1" target="${it}"/>`);
+  const model = (name: string, expression: string, inputs: string) =>
+    line("sum", "Sum", [script("add", name, expression)]).replace(
+      "</bpmn:extensionElements>",
+      `<zeebe:ioMapping>${inputs}</zeebe:ioMapping>$&`,
+    );
+  const first = model("Add", "1", `${a}${b}`);
+  await server.deploy({ "sum.bpmn": first });
+  const me = await as("admin", "/processes");
+  await drop(me, "sum.bpmn", model("Plus", "2", `${b}${a}`));
+  await me.sees('"Plus", name: Add → Plus');
+  await me.sees('"Plus", script › expression: =1 → =2');
+  await me.sees('"Plus", ioMapping › order of inputs: a, b → b, a');
+  await me.press("Cancel");
+  await drop(me, "sum.bpmn", `${first}<!-- note -->`);
+  await me.sees("The file differs from version 1 of sum");
+});
+
+it("previews a decision with the recorded results of unchanged required decisions", async () => {
+  const xml = await readFile(
+    new URL("../../models/order/order-decisions.dmn", import.meta.url),
+    "utf8",
+  );
+  await server.deploy({ "order.dmn": xml });
+  for (const number of [20, 21]) {
+    const body = {
+      decisionDefinitionId: "price",
+      tenantId: "<default>",
+      variables: { number, total: 120 },
+    };
+    await server.api("POST", "/v2/decision-definitions/evaluation", body);
+  }
+  const count = async () =>
+    (await server.search("decision-instances", { decisionDefinitionId: "price" })).length;
+  await expect.poll(count, SOON).toBe(2);
+  const me = await as("admin", "/processes");
+  const next = xml.replace("0.05", "0.07");
+  await drop(me, "order.dmn", next);
+  await me.sees("Discount: 1 of 2 results would change.");
+  await me.sees("Price: 1 of 2 results would change.");
+  const row = await me.page.getByRole("table", { name: /of Price/ }).textContent();
+  expect(row).toMatch(/total = 120.*111\.6/);
+  await me.press("Cancel");
+  await drop(me, "order.dmn", next.replace("number, 10", "number, 7"));
+  await me.sees("Discount: 2 evaluations cannot be checked.");
 });
 
 it("keeps drafts per user and across tabs, and needs the deployment permission", async () => {

@@ -352,12 +352,11 @@ it("starts a process from its form by keyboard, with only the right to start it"
   await me.sees("Leave request");
   expect(await me.page.locator(".startable li").count()).toBe(1);
   await me.key("Enter");
-  await input(me, "reason*").waitFor();
+  await focuses(me, "dialog .form input");
   await me.page.getByRole("button", { name: "Start", exact: true }).press("Enter");
   await focuses(me, ".fjs-has-errors input");
   await me.page.keyboard.type("rest");
-  await me.key("Tab");
-  await me.page.getByRole("button", { name: "Start", exact: true }).press("Enter");
+  await me.key("Control+Enter");
   await me.sees("Started Leave request");
   await focuses(me, "button:text-is('Start a process')");
   await lists(me, "Leave request");

@@ -314,13 +314,13 @@ it("deploys a dropped file after it said what is new, and shows what is refused"
   const chooser = me.page.getByLabel("Files to deploy");
   await chooser.setInputFiles(file("drop.bpmn", line("drop", "Drop", [task("drop-a", "A")])));
   await me.sees("drop is new");
-  await me.page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
+  await me.page.getByRole("dialog").getByRole("button", { name: "Deploy", exact: true }).click();
   await me.sees("drop version 1");
   await me.press("Close");
   const broken = line("drop", "Drop", [task("drop-a", "A", ""), task("drop-b", "B")]);
   await chooser.setInputFiles(file("drop.bpmn", broken));
   await me.sees('Added: "B"');
-  await me.page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
+  await me.page.getByRole("dialog").getByRole("button", { name: "Deploy", exact: true }).click();
   await me.page.getByRole("dialog").getByRole("alert").waitFor();
   await me.page.getByRole("dialog").locator(".badge .incident").first().waitFor();
   const deployed = await search("process-definitions", { processDefinitionId: "drop" });

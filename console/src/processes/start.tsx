@@ -75,10 +75,17 @@ export function StartDialog({
           event.preventDefault();
           submit();
         }}
+        onKeyDownCapture={(event) => {
+          if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
+          event.preventDefault();
+          event.stopPropagation();
+          if (!event.repeat) submit();
+        }}
       >
         <label class="field">
           Business ID (optional)
           <input
+            autofocus
             value={business}
             placeholder="order-4711"
             onInput={(event) => setBusiness(event.currentTarget.value)}
@@ -91,6 +98,7 @@ export function StartDialog({
             schema={form.data.schema}
             tenant={tenant}
             variables="{}"
+            takesFocus={business === ""}
             handle={handle}
             onSubmit={submit}
           />

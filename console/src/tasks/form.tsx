@@ -33,6 +33,8 @@ interface Props {
   variables: string;
   handle: RefObject<FormHandle | undefined>;
   isReadOnly?: boolean;
+  /** Focuses the first field once the form is shown. */
+  takesFocus?: boolean;
   /** The tenant of the files that it uploads. */
   tenant: string | undefined;
   /** The edits of a draft, which the form opens with. */
@@ -44,6 +46,7 @@ interface Props {
 }
 
 const TIME_FIELD = /"subtype"\s*:\s*"(date)?time"/;
+const FIELD = ":is(input, textarea, select):enabled:not([type=hidden], [readonly])";
 const POPUP = ".flatpickr-calendar.open, .fjs-dropdownlist";
 
 export function FormView({
@@ -51,6 +54,7 @@ export function FormView({
   variables,
   handle,
   isReadOnly = false,
+  takesFocus = false,
   tenant,
   restored,
   onEdit,
@@ -121,6 +125,13 @@ export function FormView({
       form?.destroy();
     };
   }, [schema, stored, isReadOnly, tenant, handle]);
+  const wantsFocus = useRef(takesFocus);
+  wantsFocus.current = takesFocus;
+  useEffect(() => {
+    if (state !== "ready" || !wantsFocus.current) return;
+    const fields = [...(place.current?.querySelectorAll<HTMLElement>(FIELD) ?? [])];
+    fields.find((it) => it.offsetParent !== null)?.focus();
+  }, [state]);
   return (
     <>
       {state === "loading" && <Loading />}
