@@ -149,7 +149,7 @@ export function Inbox({ task }: { task: string | undefined }) {
   );
 }
 
-// The frame mounts the page anew for each path, so what outlasts a change of task is kept here.
+// The page remounts on every route change, so state that must survive it is at module level.
 let lastNotice: Notice | undefined;
 let lastTask: string | undefined;
 const notices = new EventTarget();

@@ -30,7 +30,7 @@ export function OneTask({ task, isJob, me, drafts, back, onLeave, onNotice }: Pr
   const found = useTask(task, isJob ? readJobTask : readTask);
   const heading = useRef<HTMLHeadingElement>(null);
   const focusHeading = () => heading.current?.focus();
-  /** Discarding a draft starts the work anew. */
+  /** Discarding a draft remounts the form. */
   const [attempt, setAttempt] = useState(0);
   const isLoaded = found.data !== undefined || found.isError;
   // The user may have gone on to another control while the task loaded.

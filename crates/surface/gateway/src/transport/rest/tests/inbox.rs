@@ -1,4 +1,4 @@
-//! What an inbox needs: the search of job-based user tasks, keywords, and who completed a task.
+//! Tests of the task inbox routes: job-based user task search, the keyword filter, and `completedBy`.
 
 use skep_protocol::permission;
 
