@@ -2,11 +2,12 @@
 //! called by a test, or by the official clients of `tests/compat`; behind what it says of BPMN stand golden scripts.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use super::Tree;
 
 const PAGE: &str = "COMPAT.md";
-const ROUTES: &str = "crates/surface/gateway/src/transport/rest/routes.rs";
+const ROUTES: &str = "crates/surface/gateway/src/transport/rest";
 const CALLS: &str = "proto/gateway.proto";
 const SCRIPTS: &str = "crates/pure/engine/tests/scripts";
 
@@ -14,7 +15,10 @@ const SCRIPTS: &str = "crates/pure/engine/tests/scripts";
 type Table = (&'static str, &'static str, BTreeSet<String>);
 
 fn tables(tree: &Tree) -> [Table; 2] {
-    let endpoints = endpoints(text(tree, ROUTES));
+    // The table of routes includes those of the modules beside it.
+    let is_module = |path: &Path| path.parent() == Some(Path::new(ROUTES));
+    let modules = tree.sources.iter().filter(|it| is_module(&it.path) && !it.is_test());
+    let endpoints = modules.filter_map(|it| it.text()).flat_map(endpoints).collect();
     [("REST v2", ROUTES, endpoints), ("gRPC", CALLS, calls(text(tree, CALLS)))]
 }
 
@@ -103,6 +107,7 @@ fn told(page: &str, heading: &str, column: usize) -> BTreeSet<String> {
 fn endpoints(routes: &str) -> BTreeSet<String> {
     let endpoint = |literal: &str| {
         let (method, path) = literal.split_once(" /v2")?;
+        method.bytes().all(|it| it.is_ascii_uppercase()).then_some(())?;
         let parts = path.split('/').map(|part| if part.starts_with('{') { "{key}" } else { part });
         Some(format!("{method} {}", parts.collect::<Vec<_>>().join("/")))
     };
