@@ -37,10 +37,12 @@ class Servers(ExitStack):
         folder, port = Path(self.enter_context(tempfile.TemporaryDirectory())), self.port()
         ports = ["--rest-port", str(port), "--grpc-port", "0", "--management-port", "0"]
         binary = Path(os.environ["SKEP_BINARY"]).resolve()
+        if "--auth basic" in command:
+            variables["SKEP_ADMIN_PASSWORD"] = PASSWORD
         process = subprocess.Popen(
             [binary, *command.split(), *ports],
             cwd=folder,
-            env={"SKEP_ADMIN_PASSWORD": PASSWORD, "SKEP_DATA_DIR": "data", **variables},
+            env={"SKEP_DATA_DIR": "data", **variables},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
         )
