@@ -106,7 +106,8 @@ fn page() -> Value {
 fn condition(kind: FieldKind, components: &mut Components) -> Value {
     let name = match kind {
         FieldKind::All => {
-            return json!({"type": "array", "items": {"type": "string"}, "description": "All of these."});
+            let items = condition(FieldKind::Text, components);
+            return json!({"type": "array", "items": items, "description": "All of these."});
         }
         FieldKind::Each(names) => {
             // Listeners have their event types in lower case, and `all` for all of them.
