@@ -107,6 +107,8 @@ pub struct BrokerReport {
     pub faults: Vec<String>,
     /// The status of its views.
     pub views: Vec<ViewState>,
+    /// It runs with `--view off`. `views` is also empty while its partitions start.
+    pub is_view_off: bool,
     /// The number of workers that poll it or have streams, by job type and name.
     pub workers: BTreeMap<String, BTreeMap<String, u32>>,
     /// By job type, the workers that lack the right to get any job. They are not among `workers`.

@@ -46,6 +46,7 @@ impl NodeState {
             disk: self.disk_space(),
             faults: faults.map(|fault| fault.text).collect(),
             views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
+            is_view_off: self.view.is_none(),
             workers: self.workers(),
             unauthorized_workers: self.unauthorized_workers(),
             allows_purge: self.allows_purge(),

@@ -60,7 +60,7 @@ impl Scope {
     pub(crate) async fn take_history_backup(&self, id: BackupId) -> Result<BackupId, GatewayError> {
         let reports = self.gateway().node().broker_reports(BROKER_REPORT_TIMEOUT).await;
         let has_no_view = |it: &Option<skep_broker_api::BrokerReport>| {
-            it.as_ref().is_some_and(|it| it.views.is_empty())
+            it.as_ref().is_some_and(|it| it.is_view_off)
         };
         if !reports.is_empty() && reports.values().all(has_no_view) {
             let reason =
