@@ -133,12 +133,12 @@ export function rest() {
 }
 
 /** The Orchestration Cluster client. It checks every answer against the published schema, in its strict mode. */
-export function connectCluster(address) {
+export function connectCluster(address, requestValidation = 'strict') {
   return createCamundaClient({
     config: {
       CAMUNDA_REST_ADDRESS: `http://${address}`,
       CAMUNDA_AUTH_STRATEGY: 'NONE',
-      CAMUNDA_SDK_VALIDATION: 'req:strict,res:strict',
+      CAMUNDA_SDK_VALIDATION: `req:${requestValidation},res:strict`,
       CAMUNDA_SDK_LOG_LEVEL: 'silent',
       CAMUNDA_SDK_HTTP_RETRY_MAX_ATTEMPTS: 1,
     },

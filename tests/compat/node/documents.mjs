@@ -21,7 +21,8 @@ async function rest() {
 }
 
 async function cluster() {
-  const client = connectCluster(process.env.SKEP_REST_ADDRESS)
+  // The client's request schema declares a file as a string, so it would reject its own upload.
+  const client = connectCluster(process.env.SKEP_REST_ADDRESS, 'none')
   const file = new File([content], 'upload', { type: 'text/plain' })
   const single = await client.createDocument({ file, metadata })
   equal(metadata.fileName, single.metadata.fileName)

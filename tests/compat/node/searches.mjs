@@ -9,7 +9,7 @@ export const SEARCHES = Number(process.env.SKEP_COMPAT_SEARCHES ?? 300)
 const gateways = (process.env.SKEP_COMPAT_GATEWAYS ?? process.env.SKEP_REST_ADDRESS).split(',')
 
 export async function createdIsFound() {
-  const clients = gateways.map(connectCluster)
+  const clients = gateways.map((address) => connectCluster(address))
   const client = (turn) => clients[turn % clients.length]
   const missed = []
   for (let count = 0; count < SEARCHES; count++) {
