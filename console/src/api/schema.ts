@@ -3,32 +3,52 @@
 export type AnySchema =
   | ActivatedJob
   | ActivatedJobs
+  | AgentDefinition
+  | AgentHistory
+  | AgentInstance
   | AnalyticsBucket
   | AuditLog
   | AuthenticationConfiguration
   | Authorization
+  | BackupCheckpoint
+  | BackupRange
   | BatchOperation
   | BatchOperationItem
   | BatchOperationState
   | BatchOperationType
   | BroadcastSignal
   | Broker
+  | BrokerAddress
   | BrokerOverview
+  | BrokerPartitions
   | CallHierarchyEntry
   | Caller
+  | Checkpoint
   | ClientMember
+  | ClockTime
   | CloudConfiguration
+  | ClusterBalance
+  | ClusterHealth
+  | ClusterHistoryBackup
   | ClusterPage
+  | ClusterRuntimeBackup
+  | ClusterRuntimeBackupState
+  | ClusterScheduledHistoryBackup
+  | ClusterScheduledRuntimeBackup
+  | ClusterTopology
   | ClusterVariable
   | ClusterVariableScope
+  | CompletedRebalance
   | ComponentsConfiguration
   | ConditionalEvaluation
   | Configuration
   | Connector
   | CorrelatedMessage
   | CorrelatedMessageSubscription
+  | CreatedAgentInstance
   | CreatedAuthorization
   | CreatedBatchOperation
+  | CreatedHistoryItem
   | CreatedProcessInstance
   | DecisionDefinition
   | DecisionDryRun
@@ -60,6 +80,7 @@ export type AnySchema =
   | EvaluatedOutput
   | ExporterLag
   | ExporterOverview
+  | ExportingStatus
   | ExpressionEvaluation
   | ExpressionWarning
   | FailedDocument
@@ -68,6 +89,8 @@ export type AnySchema =
   | GrantedIds
   | Group
   | GroupMember
+  | HistoryBackup
+  | HistorySnapshot
   | Incident
   | IncidentsByCauseStatistic
   | IncidentsByDefinitionStatistic
@@ -89,6 +112,7 @@ export type AnySchema =
   | JobUserTask
   | JobWorkersStatistic
   | Key
+  | LeaderTransfer
   | License
   | LintFinding
   | LintReport
@@ -102,8 +126,11 @@ export type AnySchema =
   | OwnerType
   | Page
   | Partition
+  | PartitionBalance
+  | PartitionRestore
   | PermissionDecision
   | PermissionType
+  | PlannedChange
   | Problem
   | ProcessAnalytics
   | ProcessDefinition
@@ -114,20 +141,41 @@ export type AnySchema =
   | PublishedMessage
   | Rates
   | RatesMinute
+  | RebalanceCancellation
+  | ReferencedSecret
   | ReplicaOverview
+  | ResolvedSecret
+  | ResolvedSecrets
   | Resource
   | ResourceDeletion
   | ResourceMetadata
   | ResourceType
   | Rights
   | Role
+  | RunningRebalance
+  | RuntimeBackup
+  | RuntimeBackupPart
+  | RuntimeBackupState
+  | ScheduledHistoryBackup
+  | ScheduledRuntimeBackup
+  | SecretReferences
   | SequenceFlow
   | Session
   | SessionUser
   | StepCoverage
   | StoredToken
   | Tenant
+  | TenantChange
+  | TenantHistoryBackup
+  | TenantRuntimeBackup
+  | TenantRuntimeBackupState
+  | TenantScheduledHistoryBackup
+  | TenantScheduledRuntimeBackup
+  | TenantTopology
   | Topology
+  | UnresolvedSecret
+  | UpdatedAgentInstance
+  | UpgradeReadiness
   | Usage
   | UsageMetrics
   | User
@@ -234,6 +282,10 @@ export type BatchOperationType =
   | "RESUME_PROCESS_INSTANCE"
   | "ADD_VARIABLE";
 export type ClusterVariableScope = "GLOBAL" | "TENANT";
+/**
+ * Of a duplicate: the key of the original.
+ */
+export type Key1 = string;
 export type ElementType =
   | "UNSPECIFIED"
   | "PROCESS"
@@ -313,6 +365,85 @@ export interface JobUserTask {
 }
 export interface ActivatedJobs {
   jobs: ActivatedJob[];
+}
+export interface AgentDefinition {
+  agentDefinitionKey: Key;
+  agentType: "AI_AGENT_SUB_PROCESS" | "AI_AGENT_TASK" | "EXTERNAL_AGENT";
+  name: string;
+  elementId: string;
+  processDefinitionId: string;
+  processDefinitionKey: Key;
+  processDefinitionVersion: number;
+  processDefinitionVersionTag: string | null;
+  tenantId: string;
+}
+export interface AgentHistory {
+  historyItemKey: Key;
+  historyItemId: string;
+  agentInstanceKey: Key;
+  elementInstanceKey: Key;
+  jobKey: Key;
+  jobLeaseToken: string;
+  loopIteration: number;
+  role: "USER" | "ASSISTANT" | "TOOL_RESULT" | "CONFIGURATION";
+  commitStatus: "PENDING" | "COMMITTED" | "DISCARDED";
+  producedAt: string;
+  content: {
+    [k: string]: unknown;
+  }[];
+  toolCalls: {
+    [k: string]: unknown;
+  }[];
+  metrics: {
+    [k: string]: unknown;
+  } | null;
+  tools: {
+    [k: string]: unknown;
+  }[];
+  model: string | null;
+  provider: string | null;
+  limits: {
+    [k: string]: unknown;
+  };
+  systemPrompt: {
+    [k: string]: unknown;
+  }[];
+}
+export interface AgentInstance {
+  agentInstanceKey: Key;
+  agentDefinitionKey: Key;
+  status:
+    | "UNKNOWN"
+    | "INITIALIZING"
+    | "TOOL_DISCOVERY"
+    | "THINKING"
+    | "TOOL_CALLING"
+    | "IDLE"
+    | "COMPLETED";
+  elementId: string;
+  processInstanceKey: Key;
+  rootProcessInstanceKey: Key;
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  processDefinitionVersion: number;
+  processDefinitionVersionTag: string | null;
+  tenantId: string;
+  creationDate: string;
+  lastUpdatedDate: string;
+  completionDate: string | null;
+  elementInstanceKeys: string[];
+  definition: {
+    [k: string]: unknown;
+  };
+  metrics: {
+    [k: string]: unknown;
+  };
+  limits: {
+    [k: string]: unknown;
+  };
+  tools: {
+    [k: string]: unknown;
+  }[];
 }
 export interface AnalyticsBucket {
   time: string;
@@ -430,6 +561,10 @@ export interface AuditLog {
 export interface AuthenticationConfiguration {
   canLogout: boolean;
   isLoginDelegated: boolean;
+  /**
+   * False if groups come from a claim of the token.
+   */
+  isCamundaGroupsEnabled: boolean;
 }
 export interface Authorization {
   authorizationKey: Key;
@@ -439,6 +574,22 @@ export interface Authorization {
   resourceId: string | null;
   resourcePropertyName: string | null;
   permissionTypes: PermissionType[];
+}
+export interface BackupCheckpoint {
+  checkpointId: number;
+  checkpointType: string;
+  partitionId: number;
+  checkpointPosition: number;
+  /**
+   * -1: Skep does not record it.
+   */
+  firstLogPosition: number;
+  checkpointTimestamp: string;
+}
+export interface BackupRange {
+  partitionId: number;
+  start: BackupCheckpoint;
+  end: BackupCheckpoint;
 }
 export interface BatchOperation {
   batchOperationKey: Key;
@@ -495,6 +646,12 @@ export interface Partition {
   health: "healthy" | "unhealthy" | "dead";
   state: string;
 }
+export interface BrokerAddress {
+  brokerId: string;
+  host: string;
+  port: number;
+  version: string;
+}
 export interface BrokerOverview {
   nodeId: number;
   version: string | null;
@@ -517,6 +674,10 @@ export interface ViewLag {
   state: string;
   lagRecords: number;
   lagMs: number;
+}
+export interface BrokerPartitions {
+  brokerId: string;
+  partitions: Partition[];
 }
 export interface CallHierarchyEntry {
   processInstanceKey: Key;
@@ -542,11 +703,87 @@ export interface Tenant {
   name: string;
   description: string | null;
 }
+export interface Checkpoint {
+  checkpointId: number;
+  checkpointType: string;
+  partitionId: number;
+  checkpointPosition: number;
+  checkpointTimestamp: string;
+}
 export interface ClientMember {
   clientId: string;
 }
+export interface ClockTime {
+  timestamp: string;
+}
 export interface CloudConfiguration {
   stage: string | null;
+}
+export interface ClusterBalance {
+  state: "BALANCED" | "BALANCING" | "UNBALANCED";
+  partitions: PartitionBalance[];
+  runningRebalance: RunningRebalance | null;
+  /**
+   * Null after the coordinator has moved or restarted.
+   */
+  lastCompletedRebalance: CompletedRebalance | null;
+}
+export interface PartitionBalance {
+  partitionId: number;
+  physicalTenantId: string;
+  currentLeader: string | null;
+  desiredLeader: string;
+  state: "BALANCED" | "TRANSFERRING" | "UNBALANCED";
+}
+export interface RunningRebalance {
+  rebalanceId: number;
+  partitions: LeaderTransfer[];
+  startedAt: string;
+  dryRun: boolean;
+  cancelRequested: boolean;
+}
+export interface LeaderTransfer {
+  partitionId: number;
+  physicalTenantId: string;
+  currentLeader: string | null;
+  desiredLeader: string;
+  progress: "PENDING" | "TRANSFERRING" | "COMPLETED";
+  /**
+   * `TRANSFERRED`, or why it was skipped.
+   */
+  result: string | null;
+}
+export interface CompletedRebalance {
+  rebalanceId: number;
+  partitions: LeaderTransfer[];
+  startedAt: string;
+  finishedAt: string;
+  /**
+   * `COMPLETED` also if partitions were skipped: see their results.
+   */
+  result: "COMPLETED" | "CANCELLED" | "FAILED";
+}
+export interface ClusterHealth {
+  status: "HEALTHY" | "DEGRADED" | "DOWN";
+}
+export interface ClusterHistoryBackup {
+  backupId: number;
+  physicalTenants: TenantHistoryBackup[];
+}
+export interface TenantHistoryBackup {
+  physicalTenantId: string;
+  state: string;
+  failureReason: string | null;
+  details: HistorySnapshot[];
+}
+/**
+ * The history of one partition.
+ */
+export interface HistorySnapshot {
+  snapshotName: string;
+  state: string;
+  startTime: string | null;
+  failures: string[];
 }
 export interface ClusterPage {
   version: string;
@@ -586,6 +823,82 @@ export interface JobTypeOverview {
    * The callers whose workers lack the permission for these jobs.
    */
   unauthorized?: string[];
+}
+export interface ClusterRuntimeBackup {
+  backupId: number;
+  state: string;
+  failureReason: string | null;
+  physicalTenants: TenantRuntimeBackup[];
+}
+export interface TenantRuntimeBackup {
+  physicalTenantId: string;
+  state: string;
+  failureReason: string | null;
+  details: RuntimeBackupPart[];
+}
+export interface RuntimeBackupPart {
+  partitionId: number;
+  state: string;
+  failureReason: string | null;
+  createdAt: string | null;
+  lastUpdatedAt: string | null;
+  /**
+   * The name of the snapshot's file.
+   */
+  snapshotId: string | null;
+  /**
+   * Skep does not record it.
+   */
+  firstLogPosition: number | null;
+  checkpointPosition: number | null;
+  brokerId: number | null;
+  brokerVersion: string | null;
+}
+export interface ClusterRuntimeBackupState {
+  physicalTenants: TenantRuntimeBackupState[];
+}
+export interface TenantRuntimeBackupState {
+  physicalTenantId: string;
+  state: RuntimeBackupState;
+}
+export interface RuntimeBackupState {
+  /**
+   * The checkpoints of the newest backup.
+   */
+  checkpointStates: Checkpoint[];
+  backupStates: BackupCheckpoint[];
+  ranges: BackupRange[];
+}
+export interface ClusterScheduledHistoryBackup {
+  backupId: number;
+  physicalTenants: TenantScheduledHistoryBackup[];
+}
+export interface TenantScheduledHistoryBackup {
+  physicalTenantId: string;
+  scheduledSnapshots: string[];
+}
+export interface ClusterScheduledRuntimeBackup {
+  physicalTenants: TenantScheduledRuntimeBackup[];
+}
+export interface TenantScheduledRuntimeBackup {
+  physicalTenantId: string;
+  backupId: number | null;
+  outcome: "TRIGGERED" | "FAILED" | "UNKNOWN";
+  reason: string | null;
+}
+export interface ClusterTopology {
+  brokers: BrokerAddress[];
+  clusterId: string | null;
+  clusterSize: number;
+  gatewayVersion: string;
+  physicalTenants: TenantTopology[];
+}
+export interface TenantTopology {
+  physicalTenantId: string;
+  partitionsCount: number;
+  replicationFactor: number;
+  lastCompletedChangeId: string;
+  brokers: BrokerPartitions[];
 }
 export interface ClusterVariable {
   name: string;
@@ -633,6 +946,7 @@ export interface JobMetricsConfiguration {
 }
 export interface DeploymentConfiguration {
   isMultiTenancyEnabled: boolean;
+  isTenantsApiEnabled: boolean;
   maxRequestSize: number;
 }
 export interface Connector {
@@ -666,6 +980,15 @@ export interface CorrelatedMessageSubscription {
   rootProcessInstanceKey: Key | null;
   businessId: string | null;
   tenantId: string;
+}
+export interface CreatedAgentInstance {
+  agentInstanceKey: Key;
+  createdHistory: CreatedHistoryItem[];
+}
+export interface CreatedHistoryItem {
+  historyItemId: string;
+  historyItemKey: Key1;
+  isDuplicate: boolean;
 }
 export interface CreatedAuthorization {
   authorizationKey: Key;
@@ -992,14 +1315,27 @@ export interface ElementMetrics {
    */
   duration: Durations | null;
 }
+export interface ExportingStatus {
+  /**
+   * `MIXED` while brokers differ.
+   */
+  status: "EXPORTING" | "PAUSED" | "SOFT_PAUSED" | "MIXED";
+}
 export interface ExpressionEvaluation {
   expression: string;
   result: unknown;
   warnings: ExpressionWarning[];
-  referencedSecrets: unknown[];
+  /**
+   * The secrets that it names or takes from cluster variables. The result has only their placeholders.
+   */
+  referencedSecrets: ReferencedSecret[];
 }
 export interface ExpressionWarning {
   message: string;
+}
+export interface ReferencedSecret {
+  storeId: string;
+  secretName: string;
 }
 export interface Form {
   tenantId: string;
@@ -1027,6 +1363,12 @@ export interface Group {
 }
 export interface GroupMember {
   groupId: string;
+}
+export interface HistoryBackup {
+  backupId: number;
+  state: "IN_PROGRESS" | "COMPLETED" | "FAILED" | "INCOMPLETE";
+  failureReason: string | null;
+  details: HistorySnapshot[];
 }
 export interface Incident {
   incidentKey: Key;
@@ -1059,6 +1401,7 @@ export interface Incident {
   state: "ACTIVE" | "MIGRATED" | "RESOLVED" | "PENDING" | "UNKNOWN";
   jobKey: Key | null;
   tenantId: string;
+  storageOrdinal: number | null;
 }
 export interface IncidentsByCauseStatistic {
   causeHashCode: number;
@@ -1207,6 +1550,9 @@ export interface Variable {
   processInstanceKey: Key;
   rootProcessInstanceKey: Key | null;
   tenantId: string;
+  metadata: {
+    [k: string]: unknown;
+  };
 }
 export interface Job {
   jobKey: Key;
@@ -1295,6 +1641,7 @@ export interface UserTask {
   businessId: string | null;
   formKey: Key | null;
   tags: string[];
+  isSuspended: boolean;
 }
 export interface MessageSubscription {
   messageSubscriptionKey: Key;
@@ -1506,11 +1853,34 @@ export interface OwnAuthorizations {
   authorizationsEnabled: boolean;
   minItems?: 0;
 }
+/**
+ * One replica that `skep restore` creates.
+ */
+export interface PartitionRestore {
+  operation: string;
+  brokerId: string;
+  partitionId: number;
+  /**
+   * The backups that it reads.
+   */
+  backupIds: number[];
+}
 export interface PermissionDecision {
   allowed: boolean;
   permission: string;
   authorizationKeys: Key[];
   reasons: string[];
+}
+export interface PlannedChange {
+  /**
+   * The last completed change, or `-1`: the request starts none.
+   */
+  changeId: string;
+  plannedChanges: TenantChange[];
+}
+export interface TenantChange {
+  physicalTenantId: string;
+  operations: PartitionRestore[];
 }
 /**
  * A problem detail (RFC 9457): the body of every error.
@@ -1669,6 +2039,22 @@ export interface RatesMinute {
   started: number;
   ended: number;
 }
+export interface RebalanceCancellation {
+  wasRunning: boolean;
+}
+export interface ResolvedSecret {
+  reference: string;
+  value: string;
+}
+export interface ResolvedSecrets {
+  resolved: ResolvedSecret[];
+  errors: UnresolvedSecret[];
+}
+export interface UnresolvedSecret {
+  reference: string;
+  code: "NOT_FOUND" | "ACCESS_DENIED" | "INVALID_REFERENCE" | "UNREADABLE";
+  message: string;
+}
 export interface Resource {
   resourceKey: Key;
   resourceName: string;
@@ -1700,6 +2086,22 @@ export interface Role {
   roleId: string;
   name: string;
   description: string | null;
+}
+export interface RuntimeBackup {
+  backupId: number;
+  state: "IN_PROGRESS" | "COMPLETED" | "FAILED" | "INCOMPLETE" | "DOES_NOT_EXIST";
+  failureReason: string | null;
+  details: RuntimeBackupPart[];
+}
+export interface ScheduledHistoryBackup {
+  backupId: number;
+  scheduledSnapshots: string[];
+}
+export interface ScheduledRuntimeBackup {
+  backupId: number;
+}
+export interface SecretReferences {
+  references: string[];
 }
 export interface Session {
   authentication: "none" | "basic" | "oidc";
@@ -1747,6 +2149,12 @@ export interface Topology {
    * `-1` if the topology has never changed.
    */
   lastCompletedChangeId: string;
+}
+export interface UpdatedAgentInstance {
+  createdHistory: CreatedHistoryItem[];
+}
+export interface UpgradeReadiness {
+  status: "MIGRATED" | "MIGRATION_IN_PROGRESS" | "UNKNOWN";
 }
 export interface Usage {
   processInstances: number;
@@ -1809,6 +2217,7 @@ export interface UserTaskDetail {
   tags: string[];
   hasVariableSnapshot: boolean;
   completedBy: string | null;
+  isSuspended: boolean;
 }
 export interface UserTaskVariable {
   variableKey: Key;
@@ -1819,6 +2228,9 @@ export interface UserTaskVariable {
   processInstanceKey: Key;
   rootProcessInstanceKey: Key | null;
   tenantId: string;
+  metadata: {
+    [k: string]: unknown;
+  };
 }
 export interface VariableDetail {
   variableKey: Key;
@@ -1828,6 +2240,9 @@ export interface VariableDetail {
   processInstanceKey: Key;
   rootProcessInstanceKey: Key | null;
   tenantId: string;
+  metadata: {
+    [k: string]: unknown;
+  };
 }
 export interface VariableNamesStatistic {
   name: string;

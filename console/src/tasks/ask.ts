@@ -9,7 +9,12 @@ import type { FormSchema } from "./form.tsx";
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
 export type Task = Omit<
   UserTask,
-  "creationDate" | "processDefinitionVersion" | "customHeaders" | "rootProcessInstanceKey" | "tags"
+  | "creationDate"
+  | "processDefinitionVersion"
+  | "customHeaders"
+  | "rootProcessInstanceKey"
+  | "tags"
+  | "isSuspended"
 > & {
   creationDate: string | null;
   isJob?: boolean;
