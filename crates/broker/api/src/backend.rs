@@ -12,6 +12,7 @@ use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{ViewRequest, ViewResponse};
 
 use crate::clock_offset::ClockOffset;
+use crate::cluster_config::ClusterConfig;
 use crate::error::BrokerError;
 use crate::inspection::StateSummary;
 use crate::jobs::{Activation, JobStream, JobSubscription, OpenStream};
@@ -35,6 +36,11 @@ pub trait Backend: Send + Sync + 'static {
 
     /// The partitions and their state.
     fn topology(&self) -> Topology;
+
+    /// The newest cluster configuration that this node knows. A standalone broker has that of a cluster of one.
+    fn cluster_config(&self) -> Option<Arc<ClusterConfig>> {
+        None
+    }
 
     /// Submits a command to a partition and awaits the response.
     async fn submit(

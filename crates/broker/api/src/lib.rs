@@ -6,6 +6,7 @@
 //! | `topology`, `reports`, `inspection`, `clock_offset` | status of the cluster, a broker and a replica |
 //! | `management`, `exporting`, `refusal` | management requests and their errors |
 //! | `cluster_config` | [`ClusterConfig`], the replicated document with brokers, replicas and the change in progress |
+//! | `recovery` | recovery mode, and the state and progress of an online restore |
 //! | `backup` | [`BackupStore`], and the status of backups |
 //! | `settings`, `timeouts`, `zone`, `environment` | what a node is started with |
 //! | `folder`, `protection` | the files of a data folder that are read without opening it |
@@ -28,6 +29,7 @@ mod management;
 pub mod metrics;
 mod protection;
 mod rebalance;
+mod recovery;
 mod refusal;
 mod reports;
 mod rpc_error;
@@ -54,9 +56,9 @@ pub use exporting::{
     DesiredExporterState, ExporterChange, Exporting, ExportingState, exporter_state_json,
 };
 pub use folder::{
-    CLUSTER_CONFIG_FILE, CLUSTER_FOLDER, Identity, IdentityError, PARTITIONS_NAME,
-    StoredNodeIdentity, decode_config, keep_history_by_default, keeps_history_by_default,
-    read_partitions, stored_config, write_partitions,
+    CLUSTER_CONFIG_FILE, CLUSTER_FOLDER, INCOMING_FOLDER, Identity, IdentityError, PARTITIONS_NAME,
+    RESTORE_FOLDER, StoredNodeIdentity, decode_config, keep_history_by_default,
+    keeps_history_by_default, read_partitions, stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{Activation, BoxFuture, Delivery, JobStream, JobSubscription, OpenStream};
@@ -69,10 +71,14 @@ pub use rebalance::{
     Balance, Leadership, Rebalance, RebalanceCall, RebalanceSettings, TransferProgress,
     TransferResult,
 };
+pub use recovery::{
+    Mode, Recovery, RecoveryCall, RecoveryChange, RecoveryPlan, RecoveryReport, Restore,
+    RestorePhase, RestoreSelection, RestoreSource, Staging,
+};
 pub use refusal::{Refusal, RefusalKind};
 pub use reports::{
-    BrokerReport, DataLoss, DiskSpace, Divergence, LossKind, NodeVersion, ReplicaReport,
-    UpgradeStatus, ViewState,
+    BrokerHealth, BrokerReport, DataLoss, DiskSpace, Divergence, LossKind, NodeVersion,
+    ReplicaReport, UpgradeStatus, ViewState,
 };
 pub use rpc_error::RpcError;
 pub use settings::{

@@ -11,6 +11,7 @@ use crate::backup::BackupId;
 use crate::cluster_config::{ClusterConfig, check_counts};
 use crate::exporting::{ExporterChange, ExportingState};
 use crate::rebalance::RebalanceCall;
+use crate::recovery::RecoveryCall;
 use crate::refusal::Refusal;
 
 /// A request about backups.
@@ -89,6 +90,8 @@ pub enum ManageRequest {
     Rebalance,
     /// Starts, watches or stops a rebalance that runs in the background. In a cluster it needs feature level 3.
     CoordinatedRebalance(RebalanceCall),
+    /// Changes the mode, or starts an online restore. It needs feature level 3.
+    Recovery(RecoveryCall),
     /// The zones of the brokers, and the quorums that depend on one; any node serves it.
     Zones,
     /// Gets or sets the cluster-wide exporting state.

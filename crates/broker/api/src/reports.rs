@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 
 use crate::exporting::ExportingState;
+use crate::recovery::RecoveryReport;
 use crate::topology::PartitionStatus;
 
 /// The last divergence of a replica since its node started.
@@ -115,6 +116,22 @@ pub struct BrokerReport {
     pub allows_purge: bool,
     /// The exporting state in effect on it, which includes a pause of this broker alone.
     pub exporting: Option<ExportingState>,
+    /// One of its exporters is running, which it may still do just after a pause.
+    pub is_exporting: bool,
+    /// What the topology does not show of its health.
+    pub health: Option<BrokerHealth>,
+    /// Its mode, and its progress in a restore.
+    pub recovery: Option<RecoveryReport>,
+}
+
+/// The conditions of a broker that only it knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct BrokerHealth {
+    /// Its replicas accept no commands.
+    pub is_paused: bool,
+    /// It has an outage, a fatal error, a diverged replica, or a loss that nobody has accepted.
+    pub has_fault: bool,
 }
 
 /// The size and free space of a disk, in bytes.

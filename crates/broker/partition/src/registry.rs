@@ -65,6 +65,8 @@ pub struct ReplicaRegistry {
     accepting: AtomicBool,
     /// Processing is paused, also on replicas that are added. Changed under the lock of `map`.
     paused: AtomicBool,
+    /// The cluster is in recovery mode, which pauses processing too. Changed under the same lock.
+    recovering: AtomicBool,
     /// The workers that poll the partitions that this node leads.
     pub workers: RecentWorkers,
     /// The replica of the metadata group has reached its leader since the start.
@@ -82,6 +84,10 @@ const COMMAND_OVERHEAD_BYTES: usize = 256;
 const PAUSED: &str = "processing is paused on this node by an operator (resume it with POST \
                       /actuator/partitions/resumeProcessing); try again later";
 
+/// The error message in recovery mode.
+const RECOVERING: &str = "the cluster is in recovery mode and processes nothing; try again after the restore, or \
+                          leave the mode with PATCH /v2/mode?mode=PROCESSING";
+
 impl ReplicaRegistry {
     /// An empty registry. A jump of the clock wakes every replica.
     pub fn new(clock: Arc<dyn Clock>) -> Arc<Self> {
@@ -90,6 +96,7 @@ impl ReplicaRegistry {
             map: RwLock::default(),
             accepting: AtomicBool::new(true),
             paused: AtomicBool::new(false),
+            recovering: AtomicBool::new(false),
             workers: RecentWorkers::default(),
             has_joined_metadata_group: AtomicBool::new(false),
             unauthorized_workers: RecentWorkers::default(),
@@ -118,7 +125,7 @@ impl ReplicaRegistry {
             catch_up: Mutex::default(),
         });
         let mut map = self.map.write();
-        replica.status.set_paused(self.is_paused());
+        replica.status.set_paused(self.is_paused() || self.is_recovering());
         map.insert(id, replica.clone());
         drop(map);
         if !self.is_accepting() {
@@ -131,10 +138,19 @@ impl ReplicaRegistry {
 
     /// Pauses or resumes processing on the present and future replicas.
     pub fn set_paused(&self, paused: bool) {
+        self.set_flag(&self.paused, paused);
+    }
+
+    /// Enters or leaves recovery mode on the present and future replicas. An operator's pause outlasts it.
+    pub fn set_recovering(&self, recovering: bool) {
+        self.set_flag(&self.recovering, recovering);
+    }
+
+    fn set_flag(&self, flag: &AtomicBool, value: bool) {
         let map = self.map.write();
-        self.paused.store(paused, Ordering::Release);
+        flag.store(value, Ordering::Release);
         for replica in map.values() {
-            replica.status.set_paused(paused);
+            replica.status.set_paused(self.is_paused() || self.is_recovering());
             replica.inbox.wake.notify_one();
         }
     }
@@ -142,6 +158,11 @@ impl ReplicaRegistry {
     /// Whether an operator has paused processing on this node.
     pub fn is_paused(&self) -> bool {
         self.paused.load(Ordering::Acquire)
+    }
+
+    /// Whether this node's replicas are in recovery mode.
+    pub fn is_recovering(&self) -> bool {
+        self.recovering.load(Ordering::Acquire)
     }
 
     /// Removes a replica.
@@ -245,7 +266,8 @@ impl ReplicaRegistry {
             return Err(refused("unavailable", BrokerError::unavailable(reason)));
         }
         if replica.status.is_paused() {
-            return Err(refused("paused", BrokerError::exhausted(PAUSED)));
+            let reason = if self.is_recovering() { RECOVERING } else { PAUSED };
+            return Err(refused("paused", BrokerError::exhausted(reason)));
         }
         let Some((taken, sender)) = command.take().zip(reply.take()) else {
             return Err(BrokerError::internal("there is no command to submit"));
@@ -308,6 +330,20 @@ mod tests {
         assert!(added.status.is_paused());
         registry.set_paused(false);
         assert!(!added.status.is_paused() && !registry.add(2).status.is_paused());
+    }
+
+    #[test]
+    fn a_pause_and_recovery_mode_do_not_end_each_other() {
+        let registry = ReplicaRegistry::new(Arc::new(skep_env::SystemClock));
+        registry.set_recovering(true);
+        let replica = registry.add(1);
+        registry.set_paused(false);
+        assert!(replica.status.is_paused() && !registry.is_paused());
+        registry.set_paused(true);
+        registry.set_recovering(false);
+        assert!(replica.status.is_paused());
+        registry.set_paused(false);
+        assert!(!replica.status.is_paused());
     }
 
     #[test]

@@ -126,6 +126,9 @@ pub struct BackupStatus {
     /// It is a full backup that incremental backups and restore points may build on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_base: bool,
+    /// A schedule has started it. Only [`crate::BackupCall::SinceReset`] reports this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_scheduled: bool,
 }
 
 /// The incarnations from a creation or a restore until the next one. Backups belong to a lineage.

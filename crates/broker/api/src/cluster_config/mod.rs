@@ -13,6 +13,7 @@ use skep_protocol::limits::PARTITIONS_MAX;
 
 use crate::exporting::{DesiredExporterState, Exporting, ExportingState};
 use crate::limits::{CLUSTER_BROKERS_MAX, METADATA_VOTERS_MAX};
+use crate::recovery::Recovery;
 use crate::refusal::Refusal;
 
 pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Operation};
@@ -90,6 +91,9 @@ pub struct ClusterConfig {
     /// The replicas that were removed by force, until their broker gets that partition again. Needs feature level 3.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub given_up: Vec<AbandonedData>,
+    /// Recovery mode and the online restore. Needs feature level 3.
+    #[serde(default, skip_serializing_if = "Recovery::is_unused")]
+    pub recovery: Recovery,
     /// The pending change.
     pub pending: Option<Change>,
     /// The last finished change.
@@ -133,6 +137,7 @@ impl ClusterConfig {
             exporting: ExportingState::Exporting,
             exporters: BTreeMap::new(),
             given_up: Vec::new(),
+            recovery: Recovery::default(),
             pending: None,
             last: None,
         };
@@ -220,7 +225,8 @@ impl ClusterConfig {
     pub fn next_change_id(&self) -> u64 {
         let pending = self.pending.as_ref().map_or(0, |change| change.id);
         let last = self.last.as_ref().map_or(0, |change| change.id);
-        pending.max(last) + 1
+        let recovery = self.recovery.pending().map_or(0, |change| change.id);
+        pending.max(last).max(recovery) + 1
     }
 
     /// A copy with the next version.

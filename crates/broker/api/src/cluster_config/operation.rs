@@ -117,6 +117,8 @@ pub enum ChangeStatus {
     Completed,
     /// It was cancelled.
     Cancelled,
+    /// It was a restore that has failed. Needs feature level 3.
+    Failed,
 }
 
 /// A completed operation.
@@ -156,7 +158,7 @@ pub struct Change {
 pub struct FinishedChange {
     /// Its id.
     pub id: u64,
-    /// Completed or cancelled.
+    /// Completed, cancelled or failed.
     pub status: ChangeStatus,
     /// When it began, epoch milliseconds.
     pub started_ms: i64,

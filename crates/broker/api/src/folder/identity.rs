@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use skep_env::{Disk, read_file, replace_file};
 
 /// Name of the file in the data folder.
-const IDENTITY_NAME: &str = "node.json";
+pub(super) const IDENTITY_NAME: &str = "node.json";
 
 /// The cluster and the node that a data folder belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -39,6 +39,12 @@ pub fn stored_config(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Cluste
 /// The folder of the `MetadataStore`, inside the data folder.
 pub const CLUSTER_FOLDER: &str = "cluster";
 
+/// The folder of online restores, inside the data folder.
+pub const RESTORE_FOLDER: &str = "restore";
+
+/// The folder inside that one whose entries are being moved into the data folder.
+pub const INCOMING_FOLDER: &str = "incoming";
+
 /// The file with a data folder's partition count.
 pub const PARTITIONS_NAME: &str = "partitions";
 

@@ -6,8 +6,11 @@ use std::path::Path;
 
 use skep_env::Disk;
 
-use crate::folder::identity::Identity;
-use crate::folder::{CLUSTER_FOLDER, read_partitions, stored_config};
+use crate::folder::identity::{IDENTITY_NAME, Identity};
+use crate::folder::{
+    CLUSTER_FOLDER, INCOMING_FOLDER, PARTITIONS_NAME, RESTORE_FOLDER, read_partitions,
+    stored_config,
+};
 
 /// The node that a data folder belongs to, and the cluster as that node knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,10 +34,16 @@ impl StoredNodeIdentity {
     /// # Errors
     /// When the disk fails, or a file is damaged.
     pub fn read(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Self>> {
-        let Some(Identity { cluster_id, node_id }) = Identity::of(disk, folder)? else {
+        // A switch to restored data may have been interrupted.
+        let incoming = folder.join(RESTORE_FOLDER).join(INCOMING_FOLDER);
+        let unmoved = disk.list(&incoming).unwrap_or_default();
+        let home =
+            |name: &str| if unmoved.iter().any(|it| it == name) { &*incoming } else { folder };
+        let Some(Identity { cluster_id, node_id }) = Identity::of(disk, home(IDENTITY_NAME))?
+        else {
             return Ok(None);
         };
-        if let Some(config) = stored_config(disk, &folder.join(CLUSTER_FOLDER))? {
+        if let Some(config) = stored_config(disk, &home(CLUSTER_FOLDER).join(CLUSTER_FOLDER))? {
             let dialled = config.brokers.into_iter().map(|(id, broker)| (id, broker.address));
             return Ok(Some(Self {
                 cluster_id,
@@ -44,7 +53,7 @@ impl StoredNodeIdentity {
                 brokers: dialled.filter(|(_, address)| !address.is_empty()).collect(),
             }));
         }
-        let partitions = read_partitions(disk, folder)?;
+        let partitions = read_partitions(disk, home(PARTITIONS_NAME))?;
         Ok(partitions.map(|partitions| Self {
             cluster_id,
             node_id,

@@ -280,6 +280,15 @@ impl Claim {
         }
     }
 
+    /// The backup that its data descends from.
+    pub(crate) fn backup(&self) -> Option<&BackupRef> {
+        match &self.status {
+            ClaimStatus::Empty => None,
+            ClaimStatus::Restored(backup) => Some(backup),
+            ClaimStatus::Member(incarnation) => incarnation.backup.as_ref(),
+        }
+    }
+
     /// The id of its incarnation.
     pub fn id(&self) -> Option<u64> {
         self.incarnation().map(|it| it.id)

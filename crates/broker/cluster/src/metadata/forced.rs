@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use skep_broker_api::limits::METADATA_VOTERS_MAX;
-use skep_broker_api::{ClusterConfig, MemberState, Operation, active_members};
+use skep_broker_api::{ClusterConfig, MemberState, Operation, RestorePhase, active_members};
 
 use crate::limits::FORCED_VERSION_JUMP;
 use crate::metadata::transition;
@@ -32,6 +32,14 @@ pub fn forced_config(
     let mut next =
         transition::start(config, remaining.iter().filter(is_kept).cloned().collect(), now_ms);
     next.version = config.version + FORCED_VERSION_JUMP;
+    // Both would wait for the removed brokers. The mode stays.
+    next.recovery.transition = None;
+    next.recovery.restore.take_if(|restore| restore.phase == RestorePhase::Starting);
+    if let Some(restore) = &mut next.recovery.restore
+        && restore.phase == RestorePhase::Staging
+    {
+        restore.phase = RestorePhase::Cancelled;
+    }
     next.brokers.retain(|id, _| survivors.contains(id));
     next.replication_factor =
         replication_factor.min(u32::try_from(survivors.len()).unwrap_or(u32::MAX));

@@ -51,7 +51,7 @@ impl Coordinator {
                 Ok(view::cluster_view(&*self.config()?, self.waiting_for().as_deref()))
             }
             ManageRequest::Rebalance => self.rebalance().await,
-            ManageRequest::CoordinatedRebalance(_) => {
+            ManageRequest::CoordinatedRebalance(_) | ManageRequest::Recovery(_) => {
                 Err(Refusal::unsupported("the coordinator's node serves this request itself"))
             }
             ManageRequest::Zones => Ok(self.host.zones().report(&*self.config()?)),

@@ -61,12 +61,19 @@ pub fn plan_purge(config: &ClusterConfig, purge_id: u64) -> ChangePlan {
     ChangePlan { operations: vec![Operation::Purge { purge_id }], expected: config.clone() }
 }
 
-/// Fails while a change is pending.
+/// Fails while a change is pending, and in recovery mode.
 pub(super) fn check_idle(config: &ClusterConfig) -> Result<(), Refusal> {
-    let Some(change) = &config.pending else { return Ok(()) };
+    if config.recovery.is_recovering() {
+        return Err(Refusal::conflict(
+            "the cluster is in recovery mode; leave it with PATCH /v2/mode?mode=PROCESSING, then try again",
+        ));
+    }
+    let pending = config.pending.as_ref().map(|change| change.id);
+    let Some(id) = pending.or_else(|| config.recovery.pending().map(|change| change.id)) else {
+        return Ok(());
+    };
     Err(Refusal::conflict(format!(
-        "cluster change {} is in progress; wait for it to finish, or cancel it, then try again",
-        change.id
+        "cluster change {id} is in progress; wait for it to finish, or cancel it, then try again"
     )))
 }
 

@@ -1,7 +1,9 @@
 //! The cluster configuration as the JSON of the cluster API.
 
 use serde_json::{Value, json};
-use skep_broker_api::{Change, ClusterConfig, CompletedOperation, FinishedChange, Operation};
+use skep_broker_api::{
+    Change, ClusterConfig, CompletedOperation, FinishedChange, Operation, RecoveryChange,
+};
 use skep_env::rfc3339;
 
 use crate::metadata::planner::ChangePlan;
@@ -35,16 +37,24 @@ pub fn cluster_view(config: &ClusterConfig, waiting_for: Option<&str>) -> Value 
     if let Some(change) = &config.pending {
         view["pendingChange"] = pending(change, config.version, waiting_for);
     }
+    if let Some(change) = config.recovery.pending() {
+        view["pendingChange"] = pending_recovery(config, change, waiting_for);
+    }
+    if config.recovery.is_recovering() {
+        view["mode"] = json!(config.recovery.mode);
+    }
     view
 }
 
 /// The brokers and their replicas.
 fn brokers(config: &ClusterConfig) -> Value {
+    let is_recovering = config.recovery.is_recovering() && config.recovery.transition.is_none();
     let of = |(&node, entry): (&u32, &skep_broker_api::BrokerEntry)| {
         let partitions: Vec<Value> = config
             .partitions_of(node)
             .map(|(id, member)| {
-                json!({ "id": id, "state": member.state, "priority": member.priority })
+                let state = if is_recovering { json!("RECOVERING") } else { json!(member.state) };
+                json!({ "id": id, "state": state, "priority": member.priority })
             })
             .collect();
         json!({
@@ -86,6 +96,30 @@ fn pending(change: &Change, version: u64, waiting_for: Option<&str>) -> Value {
     view
 }
 
+/// A mode change or a restore, as a change of one operation.
+fn pending_recovery(
+    config: &ClusterConfig,
+    change: RecoveryChange,
+    waiting_for: Option<&str>,
+) -> Value {
+    let operation = match config.recovery.transition {
+        Some(_) => json!({ "operation": "MODE_CHANGE", "mode": config.recovery.mode }),
+        None => json!({ "operation": "RESTORE" }),
+    };
+    let mut view = json!({
+        "id": change.id,
+        "status": "IN_PROGRESS",
+        "startedAt": rfc3339(change.started_ms),
+        "internalVersion": config.version,
+        "completed": [],
+        "pending": [operation],
+    });
+    if let Some(reason) = waiting_for {
+        view["waitingFor"] = json!(reason);
+    }
+    view
+}
+
 fn completed_operation(done: &CompletedOperation) -> Value {
     let mut view = json!(done.operation);
     view["completedAt"] = json!(rfc3339(done.completed_ms));
@@ -119,6 +153,9 @@ pub fn change_view(config: &ClusterConfig, id: u64, waiting_for: Option<&str>) -
 fn progress(config: &ClusterConfig, id: u64, waiting_for: Option<&str>) -> Option<Value> {
     if let Some(change) = config.pending.as_ref().filter(|change| change.id == id) {
         return Some(pending(change, config.version, waiting_for));
+    }
+    if let Some(change) = config.recovery.pending().filter(|change| change.id == id) {
+        return Some(pending_recovery(config, change, waiting_for));
     }
     let last = config.last.as_ref()?;
     match last.id {

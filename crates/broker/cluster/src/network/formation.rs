@@ -36,6 +36,8 @@ pub(super) struct Unlinked {
     stranded_since: Mutex<Option<Instant>>,
     /// On a gateway: its cluster was replaced by an empty one.
     emptied: Mutex<Option<String>>,
+    /// The token of the online restore to whose data another broker has switched.
+    switched_to: Mutex<Option<u64>>,
     /// Held while the incarnation or the configuration changes, so that no configuration outlives its incarnation.
     pub(super) switching: Mutex<()>,
 }
@@ -86,6 +88,9 @@ impl Cluster {
         is_member: bool,
     ) -> Result<(), String> {
         let claim = theirs.claim();
+        if before.claim.incarnation().is_some() && self.note_switch(node, &claim) {
+            return Err("this broker is about to switch to its restored data".to_owned());
+        }
         match before.claim.incarnation() {
             Some(own) => self.note_latecomer(before, own.with_latecomer(peer, &claim)),
             None => drop(self.unlinked.claims.lock().insert(peer, claim.clone())),
@@ -138,6 +143,23 @@ impl Cluster {
             }
             FencingDecision::Superseded(reason) => Err(self.halt(reason)),
         }
+    }
+
+    /// Whether a claim is of the restore that this broker takes part in. That proves its commit, which this broker may
+    /// have missed: the old metadata group ends as its members switch.
+    fn note_switch(&self, node: u32, claim: &Claim) -> bool {
+        let config = self.config().filter(|it| it.brokers.contains_key(&node));
+        let token = config.and_then(|it| Some(it.recovery.incoming_restore()?.token));
+        let has_switched = token.is_some() && token == claim.backup().map(|it| it.fingerprint);
+        if has_switched {
+            *self.unlinked.switched_to.lock() = token;
+        }
+        has_switched
+    }
+
+    /// Whether another broker has switched to the data of the restore with this token.
+    pub fn has_peer_switched(&self, token: u64) -> bool {
+        *self.unlinked.switched_to.lock() == Some(token)
     }
 
     /// Whether this broker still has no data: it started empty, has never had a link, and is not a founder.
