@@ -51,7 +51,8 @@ pub use offline::OfflineStore;
 pub use owner::{ClusterFacts, ClusterSource, Owner};
 pub use part::PartSettings;
 pub use restore::{
-    DocumentTarget, RestoreSettings, Restored, restore, restore_manifest, verify, verify_files,
+    DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, Restored, restore,
+    restore_manifest, select_source, stage, verify, verify_files,
 };
 pub use settings::BackupSettings;
 pub use stopped::{StoppedSettings, back_up_stopped};

@@ -23,7 +23,7 @@ use crate::limits;
 use crate::owner::Owner;
 
 pub(crate) use documents::DocumentChain;
-pub(crate) use points::{FOLDER, PointName, ranges};
+pub(crate) use points::{FOLDER, PointName, latest_point, ranges};
 pub use points::{PointQuery, find_restore_point};
 pub(crate) use prune::prune;
 pub(crate) use segment::{PartLog, chain};

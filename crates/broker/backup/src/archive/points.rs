@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::ops::RangeInclusive;
 
 use skep_broker_api::{
-    BackupError, BackupId, BackupState, BackupStatus, BackupStore, Lineage, RestoreRange,
+    BackupError, BackupId, BackupState, BackupStatus, BackupStore, Lineage, Refusal, RestoreRange,
 };
 use skep_env::rfc3339;
 
@@ -173,6 +174,55 @@ pub(crate) fn ranges(
     Ok(found.map_err(|it| BackupError::store(&it))?.into_iter().map(|(range, _)| range).collect())
 }
 
+/// The time of a cluster's latest restore point in a period, and the start of the incarnation whose range has it. The
+/// cluster's present lineage takes precedence over the others with its id.
+pub(crate) fn latest_point(
+    store: &dyn BackupStore,
+    owner: &Owner,
+    period: &RangeInclusive<i64>,
+) -> Result<(i64, u64), Refusal> {
+    let statuses = crate::status::list(store, &Requester::offline(0))?;
+    let all = candidates(store, &statuses, Points::Recorded);
+    latest_of(&all.map_err(|error| BackupError::store(&error))?, owner, period)
+}
+
+fn latest_of(
+    all: &[(RestoreRange, Vec<Candidate>)],
+    owner: &Owner,
+    period: &RangeInclusive<i64>,
+) -> Result<(i64, u64), Refusal> {
+    let own = all.iter().filter(|(range, _)| range.cluster_id == owner.cluster_id);
+    let found: Vec<(&RestoreRange, i64)> = own
+        .filter_map(|(range, candidates)| {
+            let times = candidates.iter().map(|it| it.until_ms);
+            Some((range, times.filter(|it| period.contains(it)).max()?))
+        })
+        .collect();
+    let rank = |it: &RestoreRange| (it.lineage.id == owner.lineage.id, it.lineage == owner.lineage);
+    let Some(&(range, at_ms)) = found.iter().max_by_key(|(range, at_ms)| (rank(range), *at_ms))
+    else {
+        let covered: Vec<_> = all.iter().map(|(range, _)| range.to_string()).collect();
+        let covered =
+            if covered.is_empty() { "nothing".to_owned() } else { covered.join(", and ") };
+        return Err(Refusal::not_found(format!(
+            "cluster '{}' has no restore point in this period; the store covers {covered}",
+            owner.cluster_id
+        )));
+    };
+    let is_concurrent = |other: &RestoreRange| {
+        rank(other) == rank(range) && other.from_ms <= range.to_ms && range.from_ms <= other.to_ms
+    };
+    let concurrent = found.iter().filter(|(other, _)| is_concurrent(other));
+    let concurrent: Vec<_> = concurrent.map(|(other, _)| other.to_string()).collect();
+    if concurrent.len() > 1 {
+        return Err(Refusal::invalid(format!(
+            "several lineages cover this period: {}; name a backup, or restore offline with `skep restore --lineage`",
+            concurrent.join(", and ")
+        )));
+    }
+    Ok((at_ms, range.lineage.started_ms.cast_unsigned()))
+}
+
 /// Selects a restore point.
 #[derive(Clone, Debug, Default)]
 pub struct PointQuery {
@@ -269,6 +319,44 @@ mod tests {
         };
         let branches = branches(points.iter().map(point).collect());
         branches.iter().map(|it| it.iter().map(|it| it.until_ms).collect()).collect()
+    }
+
+    /// The range of a lineage that began at the time of its id.
+    fn range(id: u64, times: &[i64]) -> (RestoreRange, Vec<Candidate>) {
+        let lineage = Lineage { id, started_ms: id.cast_signed() };
+        let point = |&at_ms: &i64| {
+            let started_ms = lineage.started_ms;
+            Candidate::of_point(PointName { at_ms, base: 1, checkpoint: 3, started_ms })
+        };
+        let range = RestoreRange {
+            cluster_id: "c".to_owned(),
+            lineage,
+            is_own: None,
+            from_ms: times[0],
+            to_ms: times[times.len() - 1],
+            restore_points: times.len() as u64,
+            longest_gap_ms: 0,
+        };
+        (range, times.iter().map(point).collect())
+    }
+
+    #[test]
+    fn a_period_selects_the_latest_point_and_never_guesses_between_clusters() {
+        use skep_broker_api::RefusalKind::{Invalid, NotFound};
+        // The first was restored into the second, while a copy ran beside it.
+        let all = [range(1, &[10, 20]), range(25, &[30, 40]), range(26, &[35, 50])];
+        for (own, period, expected) in [
+            (25_u64, 0..=99, Ok((40, 25))),
+            (25, 0..=39, Ok((30, 25))),
+            (25, 0..=29, Ok((20, 1))),
+            (25, 21..=29, Err(NotFound)),
+            (60, 0..=99, Err(Invalid)),
+            (60, 45..=99, Ok((50, 26))),
+        ] {
+            let lineage = Lineage { id: own, started_ms: own.cast_signed() };
+            let found = latest_of(&all, &Owner { cluster_id: "c".to_owned(), lineage }, &period);
+            assert_eq!(found.map_err(|it| it.kind), expected, "{own} {period:?}");
+        }
     }
 
     #[test]

@@ -256,6 +256,7 @@ impl Driver {
             TakeRequest { id, .. } => rules.first_from(id),
         };
         let request = self.request(created_at_ms, &cluster, &rules);
+        let request = BackupRequest { is_scheduled: order.is_scheduled, ..request };
         let order = TakeRequest { id, ..order };
         let started = match refreshed {
             Ok(()) => self.start(order, request.clone(), cluster, &rules).await,

@@ -15,6 +15,8 @@ pub struct TakeRequest {
     /// Whether `id` is only a lower bound.
     pub(crate) is_automatic: bool,
     pub(crate) is_full: bool,
+    /// Whether the schedule or continuous backup asks for it, and no operator.
+    pub(crate) is_scheduled: bool,
 }
 
 /// A request to the driver.
@@ -70,7 +72,7 @@ impl Backups {
     /// partition 1 does not respond. If object storage cannot be used, the request is accepted and the backup is
     /// FAILED.
     pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
-        let order = TakeRequest { id, is_automatic: false, is_full: false };
+        let order = TakeRequest { id, is_automatic: false, is_full: false, is_scheduled: false };
         self.call(|reply| DriverRequest::Take(order, reply)).await.map(drop)
     }
 
@@ -80,13 +82,21 @@ impl Backups {
     /// # Errors
     /// As [`Backups::take`], but never because of the id.
     pub async fn take_next(&self, lowest: BackupId) -> Result<BackupId, BackupError> {
-        let order = TakeRequest { id: lowest, is_automatic: true, is_full: false };
+        let order =
+            TakeRequest { id: lowest, is_automatic: true, is_full: false, is_scheduled: false };
         self.call(|reply| DriverRequest::Take(order, reply)).await
     }
 
-    /// Like [`Backups::take_next`], but never incremental.
+    /// Like [`Backups::take_next`], for a tick of the schedule.
+    pub(crate) async fn take_scheduled(&self, tick: BackupId) -> Result<BackupId, BackupError> {
+        let order =
+            TakeRequest { id: tick, is_automatic: true, is_full: false, is_scheduled: true };
+        self.call(|reply| DriverRequest::Take(order, reply)).await
+    }
+
+    /// Like [`Backups::take_next`], but never incremental. Continuous backup asks for it.
     pub(crate) async fn take_full(&self) -> Result<BackupId, BackupError> {
-        let order = TakeRequest { id: 0, is_automatic: true, is_full: true };
+        let order = TakeRequest { id: 0, is_automatic: true, is_full: true, is_scheduled: true };
         self.call(|reply| DriverRequest::Take(order, reply)).await
     }
 

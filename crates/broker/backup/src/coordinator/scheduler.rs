@@ -18,7 +18,7 @@ use crate::limits;
 /// The state of this node's replicas.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LocalState {
-    /// This node leads partition 1, and so runs the schedule.
+    /// This node leads partition 1 outside recovery mode, and so runs the schedule.
     pub leads_first_partition: bool,
     /// The highest checkpoint id; 0 if there is none.
     pub checkpoint: u64,
@@ -158,7 +158,7 @@ impl Scheduler {
     /// Starts the period's backup; returns the pause before the next check, in milliseconds.
     async fn take(&self, progress: &mut Progress) -> i64 {
         let tick = u64::try_from(progress.period.start).unwrap_or(0);
-        let Err(error) = self.backups.take_next(tick).await else {
+        let Err(error) = self.backups.take_scheduled(tick).await else {
             progress.refusal = None;
             return 0;
         };

@@ -41,6 +41,9 @@ pub(crate) struct BackupRequest {
     /// Whether it is a full backup that others may be based on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_base: bool,
+    /// Whether the schedule or continuous backup has started it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_scheduled: bool,
     /// Stored here because a manifest before format 4 cannot hold it.
     #[serde(default, skip_serializing_if = "Protection::is_open")]
     pub(crate) protection: Protection,

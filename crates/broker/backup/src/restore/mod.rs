@@ -6,6 +6,7 @@
 //! from the same part, so all of them are equal.
 
 mod documents;
+mod online;
 mod retained_log;
 mod shape;
 mod target;
@@ -24,11 +25,12 @@ use skep_view::RestoredHistory;
 
 use crate::archive::{Archive, is_broken};
 use crate::format::{Manifest, latest_start_ms, read_manifest, verify_file};
-use crate::restore::shape::shape_of;
+use crate::restore::shape::{Shape, shape_of};
 use crate::restore::target::Target;
 
 pub use documents::DocumentTarget;
 pub(crate) use documents::in_data_folder;
+pub use online::{OnlineRestore, RestoreTarget, select_source, stage};
 pub use verify::verify;
 
 /// The source and the target of a restore.
@@ -100,17 +102,32 @@ pub async fn restore_manifest(
     env: &Environment,
 ) -> Result<Restored, BackupError> {
     let shape = shape_of(&manifest, settings)?;
+    fill_folder(store, manifest, shape, settings, None, env).await
+}
+
+async fn fill_folder(
+    store: &dyn BackupStore,
+    manifest: Manifest,
+    shape: Shape,
+    settings: &RestoreSettings,
+    online: Option<&OnlineRestore<'_>>,
+    env: &Environment,
+) -> Result<Restored, BackupError> {
     let archive = documents::plan(store, &manifest, settings)?;
     verify_files(store, &manifest, settings.without_history)?;
     let latest_start_ms = latest_start_ms(store).map_err(|error| BackupError::store(&error))?;
-    let backup = backup_ref(&manifest, latest_start_ms);
+    let mut backup = backup_ref(&manifest, latest_start_ms);
+    if let Some(online) = online {
+        backup.fingerprint = online.restore.token;
+        backup.started_ms = backup.started_ms.max(online.replaced_ms);
+    }
+    let on_partition = online.map(|it| it.on_partition);
     let holder = format!("a restore, process {}", std::process::id());
     let folder = UnfinishedDataDir::begin(&*env.disk, &settings.data_dir, &holder)
         .map_err(BackupError::target)?;
     let replication_factor = shape.replication_factor();
-    let target = Target { store, settings, env, manifest, backup, shape };
-    let filled = target.fill(&folder).await.and_then(|partitions| {
-        let histories = target.adopt_views(folder.path(), &partitions)?;
+    let target = Target { store, settings, env, manifest, backup, shape, on_partition };
+    let filled = target.fill(&folder).await.and_then(|(partitions, histories)| {
         let documents = archive.map_or(Ok(0), |it| it.restore(store, &target.manifest))?;
         Ok((histories, partitions, documents))
     });
@@ -166,12 +183,16 @@ pub(crate) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupErr
     }
 }
 
+/// A hash of a backup's cut.
+fn fingerprint(manifest: &Manifest) -> u64 {
+    let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
+    cuts.chain([manifest.created_at_ms.cast_unsigned()])
+        .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()))
+}
+
 /// The reference to the backup, which must be equal on all brokers of the restored cluster.
 fn backup_ref(manifest: &Manifest, latest_start_ms: i64) -> BackupRef {
-    let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
-    let fingerprint = cuts
-        .chain([manifest.created_at_ms.cast_unsigned()])
-        .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()));
+    let fingerprint = fingerprint(manifest);
     let started_ms = manifest.lineage.unwrap_or_default().started_ms.max(latest_start_ms);
     BackupRef { id: manifest.backup_id, fingerprint, at_ms: manifest.completed_at_ms, started_ms }
 }

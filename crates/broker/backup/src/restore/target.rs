@@ -44,13 +44,15 @@ pub(super) struct Target<'a> {
     pub(super) manifest: Manifest,
     pub(super) backup: BackupRef,
     pub(super) shape: Shape,
+    /// Called when a partition is begun, and with `true` when it is restored and verified.
+    pub(super) on_partition: Option<&'a (dyn Fn(PartitionId, bool) + Sync)>,
 }
 
+/// The position of each restored partition, and the histories of those that have one.
+type Filled = (BTreeMap<PartitionId, u64>, BTreeMap<PartitionId, RestoredHistory>);
+
 impl Target<'_> {
-    pub(super) async fn fill(
-        &self,
-        folder: &UnfinishedDataDir,
-    ) -> Result<BTreeMap<PartitionId, u64>, BackupError> {
+    pub(super) async fn fill(&self, folder: &UnfinishedDataDir) -> Result<Filled, BackupError> {
         let (disk, clock) = (&self.env.disk, self.env.clock.clock());
         let options = JournalOptions {
             segment_bytes: u32::try_from(self.settings.journal_segment_bytes).unwrap_or(u32::MAX),
@@ -66,12 +68,13 @@ impl Target<'_> {
         let (journal, _) =
             Journal::open(disk.clone(), &folder.journal(), options).map_err(BackupError::target)?;
         self.manifest.protection.write(&**disk, folder.path()).map_err(BackupError::target)?;
-        let mut restored = BTreeMap::new();
+        let (mut restored, mut histories) = (BTreeMap::new(), BTreeMap::new());
         for part in &self.manifest.partitions {
             let members = self.shape.members(self.settings.node_id, part.partition_id);
             if !members.contains(&u64::from(self.settings.node_id)) {
                 continue;
             }
+            self.report(part, false);
             let purged = retain(self.log(part)?, part, &journal).await.map_err(not_copied)?;
             let replica = restored_replica(part.entry_index, purged, &members)
                 .map_err(BackupError::target)?;
@@ -80,10 +83,19 @@ impl Target<'_> {
             let stream = journal.stream(part.partition_id);
             save_hard_state(&stream, &replica.hard_state).await.map_err(BackupError::target)?;
             restored.insert(part.partition_id, position);
+            let history = self.adopt_view(folder.path(), part)?;
+            histories.extend(history.map(|it| (part.partition_id, it)));
+            self.report(part, true);
         }
         drop(journal);
         self.write_identity(folder.path()).map_err(BackupError::target)?;
-        Ok(restored)
+        Ok((restored, histories))
+    }
+
+    fn report(&self, part: &Part, is_restored: bool) {
+        if let Some(on_partition) = self.on_partition {
+            on_partition(part.partition_id, is_restored);
+        }
     }
 
     /// The cluster id and node id of the restored folder.
@@ -199,29 +211,21 @@ impl Target<'_> {
         }
     }
 
-    /// Verifies the copied databases, and sets the position of each to the entry after the cut.
-    pub(super) fn adopt_views(
+    /// Verifies the copied database, and sets its position to the entry after the cut.
+    fn adopt_view(
         &self,
         folder: &Path,
-        restored: &BTreeMap<PartitionId, u64>,
-    ) -> Result<BTreeMap<PartitionId, RestoredHistory>, BackupError> {
+        part: &Part,
+    ) -> Result<Option<RestoredHistory>, BackupError> {
+        let is_copied = part.history.is_some() && !self.settings.without_history;
         // SQLite cannot read a simulated disk.
-        if self.settings.without_history || skep_env::simulation::is_active() {
-            return Ok(BTreeMap::new());
+        if !is_copied || skep_env::simulation::is_active() {
+            return Ok(None);
         }
-        let adopt = |part: &Part| {
-            let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
-            let cut =
-                skep_feed::Place { next: part.entry_index + 1, position: part.checkpoint_position };
-            let history =
-                adopt_restored(&path, cut).map_err(|error| self.view_error(part, error))?;
-            Ok((part.partition_id, history))
-        };
-        let parts = self.manifest.partitions.iter();
-        parts
-            .filter(|it| it.history.is_some() && restored.contains_key(&it.partition_id))
-            .map(adopt)
-            .collect()
+        let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
+        let cut =
+            skep_feed::Place { next: part.entry_index + 1, position: part.checkpoint_position };
+        adopt_restored(&path, cut).map(Some).map_err(|error| self.view_error(part, error))
     }
 
     /// Copies the database of the view.

@@ -4,12 +4,13 @@
 //! first request takes it, and the second one joins it. The markers are in the store, because the two requests may reach
 //! different brokers.
 
-use skep_broker_api::{BackupError, BackupHalf, BackupId, BackupState, BackupStatus};
+use skep_broker_api::{BackupError, BackupHalf, BackupId, BackupState, BackupStatus, REQUEST};
 use skep_env::rfc3339;
 
 use super::Driver;
 use crate::coordinator::catalog::Summary;
 use crate::coordinator::handle::TakeRequest;
+use crate::format::BackupRequest;
 use crate::limits::BACKUP_JOIN_WINDOW_MS;
 
 /// Marks the newest backup that a reset of the backup state has covered.
@@ -56,7 +57,12 @@ impl Driver {
         {
             return Ok(id);
         }
-        let order = TakeRequest { id: id.unwrap_or(0), is_automatic: id.is_none(), is_full: false };
+        let order = TakeRequest {
+            id: id.unwrap_or(0),
+            is_automatic: id.is_none(),
+            is_full: false,
+            is_scheduled: false,
+        };
         let id = self.take(order).await?;
         if self.running.is_some()
             && let Err(error) = self.mark(id, marker(half))
@@ -78,7 +84,12 @@ impl Driver {
             if listing.get(backup.backup_id, RESET).map_err(failed)?.is_some() {
                 break;
             }
-            newer.push(backup);
+            let request = listing.get(backup.backup_id, REQUEST).map_err(failed)?;
+            let request = request.and_then(|it| serde_json::from_slice::<BackupRequest>(&it).ok());
+            newer.push(BackupStatus {
+                is_scheduled: request.is_some_and(|it| it.is_scheduled),
+                ..backup
+            });
         }
         newer.reverse();
         Ok(newer)
