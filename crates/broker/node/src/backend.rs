@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use skep_broker_api::{
-    Activation, Backend, BrokerError, BrokerReport, ClockControl, ClockOffset, DataLoss, Delivery,
-    DistributionStatus, JobStream, JobSubscription, ManageRequest, ManageResult, NotReady,
-    OpenStream, Protection, Refusal, ReplicaControl, ReplicaReport, StateSummary, Topology,
-    UpgradeStatus,
+    Activation, Backend, BrokerError, BrokerReport, ClockControl, ClockOffset, ClusterConfig,
+    DataLoss, Delivery, DistributionStatus, JobStream, JobSubscription, ManageRequest,
+    ManageResult, NotReady, OpenStream, Protection, Refusal, ReplicaControl, ReplicaReport,
+    StateSummary, Topology, UpgradeStatus,
 };
 use skep_engine::Response;
 use skep_engine::read::{StateQuery, StateResult};
@@ -59,6 +59,10 @@ impl Backend for RunningNode {
 
     fn topology(&self) -> Topology {
         Self::topology(self)
+    }
+
+    fn cluster_config(&self) -> Option<Arc<ClusterConfig>> {
+        Self::cluster_config(self)
     }
 
     async fn submit(

@@ -18,6 +18,7 @@
 //! | `start` | opens the data folder, joins the cluster and starts the replicas |
 //! | `control` | the control plane: runs the metadata group, reconciles the replicas, and serves other nodes' requests |
 //! | `force` | forced reconfiguration after the loss of a quorum (ADR 40) |
+//! | `recovery` | recovery mode and the online restore (ADR 59) |
 //! | `state_check`, `resync` | compares the replicas' states, and repairs a diverged one (ADR 22) |
 //! | `upgrade`, `protection` | raises the feature level, and the recorded access control |
 //! | `read`, `search` | routes state queries and view queries |
@@ -43,7 +44,7 @@ mod rpc;
 pub use config::BrokerConfig;
 pub use node::{ExporterControl, RunningNode};
 pub use skep_backup::BackupSettings;
-pub use skep_data_folder::{DataLocation, OpenState};
+pub use skep_data_folder::{DataLocation, OpenState, finish_switch};
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;
 pub use skep_partition::JobStreamSpec;

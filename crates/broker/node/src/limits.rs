@@ -73,3 +73,16 @@ pub const REBALANCE_ATTEMPTS: u32 = 3;
 
 /// How often a rebalance asks a partition's leader for its status: a fraction of an election.
 pub const REBALANCE_POLL: std::time::Duration = std::time::Duration::from_millis(50);
+
+/// How often a broker and the coordinator look at the progress of a mode change or a restore. Each phase waits once.
+pub const RECOVERY_POLL: std::time::Duration = std::time::Duration::from_millis(100);
+
+/// Longest wait for a broker's report of its mode and its staging. It is read from memory, so a slower broker is silent.
+pub const RECOVERY_REPORT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// How long the response to a mode change waits for the brokers to confirm it: many polls, and a fraction of the timeout
+/// of a forwarded request.
+pub const MODE_CHANGE_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Pause before a restore that the backup store has failed starts over. Each attempt downloads everything again.
+pub const RESTORE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(5);

@@ -230,13 +230,25 @@ impl NodeState {
         let members = self.registry.all();
         let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
         LocalState {
-            leads_first_partition: members.iter().any(|it| it.id == 1 && it.status.is_leader()),
+            // In recovery mode the schedule would fail, and the retention could delete the backup to restore.
+            leads_first_partition: !self.registry.is_recovering()
+                && members.iter().any(|it| it.id == 1 && it.status.is_leader()),
             checkpoint: checkpoints.map(|(id, _)| id).max_by_key(|id| rank(*id)).unwrap_or(0),
         }
     }
 
     /// Handles a backup request, or forwards it to a broker that has a store.
     pub(super) async fn manage_backups(&self, call: BackupCall) -> ManageResult {
+        let takes = matches!(
+            call,
+            BackupCall::Take { .. } | BackupCall::TakeNext | BackupCall::TakeHalf { .. }
+        );
+        if takes && self.known().current().is_some_and(|it| it.recovery.is_recovering()) {
+            return Err(Refusal::conflict(
+                "a backup needs processing, and the cluster is in recovery mode; leave it with PATCH \
+                 /v2/mode?mode=PROCESSING",
+            ));
+        }
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         if let Some(backups) = here {
             return backups.manage(call).await;
@@ -247,6 +259,10 @@ impl NodeState {
         if matches!(call, BackupCall::TakeHalf { .. } | BackupCall::SinceReset | BackupCall::Reset)
         {
             self.check_level_3("/actuator/backups")?;
+        }
+        if self.layout.node_id.is_none() {
+            // A gateway cannot tell whether brokers that it does not reach have a store.
+            refusal = Refusal::unavailable("no broker is connected; try again");
         }
         for node in brokers.into_keys().filter(|node| cluster.is_linked(*node)) {
             let request = encode(&NodeRequest::Backups(call))?;
@@ -269,7 +285,8 @@ impl NodeState {
         }
     }
 
-    fn facts(&self) -> Option<ClusterFacts> {
+    /// `None` until the cluster has formed.
+    pub(super) fn facts(&self) -> Option<ClusterFacts> {
         let (incarnation, level) = (self.local.current()?, self.features.effective());
         let (lineage, follows_loss) = (incarnation.lineage, incarnation.follows_loss());
         let Some(cluster) = &self.cluster else {

@@ -35,7 +35,7 @@ pub(super) struct LocalExporting {
 pub struct ExporterControl {
     /// The cluster-wide part.
     pub exporting: Exporting,
-    /// Whether exporting is paused on this broker.
+    /// Whether exporting is paused on this broker, or the cluster is in recovery mode.
     pub is_paused: bool,
 }
 
@@ -43,22 +43,15 @@ impl RunningNode {
     /// Waits until the desired state of this node's exporters differs from `known`, and returns it.
     pub async fn exporter_control(&self, known: Option<&ExporterControl>) -> ExporterControl {
         let mut here = self.0.exporting.subscribe();
-        let configs = self.0.cluster.as_ref().map(|cluster| cluster.parts.known.subscribe());
-        let Some(mut configs) = configs else {
-            loop {
-                let LocalExporting { is_paused, standalone } = here.borrow_and_update().clone();
-                let control = ExporterControl { exporting: standalone, is_paused };
-                if known != Some(&control) {
-                    return control;
-                }
-                let _ = here.changed().await;
-            }
-        };
+        let mut configs = self.0.known().subscribe();
         loop {
-            let is_paused = here.borrow_and_update().is_paused;
+            let LocalExporting { is_paused, standalone } = here.borrow_and_update().clone();
             let config = configs.borrow_and_update().clone();
             if let Some(config) = config {
-                let control = ExporterControl { exporting: config.exporting(), is_paused };
+                let exporting =
+                    if self.0.cluster.is_some() { config.exporting() } else { standalone };
+                let is_paused = is_paused || config.recovery.is_recovering();
+                let control = ExporterControl { exporting, is_paused };
                 if known != Some(&control) {
                     return control;
                 }
@@ -113,7 +106,7 @@ impl NodeState {
 
     /// The exporting state in effect on this broker; `None` until it knows its cluster's configuration.
     pub(super) fn exporting_here(&self) -> Option<ExportingState> {
-        if self.exporting.borrow().is_paused {
+        if self.exporting.borrow().is_paused || self.registry.is_recovering() {
             return Some(ExportingState::Paused);
         }
         match &self.cluster {
@@ -144,6 +137,7 @@ impl NodeState {
             | ManageRequest::CancelChange { .. }
             | ManageRequest::Rebalance
             | ManageRequest::CoordinatedRebalance(_)
+            | ManageRequest::Recovery(_)
             | ManageRequest::Zones
             | ManageRequest::Exporters
             | ManageRequest::DeadLetters(_)
@@ -161,6 +155,14 @@ impl NodeState {
         let readers = replicas.as_ref().map(|replicas| replicas.parts.config.readers.clone());
         let reports = readers.into_iter().flatten().filter_map(|reader| reader.report());
         reports.filter_map(|text| serde_json::from_str(&text).ok()).collect()
+    }
+
+    /// Whether an exporter of this node is running on any partition.
+    pub(super) fn is_exporting(&self) -> bool {
+        let exporters = self.exporters_here();
+        let mut partitions =
+            exporters.iter().filter_map(|it| it["partitions"].as_array()).flatten();
+        partitions.any(|partition| partition["phase"] == "EXPORTING")
     }
 
     /// The status of each exporter on all brokers, by name. A broker that does not respond is left out: its partitions

@@ -22,12 +22,24 @@ impl NodeState {
 }
 
 impl RunningNode {
+    /// Whether this is a standalone broker that has had a change, or may have a purge.
+    fn has_standalone_changes(&self) -> bool {
+        let has_changes = || self.cluster_config().is_some_and(|it| it.next_change_id() > 1);
+        self.allows_standalone_purge() || (self.0.cluster.is_none() && has_changes())
+    }
+
     /// Routes a management request to the node that can serve it: usually the coordinator, and for backups a broker
     /// with a store.
     ///
     /// # Errors
     /// When the request is refused, or no such node is reachable.
     pub async fn manage(&self, request: ManageRequest) -> ManageResult {
+        if self.0.recovery.is_restored() {
+            // Its data folder may hold the restored data already.
+            return Err(Refusal::unavailable(
+                "this broker is switching to the restored data; try again",
+            ));
+        }
         match request {
             ManageRequest::Backups(call) => self.0.manage_backups(call).await,
             ManageRequest::Exporters => Ok(self.0.exporters().await.into_values().collect()),
@@ -44,11 +56,22 @@ impl RunningNode {
                 self.0.check_level_3("POST /actuator/rebalance")?;
                 self.0.manage(request).await
             }
-            // Clients poll these for the end of a purge.
-            ManageRequest::Cluster if self.allows_standalone_purge() => {
-                Ok(cluster_view(&self.standalone_config()?, None))
+            ManageRequest::Recovery(call) if self.0.cluster.is_none() => self.0.recover(call).await,
+            ManageRequest::Recovery(_) => {
+                self.0.check_recovery_level()?;
+                self.0.manage(request).await
             }
-            ManageRequest::ShowChange { id } if self.allows_standalone_purge() => {
+            ManageRequest::CancelChange { id }
+                if self.0.cluster.is_none() && self.0.is_recovery_change(id) =>
+            {
+                self.0.cancel_recovery().await
+            }
+            // Clients poll these for the end of a purge, a mode change or a restore.
+            ManageRequest::Cluster if self.has_standalone_changes() => {
+                let waiting_for = self.0.recovery.waiting_for();
+                Ok(cluster_view(&self.standalone_config()?, waiting_for.as_deref()))
+            }
+            ManageRequest::ShowChange { id } if self.has_standalone_changes() => {
                 change_view(&self.standalone_config()?, id, None)
                     .ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
             }

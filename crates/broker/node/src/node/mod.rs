@@ -17,6 +17,7 @@ mod protection;
 mod purge;
 mod read;
 mod readiness;
+mod recovery;
 mod report;
 mod resync;
 mod search;
@@ -100,6 +101,7 @@ struct NodeState {
     exporting: exporting::Exporters,
     /// The purges of a standalone broker.
     purges: purge::Standalone,
+    recovery: recovery::RecoveryState,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
 }
@@ -126,6 +128,7 @@ impl RunningNode {
             if !check_interval.is_zero() {
                 cluster.spawn(state_check::run(Arc::downgrade(&broker.0), check_interval));
             }
+            recovery::start(&broker.0);
             return Ok(broker);
         }
         for replica in broker.0.registry.all() {
@@ -137,6 +140,7 @@ impl RunningNode {
         }
         broker.0.raise_level();
         broker.resume_purge().await;
+        recovery::start(&broker.0);
         Ok(broker)
     }
 
@@ -201,7 +205,10 @@ impl RunningNode {
             cluster_size: 1,
             partition_count: self.0.layout.partitions,
             replication_factor: 1,
-            last_completed_change: self.0.purges.last().map(|change| change.id),
+            last_completed_change: self
+                .0
+                .current_config()
+                .and_then(|it| Some(it.last.as_ref()?.id)),
             brokers: vec![broker],
             assigned: (1..=self.0.layout.partitions).collect(),
         }
@@ -379,6 +386,7 @@ impl RunningNode {
     /// Shuts down gracefully: transfers leaderships, rejects new requests, drains the accepted ones, writes checkpoints
     /// and closes everything. A second call does not wait.
     pub async fn shutdown(&self) {
+        self.0.recovery.stop();
         self.0.hand_over().await;
         self.0.hub.close();
         self.0.registry.stop();
@@ -425,6 +433,7 @@ fn not_leading() -> BrokerError {
 
 impl Drop for NodeState {
     fn drop(&mut self) {
+        self.recovery.stop();
         self.hub.close();
         self.registry.stop();
         drop(self.backups.lock().take());

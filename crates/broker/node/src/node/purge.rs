@@ -2,13 +2,11 @@
 //!
 //! In a cluster a purge is a change that the coordinator carries out. See `docs/adr/0026-purge.md`.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_broker_api::{
-    CLUSTER_ID_DEFAULT, ChangeStatus, ClusterConfig, FinishedChange, ManageRequest, ManageResult,
-    Refusal,
+    ChangeStatus, ClusterConfig, FinishedChange, ManageRequest, ManageResult, Refusal,
 };
 use skep_cluster::planned_view;
 use skep_cluster::{HostError, plan_purge};
@@ -18,8 +16,7 @@ use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
 use crate::node::first_partition::unexpected_response;
 use crate::node::{NodeState, RunningNode};
 
-/// The purges of a standalone broker. It has no metadata group, so purges are its only changes, and use the purge id as
-/// the change id.
+/// The purges of a standalone broker. They use the purge id as the change id, unless mode changes have passed it.
 #[derive(Default)]
 pub(super) struct Standalone {
     /// Held during a purge.
@@ -112,10 +109,10 @@ impl RunningNode {
 
     /// The configuration of a standalone broker, as a cluster of one.
     pub(super) fn standalone_config(&self) -> Result<ClusterConfig, Refusal> {
-        let brokers = BTreeMap::from([(self.0.layout.node_id.unwrap_or_default(), String::new())]);
-        let config = ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.partitions(), 1)?;
+        let config =
+            self.cluster_config().ok_or_else(|| Refusal::unavailable("this node is starting"))?;
         let exporting = self.0.standalone_exporting().state;
-        Ok(ClusterConfig { last: self.0.purges.last(), exporting, ..config })
+        Ok(ClusterConfig { exporting, ..(*config).clone() })
     }
 
     /// Purges a standalone broker, and returns when all partitions have confirmed it.
@@ -125,20 +122,21 @@ impl RunningNode {
         let last =
             last.map_err(|error| Refusal::unavailable(format!("nothing was purged: {error}")))?;
         let (config, purge_id) = (self.standalone_config()?, last.purge_id + 1);
+        let change_id = purge_id.max(config.next_change_id());
         if !dry_run {
-            self.complete_purge(purge_id).await.map_err(|error| {
+            self.complete_purge(purge_id, change_id).await.map_err(|error| {
                 Refusal::unavailable(format!("the purge may have started: {error}; try again"))
             })?;
         }
-        Ok(planned_view(&config, &plan_purge(&config, purge_id), purge_id))
+        Ok(planned_view(&config, &plan_purge(&config, purge_id), change_id))
     }
 
-    async fn complete_purge(&self, purge_id: u64) -> Result<(), HostError> {
+    async fn complete_purge(&self, purge_id: u64, change_id: u64) -> Result<(), HostError> {
         let deadline = tokio::time::Instant::now() + PURGE_TIMEOUT;
         loop {
             let status = self.advance_purge(purge_id, PURGE_TIMEOUT).await?;
             if status.pending_partitions.is_empty() {
-                self.note_purge(&status, self.clock().now_ms());
+                self.note_purge(&status, change_id, self.clock().now_ms());
                 return Ok(());
             }
             if tokio::time::Instant::now() >= deadline {
@@ -148,8 +146,8 @@ impl RunningNode {
         }
     }
 
-    fn note_purge(&self, purge: &PurgeRecord, completed_ms: i64) {
-        let (id, started_ms, status) = (purge.purge_id, purge.purged_ms, ChangeStatus::Completed);
+    fn note_purge(&self, purge: &PurgeRecord, id: u64, completed_ms: i64) {
+        let (started_ms, status) = (purge.purged_ms, ChangeStatus::Completed);
         *self.0.purges.last.lock() = Some(FinishedChange { id, status, started_ms, completed_ms });
     }
 
@@ -160,10 +158,10 @@ impl RunningNode {
         }
         let resumed = match self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await {
             Ok(last) if !last.pending_partitions.is_empty() => {
-                self.complete_purge(last.purge_id).await
+                self.complete_purge(last.purge_id, last.purge_id).await
             }
             Ok(last) if last.purge_id == 0 => Ok(()),
-            last => last.map(|last| self.note_purge(&last, last.purged_ms)),
+            last => last.map(|last| self.note_purge(&last, last.purge_id, last.purged_ms)),
         };
         if let Err(error) = resumed {
             tracing::warn!(%error, "the status of the last purge is unknown");

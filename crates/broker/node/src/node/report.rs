@@ -1,10 +1,11 @@
 //! Collects the status reports of all brokers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use skep_broker_api::{BrokerReport, DiskSpace, RpcError, ViewState};
+use skep_broker_api::{BrokerHealth, BrokerReport, DiskSpace, RpcError, ViewState};
 use skep_view::Phase;
 
 use crate::node::{NodeState, RunningNode};
@@ -36,11 +37,22 @@ impl RunningNode {
         }
         reports
     }
+
+    fn health(&self) -> BrokerHealth {
+        let replicas = self.replicas();
+        BrokerHealth {
+            is_paused: replicas.iter().any(|it| it.processing_paused),
+            has_fault: replicas.iter().flat_map(|it| &it.divergence).any(|it| !it.is_repaired)
+                || self.data_losses().iter().any(|it| !it.is_accepted)
+                || !self.outages().is_empty()
+                || self.fatal_error().is_some(),
+        }
+    }
 }
 
 impl NodeState {
     /// This node's report.
-    pub(super) fn report(&self) -> BrokerReport {
+    pub(super) fn report(self: &Arc<Self>) -> BrokerReport {
         let faults = self.faults.iter().flat_map(|points| points.list());
         BrokerReport {
             disk: self.disk_space(),
@@ -50,6 +62,9 @@ impl NodeState {
             unauthorized_workers: self.unauthorized_workers(),
             allows_purge: self.allows_purge(),
             exporting: self.exporting_here(),
+            is_exporting: self.is_exporting(),
+            health: Some(RunningNode(self.clone()).health()),
+            recovery: self.recovery_report(),
         }
     }
 

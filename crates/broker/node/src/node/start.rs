@@ -24,7 +24,7 @@ use skep_protocol::limits::PARTITIONS_MAX;
 use crate::config::BrokerConfig;
 use crate::local_transport::LocalTransport;
 use crate::node::control::ControlPlane;
-use crate::node::{NodeLayout, NodeState, exporting, history};
+use crate::node::{NodeLayout, NodeState, exporting, history, recovery};
 use crate::replica::{InitialMembership, Replicas, ReplicasParts};
 
 pub(super) async fn start(
@@ -89,6 +89,7 @@ fn idle(
         control: ControlPlane::default(),
         divergences: DivergenceTracker::default(),
         purges: crate::node::purge::Standalone::default(),
+        recovery: recovery::RecoveryState::new(env),
         faults: env.faults.clone(),
     }
 }
@@ -310,6 +311,7 @@ fn start_replicas(
     memberships: Vec<(PartitionId, InitialMembership)>,
 ) -> Result<(), BrokerError> {
     inner.restore_pauses(&data)?;
+    inner.load_recovery(&data)?;
     let replica = |(id, membership)| (inner.registry.add(id), membership);
     let added: Vec<_> = memberships.into_iter().map(replica).collect();
     let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());

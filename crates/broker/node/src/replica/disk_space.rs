@@ -7,10 +7,11 @@
 //! The view never skips the log, so the budget also covers the view's backlog and its reserve.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
+use skep_broker_api::RESTORE_FOLDER;
 use skep_env::{Clock, Disk, OpenMode};
 use skep_feed::{Readers, RunsOn};
 use skep_partition::limits::{SPACE_MARGIN_BYTES, SPACE_RESERVE_BYTES};
@@ -82,7 +83,8 @@ impl DiskUsage {
         );
     }
 
-    /// Bytes of snapshots in transit, and of log that exporters may hold: all but the current segment.
+    /// Bytes of snapshots in transit, of the other data of an online restore, and of log that exporters may hold: all but
+    /// the current segment.
     fn transient_bytes(&self, has_exporters: bool) -> u64 {
         let children = |folder: PathBuf| {
             let names = self.disk.list(&folder).unwrap_or_default();
@@ -94,7 +96,18 @@ impl DiskUsage {
             .flat_map(children)
             .flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
         let log = self.journal.disk_bytes().saturating_sub(self.journal.segment_bytes());
-        sizes.sum::<u64>() + if has_exporters { log } else { 0 }
+        let restores = self.tree_bytes(&self.folder.join(RESTORE_FOLDER));
+        sizes.sum::<u64>() + restores + if has_exporters { log } else { 0 }
+    }
+
+    fn tree_bytes(&self, path: &Path) -> u64 {
+        match self.disk.list(path) {
+            Ok(names) => names.iter().map(|name| self.tree_bytes(&path.join(name))).sum(),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => 0,
+            Err(_) => {
+                self.disk.open(path, OpenMode::Read).and_then(|it| it.len_bytes()).unwrap_or(0)
+            }
+        }
     }
 
     /// The bytes that all partitions are about to write.

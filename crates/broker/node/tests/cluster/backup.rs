@@ -47,7 +47,7 @@ struct Stored {
     gateway: RunningNode,
 }
 
-fn stored_config(
+pub(crate) fn stored_config(
     folder: &Path,
     node_id: u32,
     peers: &BTreeMap<u32, String>,
@@ -89,7 +89,7 @@ impl Stored {
     }
 }
 
-async fn create_many(gateway: &RunningNode, count: u32) -> BTreeSet<Key> {
+pub(crate) async fn create_many(gateway: &RunningNode, count: u32) -> BTreeSet<Key> {
     let mut created = BTreeSet::new();
     for number in 0..count {
         let partition = number % PARTITIONS + 1;
@@ -106,7 +106,7 @@ async fn create_many(gateway: &RunningNode, count: u32) -> BTreeSet<Key> {
     created
 }
 
-async fn open_instances(node: &RunningNode) -> BTreeSet<Key> {
+pub(crate) async fn open_instances(node: &RunningNode) -> BTreeSet<Key> {
     let mut found = BTreeSet::new();
     for partition in 1..=PARTITIONS {
         loop {

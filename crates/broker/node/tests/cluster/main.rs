@@ -23,4 +23,5 @@ mod rebalance;
 mod refusals;
 mod replicated;
 mod requests;
+mod restore;
 mod support;

@@ -300,16 +300,25 @@ impl NodeState {
     }
 
     async fn coordinate(self: &Arc<Self>, request: ManageRequest) -> ManageResult {
-        if let ManageRequest::CoordinatedRebalance(call) = request {
-            return self.rebalance(call);
+        match request {
+            ManageRequest::CoordinatedRebalance(call) => return self.rebalance(call),
+            ManageRequest::Recovery(call) => return self.recover(call).await,
+            ManageRequest::CancelChange { id } if self.is_recovery_change(id) => {
+                return self.cancel_recovery().await;
+            }
+            ManageRequest::Purge { .. } => self.check_purge_allowed()?,
+            _ => {}
         }
-        if matches!(request, ManageRequest::Purge { .. }) {
-            self.check_purge_allowed()?;
+        let Some(coordinator) = self.control.coordinator() else {
+            return Err(Refusal::unavailable("this node is not the coordinator of the cluster"));
+        };
+        let mut response = coordinator.manage(request).await?;
+        if let Some(change) = response.get_mut("pendingChange")
+            && let Some(reason) = self.recovery.waiting_for()
+        {
+            change["waitingFor"] = reason.into();
         }
-        match self.control.coordinator() {
-            Some(coordinator) => coordinator.manage(request).await,
-            None => Err(Refusal::unavailable("this node is not the coordinator of the cluster")),
-        }
+        Ok(response)
     }
 
     fn raft(&self, partition: PartitionId) -> Option<Arc<RaftReplication>> {
