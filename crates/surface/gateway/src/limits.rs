@@ -376,6 +376,10 @@ pub const CONSOLE_QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longest wait of an administration request for a broker's report. It is read from memory, so a slower broker is silent.
 pub(crate) const BROKER_REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// How long the cluster's status reuses the brokers' reports, in microseconds. It needs no login, so its callers must not
+/// be able to load the brokers.
+pub(crate) const STATUS_REPORTS_AGE_US_MAX: u64 = 1_000_000;
+
 /// Minutes that the console shows the rates of: an hour fits a small chart.
 pub const RATES_MINUTES: i64 = 60;
 

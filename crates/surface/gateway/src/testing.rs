@@ -373,6 +373,13 @@ impl Backend for FakeBroker {
         self.clock.as_ref().map_or(0, |clock| *clock.now_ms.lock())
     }
 
+    fn cluster_config(&self) -> Option<Arc<skep_broker_api::ClusterConfig>> {
+        let brokers = BTreeMap::from([(0, String::new())]);
+        skep_broker_api::ClusterConfig::initial("fake", &brokers, self.partitions, 1)
+            .ok()
+            .map(Arc::new)
+    }
+
     async fn manage(&self, request: ManageRequest) -> ManageResult {
         self.managed.lock().push(request);
         self.manage_answer.lock().clone()

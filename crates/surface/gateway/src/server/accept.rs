@@ -25,6 +25,8 @@ pub(super) async fn accept(
     let mut is_in_trouble = false;
     loop {
         let accepted = tokio::select! {
+            // A connection that is accepted after the stop would be closed, although a successor could serve it.
+            biased;
             () = stop.cancelled() => break,
             Some(_) = clients.join_next() => continue,
             accepted = listener.accept() => accepted,

@@ -4,7 +4,7 @@
 //! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
 //! `trace` and `authenticate` before it reaches a transport; `fast_path` has a shorter way for the most
 //! frequent ones. `tls` and `cors` have the settings of the same names.
-//! `startup` answers probes until the node runs.
+//! `startup` answers probes until the node runs, and `sockets` keeps the ports open across a restore.
 
 mod accept;
 mod authenticate;
@@ -20,6 +20,7 @@ mod origin;
 mod physical_tenant;
 mod rest_port;
 mod socket;
+mod sockets;
 mod startup;
 mod tls;
 mod trace;
@@ -53,6 +54,7 @@ pub use self::mcp::ApiForMcp;
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
 pub use self::rest_port::openapi_document;
+pub use self::sockets::Sockets;
 use self::startup::ManagementPort;
 pub use self::tls::{PerPort, PortsTls, scheme};
 use crate::limits::{AUDIT_STOP_TIMEOUT, DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
@@ -144,9 +146,18 @@ impl Listeners {
             management: management_address,
             has_tls: PerPort::default(),
         };
+        Ok(Self::of(grpc, rest, management, addresses))
+    }
+
+    fn of(
+        grpc: TcpListener,
+        rest: TcpListener,
+        management: TcpListener,
+        addresses: BoundAddresses,
+    ) -> Self {
         let (tls, cors, trusted, console, authentication, tracer) = Default::default();
         let (management, base_path) = (ManagementPort::Bound(management), BasePath::default());
-        Ok(Self {
+        Self {
             grpc,
             rest,
             management,
@@ -160,7 +171,7 @@ impl Listeners {
             mcp: None,
             authentication,
             tracer,
-        })
+        }
     }
 
     /// Serves these ports with TLS.
@@ -285,7 +296,15 @@ impl Listeners {
         management.set_started();
         // The management port stays open until the others are drained: probes watch a shutdown.
         let (stop_management, operators) = operators.serve(operated);
-        RunningServers { gateway: gateway.clone(), stop, stop_management, grpc, rest, operators }
+        RunningServers {
+            gateway: gateway.clone(),
+            management,
+            stop,
+            stop_management,
+            grpc,
+            rest,
+            operators,
+        }
     }
 }
 
@@ -341,6 +360,7 @@ async fn open(
 /// The running servers.
 pub struct RunningServers {
     gateway: Gateway,
+    management: Management,
     stop: CancellationToken,
     stop_management: CancellationToken,
     grpc: JoinHandle<()>,
@@ -349,6 +369,17 @@ pub struct RunningServers {
 }
 
 impl RunningServers {
+    /// Makes the probes report a startup, live but not ready, while the node is replaced. All ports keep answering.
+    pub fn announce_restart(&self) {
+        self.management.set_restarting();
+    }
+
+    /// Leaves new connections to a successor on the same [`Sockets`]. Open ones close after their requests.
+    pub fn hand_over(&self) {
+        self.stop.cancel();
+        self.stop_management.cancel();
+    }
+
     /// Graceful shutdown: stops accepting, ends polls and streams, and waits up to
     /// [`DRAIN_TIMEOUT`] for in-flight requests.
     pub async fn shutdown(mut self) {

@@ -98,8 +98,19 @@ impl Gateway {
             reason: failure.unwrap_or_default().to_owned(),
             ..AuditRecord::new(caller, action, self.inner.clock.now_ms())
         };
+        self.queue_for_audit(entry.bounded());
+    }
+
+    /// Takes over the entries that another gateway could not write, such as those from recovery mode. Call it after that
+    /// gateway's shutdown.
+    pub fn inherit_audit_log(&self, predecessor: &Self) {
+        let entries = predecessor.inner.audit.pending.lock().take();
+        entries.into_iter().for_each(|entry| self.queue_for_audit(entry));
+    }
+
+    fn queue_for_audit(&self, entry: AuditRecord) {
         let queue = &self.inner.audit;
-        queue.pending.lock().add(entry.bounded());
+        queue.pending.lock().add(entry);
         queue.has_entries.notify_one();
         if !queue.has_writer.swap(true, Ordering::Relaxed) {
             tokio::spawn(self.clone().write_audit_log());

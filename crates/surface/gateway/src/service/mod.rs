@@ -72,6 +72,7 @@ struct Inner {
     is_reachable: AtomicBool,
     clock_mode: Mutex<clock::ClockMode>,
     audit: audit::AuditQueue,
+    recent_reports: admin::RecentReports,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
 }
@@ -127,6 +128,7 @@ impl Gateway {
             is_reachable: AtomicBool::new(false),
             clock_mode: Mutex::default(),
             audit: audit::AuditQueue::default(),
+            recent_reports: admin::RecentReports::default(),
             identity: OnceLock::new(),
         };
         Self { inner: Arc::new(inner) }

@@ -48,6 +48,7 @@ impl Node {
         fn partitions() -> u32;
         fn message_partitions() -> u32;
         fn topology() -> Topology;
+        fn cluster_config() -> Option<Arc<skep_broker_api::ClusterConfig>>;
         fn next_awaited() -> u64;
         fn now_ms() -> i64;
         fn clock() -> Option<Arc<dyn ClockControl>>;

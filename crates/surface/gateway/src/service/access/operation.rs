@@ -98,6 +98,7 @@ operations! {
     Restore "restore" Global(Backup: Restore),
     PlanRestore "plan_restore" Global(Backup: Restore),
     ChangeMode "change_mode" Global(Backup: Restore, System: Update),
+    PlanModeChange "plan_mode_change" Global(Backup: Restore, System: Update),
     PlanRebalance "plan_rebalance" Global(System: Update),
     ReadExporting "read_exporting" Global(Exporter: Pause, System: Read),
 

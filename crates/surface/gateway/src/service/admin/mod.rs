@@ -9,7 +9,7 @@ use skep_broker_api::{
     RefusalKind,
 };
 
-pub(crate) use self::health::{Health, is_upgraded};
+pub(crate) use self::health::{Health, RecentReports, is_upgraded};
 use super::Scope;
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::BROKER_REPORT_TIMEOUT;
@@ -90,7 +90,8 @@ impl Scope {
         Ok(self.manage::<Desired>(ManageRequest::Exporting { state }).await?.state)
     }
 
-    /// The exporting state in effect on the brokers; `None` if they differ, or if a silent one may lead a partition.
+    /// The exporting state in effect on the brokers; `None` if they differ, if a paused exporter is still sending, or if a
+    /// silent broker may lead a partition.
     pub(crate) async fn exporting(&self) -> Result<Option<ExportingState>, GatewayError> {
         let node = self.gateway().node();
         let reports = node.broker_reports(BROKER_REPORT_TIMEOUT).await;
@@ -98,6 +99,12 @@ impl Scope {
         // Earlier releases do not report it.
         if states.is_empty() || states.contains(&None) {
             states.push(Some(self.desired_exporting(None).await?));
+        }
+        let is_stopping = |it: &skep_broker_api::BrokerReport| {
+            it.is_exporting && it.exporting == Some(ExportingState::Paused)
+        };
+        if reports.values().flatten().any(is_stopping) {
+            return Ok(None);
         }
         let topology = node.topology();
         let is_connected = |id: &u32| topology.brokers.iter().any(|it| it.node_id == *id);

@@ -112,6 +112,11 @@ impl Scope {
             }
         }
         if causes.iter().any(|(_, cause)| cause.kind == ErrorKind::ResourceExhausted) {
+            if gateway.is_recovering() {
+                // All partitions give the same reason, which clients should not have to look for.
+                causes.retain(|(_, cause)| cause.kind == ErrorKind::ResourceExhausted);
+                causes.truncate(1);
+            }
             return Err(refused_everywhere(causes));
         }
         // No partition has a leader: wait for one.

@@ -116,8 +116,10 @@ impl Gateway {
             };
             match error.kind {
                 ErrorKind::Unavailable | ErrorKind::DeadlineExceeded => {}
-                // A full disk must not shut out the administrators who exist.
-                ErrorKind::ResourceExhausted if replica.directory().is_set_up => {
+                // A full disk must not shut out the administrators who exist, nor recovery mode those who can end it.
+                ErrorKind::ResourceExhausted
+                    if self.is_recovering() || replica.directory().is_set_up =>
+                {
                     replica.is_initializing.store(false, Ordering::Release);
                 }
                 ErrorKind::ResourceExhausted => {}

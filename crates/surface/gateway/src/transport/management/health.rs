@@ -54,7 +54,9 @@ pub(super) async fn liveness(State(management): State<Management>) -> Response {
     let dead =
         |partition: &PartitionStatus| matches!(partition.health, PartitionHealth::Dead { .. });
     let is_intact = management.gateway().node().fatal_error().is_none();
-    answer(is_intact && !topology(&management).local().iter().any(dead), None)
+    let is_live = is_intact && !topology(&management).local().iter().any(dead);
+    // During a switch to restored data the replicas have stopped on purpose.
+    answer(is_live || !management.started(), None)
 }
 
 /// A reason can quote a record, so a probe without SYSTEM READ gets only the status.

@@ -114,6 +114,11 @@ impl Management {
         self.inner.started.store(true, Ordering::Release);
     }
 
+    /// Makes the probes report a startup again.
+    pub(crate) fn set_restarting(&self) {
+        self.inner.started.store(false, Ordering::Release);
+    }
+
     fn started(&self) -> bool {
         self.inner.started.load(Ordering::Acquire)
     }

@@ -17,6 +17,12 @@ pub(super) fn add_components(management: &Management, components: &mut Component
         let offsets = offsets.iter().map(offset).collect();
         components.push(("clock".to_owned(), HealthComponent { offsets, ..warning(skew) }));
     }
+    if management.gateway().is_recovering() {
+        let reason = "the cluster is in recovery mode; restore with POST /v2/restore, or leave the mode with PATCH \
+                      /v2/mode?mode=PROCESSING";
+        // It pauses everything, and no resume on this port would end that.
+        return components.push(("recovery".to_owned(), warning(reason.to_owned())));
+    }
     let replicas = node.replicas();
     for (name, resume, is_paused) in [
         ("processing", "resumeProcessing", replicas.iter().any(|it| it.processing_paused)),

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use http::StatusCode;
-use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole};
+use skep_broker_api::{BrokerStatus, ClusterConfig, MemberState, PartitionHealth, PartitionRole};
 use skep_protocol::DEFAULT_TENANT;
 use skep_rest_model::cluster::{
     AuthenticationConfiguration, Broker, ClockOffset, ClockPin, ClockTime, Configuration,
@@ -22,9 +22,10 @@ pub(super) async fn topology(call: Call) -> Result<Json, GatewayError> {
 }
 
 pub(super) fn topology_of(gateway: &Gateway) -> Topology {
-    let topology = gateway.node().topology();
+    let (topology, config) = (gateway.node().topology(), gateway.node().cluster_config());
+    let brokers = topology.brokers.iter().map(|it| broker(it, config.as_deref(), gateway));
     Topology {
-        brokers: topology.brokers.iter().map(|status| broker(status, gateway)).collect(),
+        brokers: brokers.collect(),
         cluster_id: non_empty(&topology.cluster_id),
         cluster_size: topology.cluster_size.into(),
         partitions_count: topology.partition_count.into(),
@@ -36,9 +37,29 @@ pub(super) fn topology_of(gateway: &Gateway) -> Topology {
     }
 }
 
-fn broker(status: &BrokerStatus, gateway: &Gateway) -> Broker {
+/// A replica's state in the configuration. Scripts wait for it, so it changes only when a mode change or a restore has
+/// completed.
+fn replica_state(config: &ClusterConfig, partition: u32, node: u32) -> &'static str {
+    let recovery = &config.recovery;
+    let is_recovering = recovery.is_recovering() != recovery.transition.is_some();
+    if is_recovering || recovery.running_restore().is_some() {
+        return "recovering";
+    }
+    match config.member(partition, node).map(|member| member.state) {
+        Some(MemberState::Active) => "active",
+        Some(MemberState::Bootstrapping | MemberState::Joining) => "joining",
+        Some(MemberState::Leaving) => "leaving",
+        None => "unknown",
+    }
+}
+
+fn broker(status: &BrokerStatus, config: Option<&ClusterConfig>, gateway: &Gateway) -> Broker {
+    // Raft still has leaders then, but they take no commands.
+    let is_inactive =
+        config.is_some_and(|it| it.recovery.is_recovering() && it.recovery.transition.is_none());
     let partitions = status.partitions.iter().map(|partition| {
         let role = match partition.role {
+            _ if is_inactive => "inactive",
             PartitionRole::Leader => "leader",
             PartitionRole::Follower => "follower",
             PartitionRole::Inactive => "inactive",
@@ -52,7 +73,9 @@ fn broker(status: &BrokerStatus, gateway: &Gateway) -> Broker {
             partition_id: partition.id.into(),
             role: role.to_owned(),
             health: health.to_owned(),
-            state: "active".to_owned(),
+            state: config
+                .map_or("unknown", |it| replica_state(it, partition.id, status.node_id))
+                .to_owned(),
         }
     });
     let address = Address::of_broker(status, gateway.address());
@@ -67,6 +90,10 @@ fn broker(status: &BrokerStatus, gateway: &Gateway) -> Broker {
 }
 
 pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode, Problem> {
+    if gateway.is_recovering() {
+        let detail = "The cluster is in recovery mode, and processes nothing";
+        return Err(GatewayError::new(ErrorKind::Unavailable, detail).into());
+    }
     let topology = gateway.node().topology();
     let led = |id| topology.leader(id).is_some_and(|it| it.health == PartitionHealth::Healthy);
     if (1..=topology.partition_count).any(led) {

@@ -28,7 +28,7 @@ use skep_rest_model::messages::{BroadcastSignal, CorrelatedMessage, PublishedMes
 use skep_rest_model::resources::{
     Deployment, DeploymentForm, Form, ResourceDeletion, ResourceMetadata,
 };
-use skep_rest_model::restore::PlannedChange;
+use skep_rest_model::restore::{PlannedModeChange, PlannedRestore, RestoreStatus};
 use skep_rest_model::search::WaitState;
 use skep_rest_model::statistics::{ElementCount, JobTotals, UsageMetrics, WaitCount};
 use skep_view::entity;
@@ -100,8 +100,8 @@ fn cluster() -> Vec<Route> {
 const ONE_BACKUP: &str =
     "The history backup and the runtime backup with one id are the same backup.";
 
-const NO_RECOVERY_MODE: &str = "Skep has no recovery mode: `RECOVERING` gets 400, and a restore without `dryRun` gets \
-    409 with the `skep restore` command to run on the stopped brokers.";
+const REPLACES_ALL: &str = "It needs recovery mode, replaces all data and users by those of the backup, and then \
+    resumes processing.";
 
 fn json<T: schemars::JsonSchema>() -> Option<(&'static str, Schema)> {
     Some((JSON, Schema::of::<T>()))
@@ -133,12 +133,12 @@ fn administration() -> Vec<Route> {
         route("GET /v2/exporting", "Check whether exporting is paused", exporting::status).returns::<ExportingStatus>(),
         route("POST /v2/exporting/pause", "Pause all exporters", exporting::pause),
         route("POST /v2/exporting/resume", "Resume exporting", exporting::resume),
-        route("PATCH /v2/mode", "Confirm the processing mode", restore::change_mode)
-            .returns::<PlannedChange>().note(NO_RECOVERY_MODE),
-        route("POST /v2/restore", "Validate and plan a restore", restore::start)
-            .responds(202, json::<PlannedChange>()).note(NO_RECOVERY_MODE),
-        route("GET /v2/restore", "Get the restore in progress", restore::status).errors(&[404])
-            .note("Always 404: Skep restores only stopped brokers."),
+        route("PATCH /v2/mode", "Enter or leave recovery mode", restore::change_mode)
+            .returns::<PlannedModeChange>(),
+        route("POST /v2/restore", "Restore a backup or a point in time", restore::start)
+            .responds(202, json::<PlannedRestore>()).note(REPLACES_ALL),
+        route("GET /v2/restore", "Get the restore in progress", restore::status)
+            .returns::<RestoreStatus>().errors(&[404]).note("404 once the restore has completed."),
     ]
 }
 
@@ -170,10 +170,10 @@ fn cluster_administration() -> Vec<Route> {
         route("GET /cluster/v2/exporting", "Check whether exporting is paused", exporting::status).returns::<ExportingStatus>(),
         route("POST /cluster/v2/exporting/pause", "Pause all exporters", exporting::pause),
         route("POST /cluster/v2/exporting/resume", "Resume exporting", exporting::resume),
-        route("PATCH /cluster/v2/mode", "Confirm the processing mode", restore::change_mode)
-            .returns::<PlannedChange>().note(NO_RECOVERY_MODE),
-        route("POST /cluster/v2/restore", "Validate and plan a restore", restore::start)
-            .responds(202, json::<PlannedChange>()).note(NO_RECOVERY_MODE),
+        route("PATCH /cluster/v2/mode", "Enter or leave recovery mode", restore::change_mode)
+            .returns::<PlannedModeChange>(),
+        route("POST /cluster/v2/restore", "Restore a backup or a point in time", restore::start)
+            .responds(202, json::<PlannedRestore>()).note(REPLACES_ALL),
         route("POST /cluster/v2/rebalance", "Move each partition to its preferred leader", rebalance::start)
             .responds(202, json::<ClusterBalance>()),
         route("GET /cluster/v2/rebalance", "Get the leaders and the rebalance", rebalance::status)

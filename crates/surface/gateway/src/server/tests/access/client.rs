@@ -229,7 +229,8 @@ fn administration_response(method: &str, target: &str) -> Value {
         "DELETE" if has("/rebalance") => json!(false),
         _ if has("/rebalance") => json!({}),
         "DELETE" => Value::Null,
-        _ if has("/restore") || has("/1") => {
+        _ if has("/restore") || has("/mode") => json!({}),
+        _ if has("/1") => {
             json!({"backupId": 1, "state": "COMPLETED", "partitions": []})
         }
         "POST" if !has("/state") => json!(1),

@@ -21,9 +21,6 @@ use crate::service::validate::excerpt;
 use crate::service::{Call, Operation, Scope, physical_tenant};
 use crate::transport::http::{OptionalBody, Query};
 
-/// The store does not record whether a schedule has started a backup.
-const CHECKPOINT_TYPE: &str = "MANUAL_BACKUP";
-
 /// Runs a request whose physical tenant exists.
 pub(super) async fn run<T, F: Future<Output = Result<T, GatewayError>>>(
     call: Call,
@@ -244,7 +241,8 @@ async fn read_state(scope: Scope, path: MatchedPath) -> Result<Json, GatewayErro
 fn checkpoints(backup: &BackupStatus) -> impl Iterator<Item = BackupCheckpoint> {
     let checkpoint = |part: &Part| BackupCheckpoint {
         checkpoint_id: part.checkpoint_id,
-        checkpoint_type: CHECKPOINT_TYPE.to_owned(),
+        checkpoint_type: if backup.is_scheduled { "SCHEDULED_BACKUP" } else { "MANUAL_BACKUP" }
+            .to_owned(),
         partition_id: part.partition_id.into(),
         checkpoint_position: part.checkpoint_position.cast_signed(),
         first_log_position: -1,

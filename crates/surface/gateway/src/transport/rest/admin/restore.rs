@@ -1,87 +1,154 @@
-//! The cluster's mode, and restores. Skep has no recovery mode, so it validates and plans a restore but refuses to run it.
+//! The cluster's mode, and online restores.
 
 use http::StatusCode;
+use skep_broker_api::{
+    Mode, RecoveryCall, RecoveryPlan, RestorePhase, RestoreSelection as Selection,
+};
 use skep_rest_model::restore::{
-    ModeChange, PartitionRestore, PlannedChange, RestoreFlags, RestoreRequest, RestoreSelection,
-    TenantChange,
+    BrokerRestoreStatus, ModeChange, ModeOperation, PartitionRestoreStatus, PlannedModeChange,
+    PlannedRestore, RestoreFlags, RestoreOperation, RestoreRequest, RestoreSelection,
+    RestoreStatus, TenantModeChange, TenantRestore,
 };
 
 use super::default_tenant;
-use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::error::GatewayError;
+use crate::json::{Json, saturate, time};
 use crate::service::admin::backup_id;
-use crate::service::admin::restore::{Plan, Selection};
+use crate::service::admin::restore::{BrokerProgress, PartitionProgress};
 use crate::service::validate::excerpt;
-use crate::service::{Call, Operation, Scope, physical_tenant};
-use crate::transport::http::{Body, Query};
-use crate::transport::rest::cluster::topology_of;
+use crate::service::{Call, Operation, physical_tenant};
+use crate::transport::http::{OptionalBody, Query};
 
-const OFFLINE: &str = "Skep has no recovery mode, and restores only stopped brokers";
+/// The operations that change the mode of a broker.
+const MODE_OPERATIONS: [&str; 2] = ["ModeChangeOperation", "AwaitModeChangeOperation"];
 
-/// Clients wait until the topology's last completed change has reached the id, which it already has.
-fn planned(scope: &Scope, planned_changes: Vec<TenantChange>) -> Json {
-    let change_id = topology_of(scope.gateway()).last_completed_change_id;
-    Json::of(&PlannedChange { change_id, planned_changes })
+fn change_id(plan: &RecoveryPlan) -> String {
+    plan.change_id.map_or_else(|| "-1".to_owned(), |id| id.to_string())
+}
+
+fn mode_of(name: &str) -> Result<Mode, GatewayError> {
+    let mut modes = [Mode::Processing, Mode::Recovering].into_iter();
+    modes.find(|it| it.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
+        let found = excerpt(name);
+        GatewayError::invalid(format!(
+            "Expected the mode PROCESSING or RECOVERING, but found '{found}'"
+        ))
+    })
 }
 
 pub(crate) async fn change_mode(
     call: Call,
     Query(change): Query<ModeChange>,
 ) -> Result<Json, GatewayError> {
-    call.run(Operation::ChangeMode, async |scope| {
+    let dry_run = change.dry_run.unwrap_or_default();
+    let operation = if dry_run { Operation::PlanModeChange } else { Operation::ChangeMode };
+    call.run(operation, async |scope| {
         physical_tenant::check(change.physical_tenant_id.as_deref())?;
-        match &*change.mode.to_ascii_uppercase() {
-            "PROCESSING" => Ok(planned(&scope, Vec::new())),
-            "RECOVERING" => Err(GatewayError::invalid(format!(
-                "{OFFLINE}. The mode is unchanged. Stop all brokers, and run `skep restore --backup-id ID \
-                 --data-dir EMPTY_DIR` on each"
-            ))),
-            _ => Err(GatewayError::invalid(format!(
-                "Expected the mode PROCESSING or RECOVERING, but found '{}'",
-                excerpt(&change.mode)
-            ))),
-        }
+        let mode = mode_of(&change.mode)?;
+        let plan = scope.recover(RecoveryCall::ChangeMode { mode, dry_run }).await?;
+        Ok(Json::of(&planned_mode_change(&plan, mode)))
     })
     .await
 }
 
-pub(crate) async fn status(call: Call) -> Result<StatusCode, GatewayError> {
-    let reason = format!("No restore is in progress: {OFFLINE}");
-    call.run(Operation::PlanRestore, async |_| Err(GatewayError::new(ErrorKind::NotFound, reason)))
-        .await
+fn planned_mode_change(plan: &RecoveryPlan, mode: Mode) -> PlannedModeChange {
+    let mut operations = Vec::new();
+    for name in MODE_OPERATIONS {
+        let operation = ModeOperation { operation: name.to_owned(), mode: mode.name().to_owned() };
+        operations.extend(std::iter::repeat_n(operation, plan.brokers.len()));
+    }
+    let change = (!operations.is_empty())
+        .then(|| TenantModeChange { physical_tenant_id: default_tenant(), operations });
+    PlannedModeChange { change_id: change_id(plan), planned_changes: change.into_iter().collect() }
+}
+
+pub(crate) async fn status(call: Call) -> Result<Json, GatewayError> {
+    let progress =
+        call.run(Operation::PlanRestore, async |scope| scope.restore_progress().await).await?;
+    let restore = &progress.restore;
+    let (status, failure_reason) = match &restore.phase {
+        RestorePhase::Staging | RestorePhase::Committed | RestorePhase::Starting => {
+            ("IN_PROGRESS", None)
+        }
+        RestorePhase::Failed { reason } => ("FAILED", Some(reason.clone())),
+        RestorePhase::Cancelled => ("CANCELLED", None),
+    };
+    let brokers = progress.brokers.iter();
+    Ok(Json::of(&RestoreStatus {
+        status: status.to_owned(),
+        change_id: restore.change.id.to_string(),
+        started_at: time(restore.change.started_ms),
+        brokers: brokers.map(|(id, it)| broker_status(*id, it, &restore.source.backups)).collect(),
+        restore_point: time(restore.source.at_ms),
+        is_committed: progress.is_committed(),
+        failure_reason,
+    }))
+}
+
+fn broker_status(id: u32, broker: &BrokerProgress, backups: &[u64]) -> BrokerRestoreStatus {
+    let partition = |(id, progress): (&u32, &PartitionProgress)| {
+        let (state, completed_ms) = match *progress {
+            PartitionProgress::Pending => ("PENDING", None),
+            PartitionProgress::Restoring => ("RESTORING", None),
+            PartitionProgress::Restored(at_ms) => ("RESTORED", at_ms),
+        };
+        PartitionRestoreStatus {
+            partition_id: (*id).into(),
+            state: state.to_owned(),
+            backup_ids: backups.to_vec(),
+            completed_at: completed_ms.map(time),
+        }
+    };
+    let all = broker.partitions.values();
+    let restored = all.filter(|it| matches!(it, PartitionProgress::Restored(_)));
+    BrokerRestoreStatus {
+        broker_id: id.to_string(),
+        partitions_restored: saturate(restored.count()),
+        partitions_to_restore: saturate(broker.partitions.len()),
+        partitions: broker.partitions.iter().map(partition).collect(),
+        problem: broker.problem.clone(),
+    }
 }
 
 pub(crate) async fn start(
     call: Call,
     Query(flags): Query<RestoreFlags>,
-    Body(request): Body<RestoreRequest>,
+    OptionalBody(request): OptionalBody<RestoreRequest>,
 ) -> Result<(StatusCode, Json), GatewayError> {
     let dry_run = flags.dry_run.unwrap_or_default();
     call.run(if dry_run { Operation::PlanRestore } else { Operation::Restore }, async |scope| {
         let selection = select(request, flags.physical_tenant_id.as_deref())?;
-        let plan = scope.plan_restore(selection).await?;
-        if dry_run {
-            return Ok((StatusCode::ACCEPTED, planned(&scope, vec![operations(&plan)])));
-        }
-        let reason = format!(
-            "{OFFLINE}. Nothing was restored. Stop all brokers, and run `{}` on each",
-            plan.command
-        );
-        Err(GatewayError::new(ErrorKind::InvalidState, reason))
+        let plan = scope.recover(RecoveryCall::Restore { selection, dry_run }).await?;
+        Ok((StatusCode::ACCEPTED, Json::of(&planned_restore(&plan))))
     })
     .await
 }
 
-fn operations(plan: &Plan) -> TenantChange {
-    let replicas = plan.placement.iter().flat_map(|(partition, brokers)| {
-        brokers.iter().map(|broker| PartitionRestore {
-            operation: "PartitionRestoreOperation".to_owned(),
-            broker_id: broker.to_string(),
-            partition_id: (*partition).into(),
-            backup_ids: plan.backups.clone(),
-        })
-    });
-    TenantChange { physical_tenant_id: default_tenant(), operations: replicas.collect() }
+fn planned_restore(plan: &RecoveryPlan) -> PlannedRestore {
+    let step = |name: &str, broker: &u32| RestoreOperation {
+        operation: name.to_owned(),
+        broker_id: broker.to_string(),
+        ..RestoreOperation::default()
+    };
+    let mut operations = Vec::new();
+    for (broker, partitions) in &plan.brokers {
+        operations.extend(partitions.iter().map(|partition| RestoreOperation {
+            partition_id: Some((*partition).into()),
+            backup_ids: Some(plan.source.backups.clone()),
+            ..step("PartitionRestoreOperation", broker)
+        }));
+    }
+    for name in MODE_OPERATIONS {
+        operations.extend(plan.brokers.keys().map(|broker| RestoreOperation {
+            mode: Some(Mode::Processing.name().to_owned()),
+            ..step(name, broker)
+        }));
+    }
+    PlannedRestore {
+        change_id: change_id(plan),
+        planned_changes: vec![TenantRestore { physical_tenant_id: default_tenant(), operations }],
+        restore_point: time(plan.source.at_ms),
+    }
 }
 
 fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, GatewayError> {
@@ -98,10 +165,14 @@ fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, Ga
         selection = own;
     }
     let (from_ms, to_ms) = (instant("from", selection.from)?, instant("to", selection.to)?);
-    let ids = selection.backup_ids.unwrap_or_default();
+    let (names_ids, ids) =
+        (selection.backup_ids.is_some(), selection.backup_ids.unwrap_or_default());
     let problem = match (ids.first(), from_ms.or(to_ms)) {
         (Some(_), Some(_)) => "Expected backupIds or a time range, but found both",
-        (None, None) => "Expected backupIds, or a time range with from or to",
+        // More likely a script's empty variable than a wish for the latest point.
+        (None, None) if names_ids => {
+            "Expected a backup in backupIds; omit it for the latest restore point"
+        }
         (Some(id), None) if ids.iter().all(|it| it == id) => {
             return backup_id(*id).map(Selection::Backup);
         }
@@ -109,7 +180,7 @@ fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, Ga
             "Expected one backup for all partitions: different ones are not consistent"
         }
         (None, Some(_)) if to_ms.is_some() && from_ms > to_ms => "Expected from to be before to",
-        (None, Some(_)) => return Ok(Selection::Period { from_ms, to_ms }),
+        (None, _) => return Ok(Selection::Period { from_ms, to_ms }),
     };
     Err(GatewayError::invalid(problem))
 }

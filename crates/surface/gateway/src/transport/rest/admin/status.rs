@@ -16,7 +16,7 @@ use crate::service::{Call, Gateway, Operation};
 use crate::transport::rest::cluster::topology_of;
 
 pub(crate) async fn health(State(gateway): State<Gateway>) -> (StatusCode, Json) {
-    let (code, status) = match gateway.cluster_health() {
+    let (code, status) = match gateway.cluster_health().await {
         Health::Healthy => (StatusCode::OK, "HEALTHY"),
         Health::Degraded => (StatusCode::OK, "DEGRADED"),
         Health::Down => (StatusCode::SERVICE_UNAVAILABLE, "DOWN"),

@@ -12,11 +12,12 @@ use crate::service::Address;
 
 const RUNTIME: &str = "/v2/backups/runtime";
 const HISTORY: &str = "/v2/backups/history";
+const RESTORE: &str = "/v2/restore";
 
 struct Admin {
     router: Router,
     broker: RunningNode,
-    _folder: tempfile::TempDir,
+    folder: tempfile::TempDir,
 }
 
 impl Admin {
@@ -34,7 +35,7 @@ impl Admin {
         let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
         let gateway =
             Gateway::new(Arc::new(broker.clone()), Arc::new(skep_env::SystemClock), address);
-        Self { router: router(gateway), broker, _folder: folder }
+        Self { router: router(gateway), broker, folder }
     }
 
     async fn expect(&self, status: u16, method: &str, path: &str, body: Value) -> Value {
@@ -48,16 +49,35 @@ impl Admin {
         self.expect(200, "GET", path, Value::Null).await
     }
 
-    /// Takes a backup, and returns it when it has ended.
-    async fn take(&self, path: &str, id: u64) -> Value {
-        self.expect(202, "POST", path, json!({"backupId": id})).await;
+    /// Expects an error whose detail has this text.
+    async fn refuse(&self, status: u16, (method, path): (&str, &str), body: Value, text: &str) {
+        let problem = self.expect(status, method, path, body).await;
+        assert!(problem["detail"].as_str().unwrap().contains(text), "{problem}");
+    }
+
+    async fn until(&self, path: &str, is_reached: impl Fn(&Value) -> bool) -> Value {
         loop {
-            let backup = self.get(&format!("{path}/{id}")).await;
-            if backup["state"] != "IN_PROGRESS" {
-                return backup;
+            let response = self.get(path).await;
+            if is_reached(&response) {
+                return response;
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
+    }
+
+    /// Takes a backup, and returns it when it has ended.
+    async fn take(&self, path: &str, id: u64) -> Value {
+        self.expect(202, "POST", path, json!({"backupId": id})).await;
+        self.until(&format!("{path}/{id}"), |it| it["state"] != "IN_PROGRESS").await
+    }
+
+    /// Changes the mode, and returns the plan when the change has given the replicas this state.
+    async fn change_mode(&self, mode: &str, state: &str) -> Value {
+        let plan = self.expect(200, "PATCH", &format!("/v2/mode?mode={mode}"), Value::Null).await;
+        let has_ended = |it: &Value| it["lastCompletedChangeId"] == plan["changeId"];
+        let topology = self.until("/v2/topology", has_ended).await;
+        assert_eq!(topology["brokers"][0]["partitions"][1]["state"], state);
+        plan
     }
 }
 
@@ -118,18 +138,12 @@ async fn a_reset_clears_the_state_and_a_backup_without_history_says_so() {
 }
 
 #[tokio::test]
-async fn a_restore_is_validated_and_planned_but_refused() {
+async fn a_restore_is_validated_and_planned_in_either_mode() {
     let admin = Admin::start(true).await;
     admin.take(RUNTIME, 7).await;
     let (past, future) = ("2000-01-01T00:00:00Z", "2200-01-01T00:00:00Z");
+    let dry_run = "/cluster/v2/restore?dryRun=true";
     for (status, request, text) in [
-        (409, json!({"backupIds": [7, 7]}), "--backup-id 7"),
-        (409, json!({"from": past, "to": future}), "--at "),
-        (
-            409,
-            json!({"backupIds": [8], "overrides": {"default": {"backupIds": [7]}}}),
-            "--backup-id 7",
-        ),
         (404, json!({"overrides": {"risk": {"backupIds": [7]}}}), "'risk'"),
         (404, json!({"backupIds": [8]}), "backup 8"),
         (404, json!({"to": past}), "covers"),
@@ -138,18 +152,92 @@ async fn a_restore_is_validated_and_planned_but_refused() {
         (400, json!({"backupIds": [7], "to": future}), "both"),
         (400, json!({"from": future, "to": past}), "before"),
         (400, json!({"to": "today"}), "RFC 3339"),
-        (400, json!({}), "Expected backupIds"),
+        (400, json!({"backupIds": []}), "Expected a backup"),
     ] {
-        let problem = admin.expect(status, "POST", "/cluster/v2/restore", request).await;
-        assert!(problem["detail"].as_str().unwrap().contains(text), "{problem}");
+        admin.refuse(status, ("POST", dry_run), request, text).await;
     }
-    let plan = admin.expect(202, "POST", "/v2/restore?dryRun=true", json!({"from": past})).await;
-    let restore = |partition| json!({"operation": "PartitionRestoreOperation", "brokerId": "0", "partitionId": partition, "backupIds": [7]});
-    assert_eq!(plan["plannedChanges"][0]["operations"], json!([restore(1), restore(2)]));
-    admin.expect(404, "GET", "/v2/restore", Value::Null).await;
-    for (status, mode) in [(200, "PROCESSING"), (400, "RECOVERING&dryRun=true"), (400, "OFF")] {
-        admin.expect(status, "PATCH", &format!("/v2/mode?mode={mode}"), Value::Null).await;
+    let restore = |partition: u32| {
+        json!({
+            "operation": "PartitionRestoreOperation", "brokerId": "0", "partitionId": partition, "backupIds": [7],
+        })
+    };
+    let resume = |name: &str| json!({"operation": name, "brokerId": "0", "mode": "PROCESSING"});
+    let operations = json!([
+        restore(1),
+        restore(2),
+        resume("ModeChangeOperation"),
+        resume("AwaitModeChangeOperation")
+    ]);
+    for request in [
+        json!({"backupIds": [7, 7]}),
+        json!({"from": past, "to": future}),
+        json!({"backupIds": [8], "overrides": {"default": {"backupIds": [7]}}}),
+        json!({}),
+    ] {
+        let plan = admin.expect(202, "POST", dry_run, request.clone()).await;
+        assert_eq!(plan["plannedChanges"][0]["operations"], operations);
+        admin.refuse(409, ("POST", "/cluster/v2/restore"), request, "not in recovery mode").await;
     }
+    admin.expect(404, "GET", RESTORE, Value::Null).await;
+    admin.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn recovery_mode_refuses_commands_and_backups_until_it_is_left() {
+    let admin = Admin::start(true).await;
+    let publish = ("POST", "/v2/messages/publication");
+    let message = json!({"name": "paid", "correlationKey": "A-1"});
+    let patch = async |status: u16, query: &str| {
+        admin.expect(status, "PATCH", &format!("/v2/mode?mode={query}"), Value::Null).await
+    };
+    patch(400, "OFF").await;
+    assert_eq!(patch(200, "PROCESSING").await, json!({"changeId": "-1", "plannedChanges": []}));
+    let plan = patch(200, "RECOVERING&dryRun=true").await;
+    admin.expect(200, publish.0, publish.1, message.clone()).await;
+
+    assert_eq!(admin.change_mode("RECOVERING", "recovering").await, plan);
+    admin.refuse(503, publish, message.clone(), "recovery mode").await;
+    admin.refuse(503, ("GET", "/v2/status"), Value::Null, "recovery mode").await;
+    admin.refuse(409, ("POST", RUNTIME), json!({"backupId": 1}), "recovery mode").await;
+    assert_eq!(admin.get("/v2/exporting").await["status"], "PAUSED");
+    admin.expect(200, "POST", "/v2/process-instances/search", json!({})).await;
+
+    assert_eq!(admin.change_mode("PROCESSING", "active").await["changeId"], "2");
+    admin.expect(200, publish.0, publish.1, message).await;
+    assert_eq!(admin.get("/v2/exporting").await["status"], "EXPORTING");
+    admin.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_damaged_backup_fails_its_restore_and_an_intact_one_is_committed() {
+    let admin = Admin::start(true).await;
+    admin.take(RUNTIME, 1).await;
+    admin.take(RUNTIME, 2).await;
+    let files = std::fs::read_dir(admin.folder.path().join("backups/2/partition-2")).unwrap();
+    let mut files = files.map(|it| it.unwrap().path());
+    let log = files.find(|path| path.extension().is_some_and(|it| it == "log")).unwrap();
+    std::fs::write(log, "damaged").unwrap();
+    admin.change_mode("RECOVERING", "recovering").await;
+
+    admin.expect(202, "POST", RESTORE, json!({"backupIds": [2]})).await;
+    let failed = admin.until(RESTORE, |it| it["status"] != "IN_PROGRESS").await;
+    assert_eq!((&failed["status"], &failed["isCommitted"]), (&json!("FAILED"), &json!(false)));
+    assert!(failed["failureReason"].as_str().unwrap().contains("partition-2"), "{failed}");
+    assert_eq!(failed["brokers"][0]["partitionsRestored"], 0);
+
+    let plan = admin.expect(202, "POST", RESTORE, json!({"backupIds": [1]})).await;
+    // Without a server, nothing switches to the restored data.
+    let status =
+        admin.until(RESTORE, |it| it["isCommitted"] == true || it["status"] != "IN_PROGRESS").await;
+    assert_eq!(
+        (&status["changeId"], &status["status"]),
+        (&plan["changeId"], &json!("IN_PROGRESS"))
+    );
+    admin.broker.restored().await;
+    let status = admin.get(RESTORE).await;
+    assert_eq!(status["brokers"][0]["partitionsRestored"], 2, "{status}");
+    assert!(status["brokers"][0]["partitions"][1]["completedAt"].is_string(), "{status}");
+    admin.refuse(503, ("PATCH", "/v2/mode?mode=PROCESSING"), Value::Null, "switching").await;
     admin.broker.shutdown().await;
 }
 
