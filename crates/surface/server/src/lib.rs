@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `backups`, `documents` | open the backup store and the document store |
+//! | `restore` | switches a running broker to the data of an online restore |
 //! | `connectors` | runs the built-in connectors on an in-process REST API |
 //! | `mcp` | connects the MCP servers to an in-process REST API |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
@@ -38,6 +39,7 @@ mod node;
 mod process_metrics;
 mod protection;
 mod resources;
+mod restore;
 mod tls;
 mod traces;
 

@@ -11,7 +11,7 @@ use skep_env::{Clock, SystemClock, descriptors};
 use skep_feed::{Reader, Readers};
 use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, install_metrics};
 use skep_gateway::server::{
-    BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts, scheme,
+    BoundAddresses, ListenAddresses, Listeners, RunningServers, Sockets, TrustedHosts, scheme,
 };
 use skep_gateway::{AccessPolicy, Address, DocumentSettings, Gateway};
 use skep_node::DataLocation;
@@ -25,6 +25,7 @@ use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::identity::{Identity, Initialized};
 use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT};
+use crate::restore::{Predecessor, Restart, finish_switch};
 use crate::tls::Certificates;
 use crate::traces::Traces;
 use crate::{documents, mcp, process_metrics, protection, resources};
@@ -41,7 +42,10 @@ pub const NO_EVIDENCE: &str = "--evidence needs the `lab` feature, which this bi
 /// A running broker or gateway.
 pub struct Server {
     node: RunningNode,
+    gateway: Gateway,
     running: RunningServers,
+    /// `None` if it cannot be restored: on a gateway, and without a backup store.
+    restart: Option<Restart>,
     /// Background tasks, aborted at shutdown.
     tasks: Vec<JoinHandle<()>>,
     initialized: Initialized,
@@ -66,13 +70,30 @@ impl Server {
         {
             tracing::warn!("{warning}");
         }
+        Self::start_after(None, config, logs).await
+    }
+
+    async fn start_after(
+        predecessor: Option<Predecessor>,
+        config: &ServerConfig,
+        logs: LogControl,
+    ) -> Result<Self, Failure> {
+        finish_switch(config)?;
         let policy = config.common.access.policy;
         if !config.in_memory {
             protection::check_folder(policy, &config.data_dir)?;
         }
         let exporters = Exporters::build(&config.exporters)?;
-        let opened = Opened::open(&config.common, trusted_hosts(config)).await?;
-        resources::fit(Some(config));
+        let trusted = trusted_hosts(config);
+        let (opened, sockets) = Opened::open(&config.common, trusted, predecessor.as_ref()).await?;
+        let restart = config.backup.location.is_some().then(|| Restart {
+            config: config.clone(),
+            logs: logs.clone(),
+            sockets,
+        });
+        if predecessor.is_none() {
+            resources::fit(Some(config));
+        }
         let environment =
             if config.virtual_time { Environment::virtual_time() } else { Environment::system() };
         let has_disk = !config.in_memory;
@@ -98,9 +119,11 @@ impl Server {
             records: Some(records),
             identity: Identity::of_broker(config),
         };
-        let mut server = opened.serve(node, logs, extras)?;
+        let mut server = opened.serve(node, logs, extras, predecessor).await?;
         server.tasks.push(control);
-        if config.cluster.is_none() {
+        server.restart = restart;
+        // In recovery mode the initialization waits for its end.
+        if config.cluster.is_none() && !server.gateway.is_recovering() {
             let _ = tokio::time::timeout(IDENTITY_START_WAIT, server.admin_password_file()).await;
         }
         Ok(server)
@@ -114,7 +137,8 @@ impl Server {
         settings: &GatewaySettings,
         logs: LogControl,
     ) -> Result<Self, Failure> {
-        let opened = Opened::open(&settings.common, settings.common.trusted_hosts.clone()).await?;
+        let trusted = settings.common.trusted_hosts.clone();
+        let (opened, _) = Opened::open(&settings.common, trusted, None).await?;
         resources::fit(None);
         let config = GatewayConfig {
             cluster_id: settings.cluster_id.clone(),
@@ -133,7 +157,7 @@ impl Server {
             records: None,
             identity: Identity::of_gateway(&settings.common),
         };
-        opened.serve(node, logs, extras)
+        opened.serve(node, logs, extras, None).await
     }
 
     /// Resolves once identity data is initialized: to the file with the administrator's generated password, if this
@@ -148,8 +172,38 @@ impl Server {
         Failure::Stopped(self.node.failure().await)
     }
 
+    /// Resolves when an online restore is committed, and [`Server::switch_to_restored`] has to be called.
+    pub async fn restored(&self) {
+        self.node.restored().await;
+    }
+
+    /// Stops the node, replaces its data by the restored data, and starts again on the same ports.
+    ///
+    /// # Errors
+    /// Those of [`Server::start`]. The next start continues.
+    pub async fn switch_to_restored(self) -> Result<Self, Failure> {
+        let Self { node, gateway, running, restart, tasks, traces, connectors, metrics, .. } = self;
+        let Some(Restart { config, logs, sockets }) = restart else {
+            return Err(Failure::Stopped("this node cannot switch to restored data".to_owned()));
+        };
+        running.announce_restart();
+        // Their jobs do not exist in the restored data, so there is nothing to drain.
+        drop(connectors);
+        tasks.iter().for_each(JoinHandle::abort);
+        node.shutdown().await;
+        let predecessor = Predecessor { running, gateway, metrics, sockets };
+        let server = Self::start_after(Some(predecessor), &config, logs).await?;
+        if let Some(traces) = traces {
+            traces.flush().await;
+        }
+        tracing::info!("serving the restored data");
+        Ok(server)
+    }
+
     /// Shuts down gracefully: drains requests in flight, then stops the node.
     pub async fn stop(mut self) {
+        // Otherwise the ports would stay open without anybody accepting.
+        drop(self.restart.take());
         if let Some(embedded) = &mut self.connectors {
             embedded.connectors.drain().await;
         }
@@ -187,7 +241,12 @@ struct Opened {
 }
 
 impl Opened {
-    async fn open(config: &CommonConfig, trusted: TrustedHosts) -> Result<Self, Failure> {
+    /// Binds the ports, or shares those of a predecessor.
+    async fn open(
+        config: &CommonConfig,
+        trusted: TrustedHosts,
+        predecessor: Option<&Predecessor>,
+    ) -> Result<(Self, Sockets), Failure> {
         let CommonConfig { bind, rest_port, grpc_port, management_port, .. } = *config;
         let CommonConfig { rest_bind, management_bind, .. } = *config;
         let addresses = ListenAddresses {
@@ -200,20 +259,30 @@ impl Opened {
         };
         let certificates = Certificates::load(&config.tls)?;
         provide_descriptors();
-        let metrics = install_metrics().map_err(Failure::Local)?;
-        let listeners =
-            Listeners::bind(&addresses).await.map_err(|error| Failure::Start(error.to_string()))?;
+        let unshared = |error: std::io::Error| {
+            Failure::Start(format!("cannot keep the ports open: {error}; raise ulimit -n"))
+        };
+        let (metrics, listeners) = match predecessor {
+            Some(it) => (it.metrics.clone(), it.sockets.listeners().map_err(unshared)?),
+            None => {
+                let metrics = install_metrics().map_err(Failure::Local)?;
+                let bound = Listeners::bind(&addresses).await;
+                (metrics, bound.map_err(|error| Failure::Start(error.to_string()))?)
+            }
+        };
+        let sockets = listeners.sockets().map_err(unshared)?;
         let listeners =
             listeners.with_tls(certificates.ports.clone()).with_cors(config.cors_origins.clone());
         let addresses = listeners
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
         let listeners = listeners.authenticating(config.access.authentication.clone());
-        let listeners = listeners.trusting(trusted).under(config.base_path.clone()).answer_probes();
+        let listeners = listeners.trusting(trusted).under(config.base_path.clone());
+        let listeners = if predecessor.is_some() { listeners } else { listeners.answer_probes() };
         let (recovery_token, rate_limits) =
             (config.recovery_token.clone(), config.tenant_rate_limits.clone());
         let policy = config.access.policy;
-        Ok(Self {
+        let opened = Self {
             listeners,
             certificates,
             addresses,
@@ -225,10 +294,17 @@ impl Opened {
             secrets: config.secrets.clone(),
             has_mcp: config.has_mcp,
             policy,
-        })
+        };
+        Ok((opened, sockets))
     }
 
-    fn serve(self, node: RunningNode, logs: LogControl, extras: Extras) -> Result<Server, Failure> {
+    async fn serve(
+        self,
+        node: RunningNode,
+        logs: LogControl,
+        extras: Extras,
+        predecessor: Option<Predecessor>,
+    ) -> Result<Server, Failure> {
         let Self {
             listeners,
             certificates,
@@ -280,12 +356,25 @@ impl Opened {
         let console = console::built_in();
         let has_console = console.is_there();
         let mcp = has_mcp.then(|| mcp::endpoints(&gateway, console.clone())).transpose()?;
+        if let Some(predecessor) = &predecessor {
+            // Until then this gateway could check no credentials.
+            let mut initialized = initialized.clone();
+            let waiting = initialized.wait_for(Option::is_some);
+            let _ = tokio::time::timeout(IDENTITY_START_WAIT, waiting).await.map(drop);
+            predecessor.running.hand_over();
+        }
         let running = listeners.with_mcp(mcp).showing(console).serve(&gateway, management);
+        if let Some(predecessor) = predecessor {
+            predecessor.running.shutdown().await;
+            gateway.inherit_audit_log(&predecessor.gateway);
+        }
         tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
         tasks.extend(certificates.watch());
         Ok(Server {
             node,
+            gateway,
             running,
+            restart: None,
             tasks,
             initialized,
             traces,

@@ -8,6 +8,7 @@ const SLOW: &[(&str, &str)] = &[
     ("system", "disaster_recovery::"),
     ("system", "faults::"),
     ("cli", "cluster::the_tables_of_changes"),
+    ("cli", "restore::a_cluster_is_restored"),
     ("cli", "testbench::a_build_is_tested"),
     ("cli", "testbench::a_cluster_that_is_there"),
     // Brokers in one process. New disks, an exchanged broker and added partitions remain.

@@ -107,14 +107,19 @@ async fn print_admin_password_file(file: impl Future<Output = Option<PathBuf>>) 
     }
 }
 
-/// Serves until a signal arrives or the node fails, then shuts down gracefully.
+/// Serves until a signal arrives or the node fails, then shuts down gracefully. It carries out online restores.
 pub(super) async fn serve_until_stopped(
-    server: Server,
+    mut server: Server,
     stop: &mut StopSignals,
 ) -> Result<(), Failure> {
-    let failure = tokio::select! {
-        () = stop.first() => None,
-        failure = server.failure() => Some(failure),
+    let failure = loop {
+        tokio::select! {
+            biased;
+            () = stop.first() => break None,
+            () = server.restored() => {}
+            failure = server.failure() => break Some(failure),
+        }
+        server = start_unless_stopped(Box::pin(server.switch_to_restored())).await?;
     };
     tracing::info!("graceful shutdown: rejecting new requests, draining those in flight");
     tokio::select! {

@@ -19,6 +19,7 @@ mod kubernetes;
 mod models;
 mod protection;
 mod proxy;
+mod restore;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;

@@ -126,11 +126,16 @@ impl DemoArgs {
             progress::console(&server.addresses, showcase::counts())?;
         }
         progress::build_hint()?;
-        stop.first().await;
+        let outcome = tokio::select! {
+            () = stop.first() => Ok(()),
+            () = server.restored() => Err(Failure::Stopped(
+                "the demo ends with a restore; `skep serve` on its --data-dir serves the restored data".to_owned(),
+            )),
+        };
         if let Some(staff) = staff {
             staff.stop().await;
         }
-        Ok(())
+        outcome
     }
 
     async fn load(&self, server: &Server) -> Result<(), Failure> {
