@@ -1,6 +1,10 @@
 """Backups, exporting, restore and the status of the cluster. `traffic.py` validates the responses."""
 
+import contextlib
+import os
 import time
+from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from data import PATIENCE_S, Server, equal
@@ -60,12 +64,51 @@ def rebalance(server: Server) -> None:
     equal({"wasRunning": False}, server.do(path, {}, "DELETE"))
 
 
-def mode(server: Server) -> None:
-    """There is no recovery mode, so no restore is ever in progress."""
-    for prefix in PREFIXES:
-        server.do(f"{prefix}/mode?mode=PROCESSING", {}, "PATCH")
-        equal(400, server.send("PATCH", f"{prefix}/mode?mode=RECOVERING", None, "application/json")[0])
-    equal(404, server.get("/restore")[0])
+def change_mode(server: Server, prefix: str, mode: str) -> None:
+    change = server.do(f"{prefix}/mode?mode={mode}", {}, "PATCH")["changeId"]
+    until(server, "/topology", lambda _, topology: topology["lastCompletedChangeId"] == change)
+
+
+def until(server: Server, path: str, is_reached: Callable[[int, Any], bool]) -> Any:
+    """Polls. While a server switches to restored data, it may be unavailable or close a connection."""
+    end = time.monotonic() + PATIENCE_S
+    while True:
+        with contextlib.suppress(OSError):
+            status, answer = server.get(path)
+            if status != 503 and is_reached(status, answer):
+                return answer
+        assert time.monotonic() < end, f"{path} does not reach the expected state"
+        time.sleep(0.05)
+
+
+def back_up(server: Server, backup_id: int) -> None:
+    server.do("/backups/runtime", {"backupId": backup_id})
+    wait_for(server, f"/backups/runtime/{backup_id}")
+
+
+def failed_restore(server: Server) -> None:
+    """Only a restore that has not completed has a status, so this one gets a damaged backup."""
+    back_up(server, 3)
+    # The store is beside the data folder, which has the password file.
+    store = Path(os.environ["SKEP_COMPAT_PASSWORD_FILE"]).parents[1] / "backups"
+    next(store.glob("3/partition-1/*.log")).write_text("damaged")
+    change_mode(server, "", "RECOVERING")
+    server.do("/restore", {"backupIds": [3]})
+    status = until(server, "/restore", lambda _, answer: answer["status"] != "IN_PROGRESS")
+    change_mode(server, "", "PROCESSING")
+    equal(("FAILED", False), (status["status"], status["isCommitted"]))
+
+
+def restore(server: Server) -> None:
+    for backup_id, prefix in enumerate(PREFIXES, 4):
+        back_up(server, backup_id)
+        server.do("/cluster-variables/global", {"name": "after-the-backup", "value": 1})
+        change_mode(server, prefix, "RECOVERING")
+        equal(503, server.post("/signals/broadcast", {"signalName": "nobody"})[0])
+        change = server.do(f"{prefix}/restore", {"backupIds": [backup_id]})["changeId"]
+        until(server, "/restore", lambda status, _: status == 404)
+        equal(change, server.do_get("/topology")["lastCompletedChangeId"])
+        equal(404, server.get("/cluster-variables/global/after-the-backup")[0])
 
 
 def cluster_status(server: Server) -> None:

@@ -29,6 +29,8 @@ EXTENSIONS = {
     "incidentKey": {"storageOrdinal"},
     "isMultiTenancyEnabled": {"isTenantsApiEnabled"},
     "canLogout": {"isCamundaGroupsEnabled"},
+    "changeId": {"restorePoint", "isCommitted", "failureReason"},
+    "partitionsToRestore": {"problem"},
 }
 
 

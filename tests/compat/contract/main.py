@@ -280,7 +280,7 @@ def check_protected(checks: Checks, known: Contract, traffic: Traffic, models: P
     operations = dict(known.operations("post"))
     for template in PROTECTED:
         Search(server, known, template.format(userTaskKey=task), template, operations[template]).run(checks)
-    checks.run(server, admin.backups, admin.exporting, admin.rebalance, admin.mode)
+    checks.run(server, admin.backups, admin.exporting, admin.rebalance, admin.failed_restore, admin.restore)
     checks.run(server, commands.batch_control, commands.clock)
 
 

@@ -8,9 +8,6 @@ from contract import Contract
 
 OPERATIONS = 244
 
-# The documented error of each operation that never succeeds: Skep restores offline.
-REFUSED = {"GET /restore": 404}
-
 
 class Traffic:
     """What the servers have answered, by operation."""
@@ -29,7 +26,7 @@ class Traffic:
 
     def record(self, method: str, path: str, status: int, answer: Any) -> None:
         request = f"{method} {path.partition('?')[0]}"
-        if status >= 300 and status != REFUSED.get(request):
+        if status >= 300:
             return
         name = next(name for name, pattern in self.patterns.items() if pattern.fullmatch(request))
         found = self.violations.setdefault(name, set())
