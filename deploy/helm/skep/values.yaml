@@ -37,6 +37,10 @@ config:
 # URL of the REST port as browsers see it. Default: that of ingress.rest.
 publicUrl: ""
 
+secrets:
+  # Secret with the values of `camunda.secrets.NAME`, one key each: docs/secrets.md. Job workers can read them.
+  existingSecret: ""
+
 mcp:
   # Serve /mcp/cluster and /mcp/processes on the REST port: docs/mcp.md.
   enabled: false

@@ -1,7 +1,7 @@
-//! The secret store: environment variables and files, by tenant (ADR 53).
+//! Secret stores: environment variables and files, by tenant (ADR 53).
 //!
-//! The gateway resolves `camunda.secrets.NAME` from it, and connectors `{{secrets.NAME}}`. Files are read at each use, so
-//! they can be rotated.
+//! The cluster's store has the values of `camunda.secrets.NAME`, and that of the connectors those of `{{secrets.NAME}}`.
+//! Files are read at each use, so they can be rotated.
 //!
 //! This crate never writes a secret, never puts a value into an error or a `Debug` output, and never gives one tenant the
 //! secret of another.
@@ -18,12 +18,25 @@ use crate::limits::SECRET_BYTES_MAX;
 
 const DEFAULT_TENANT: &str = "<default>";
 
-/// The secrets of all tenants. `Debug` shows only their names.
-#[derive(Clone, Default, PartialEq, Eq)]
+/// The default prefix of the cluster's variables. No earlier release has read it, so an upgrade exposes nothing.
+pub const CLUSTER_PREFIX: &str = "SKEP_SECRET_";
+
+const CONNECTORS_PREFIX: &str = "SECRET_";
+
+/// The secrets of all tenants in one store. `Debug` shows only their names. The default is an empty cluster store.
+#[derive(Clone, PartialEq, Eq)]
 pub struct Secrets {
+    prefix: String,
     /// By tenant and name.
     variables: BTreeMap<(String, String), String>,
     folder: Option<PathBuf>,
+    is_of_connectors: bool,
+}
+
+impl Default for Secrets {
+    fn default() -> Self {
+        Self::of_cluster(CLUSTER_PREFIX, &BTreeMap::new())
+    }
 }
 
 impl std::fmt::Debug for Secrets {
@@ -33,16 +46,23 @@ impl std::fmt::Debug for Secrets {
 }
 
 impl Secrets {
-    /// Takes `SECRET_NAME` for the default tenant, and `SECRET_TENANT__NAME` for another. With one underscore, a tenant
-    /// could name the secrets of another.
+    /// The cluster's store. After the prefix, a variable has `NAME` for the default tenant, and `TENANT__NAME` for
+    /// another. With one underscore, a tenant could name the secrets of another.
     #[must_use]
-    pub fn of_environment(environment: &BTreeMap<String, String>) -> Self {
+    pub fn of_cluster(prefix: &str, environment: &BTreeMap<String, String>) -> Self {
         let secret = |(variable, value): (&String, &String)| {
-            let name = variable.strip_prefix("SECRET_")?;
+            let name = variable.strip_prefix(prefix)?;
             let (tenant, name) = name.rsplit_once("__").unwrap_or((DEFAULT_TENANT, name));
             Some(((tenant.to_owned(), name.to_owned()), value.clone()))
         };
-        Self { variables: environment.iter().filter_map(secret).collect(), folder: None }
+        let variables = environment.iter().filter_map(secret).collect();
+        Self { prefix: prefix.to_owned(), variables, folder: None, is_of_connectors: false }
+    }
+
+    /// The connectors' store, whose variables begin with `SECRET_`.
+    #[must_use]
+    pub fn of_connectors(environment: &BTreeMap<String, String>) -> Self {
+        Self { is_of_connectors: true, ..Self::of_cluster(CONNECTORS_PREFIX, environment) }
     }
 
     /// Adds the files `NAME` and `TENANT/NAME` of a folder.
@@ -92,6 +112,32 @@ impl Secrets {
         Ok(names)
     }
 
+    /// Says that a secret is missing, and where to put it. `reader` is the process that needs it.
+    #[must_use]
+    pub fn missing(&self, tenant: &str, name: &str, reader: &str) -> String {
+        let [variable, file] = ["__", "/"].map(|separator| match tenant {
+            DEFAULT_TENANT => name.to_owned(),
+            tenant => format!("{tenant}{separator}{name}"),
+        });
+        let prefix = &self.prefix;
+        let flag = if self.is_of_connectors { "--connectors-secrets-dir" } else { "--secrets-dir" };
+        let note = if self.is_of_connectors || prefix == CONNECTORS_PREFIX {
+            ""
+        } else {
+            " (the connectors' SECRET_ variables are another store)"
+        };
+        if variable.rsplit_once("__").is_some_and(|(_, last)| last != name) {
+            return format!(
+                "the secret '{name}' is not available, and in {prefix}{variable} the last two underscores end a \
+                 tenant id; rename the secret, or add the file {file} to {flag}"
+            );
+        }
+        format!(
+            "the secret '{name}' is not available; set {prefix}{variable} for {reader}, or add the file {file} to \
+             {flag}{note}"
+        )
+    }
+
     fn folder_of(&self, tenant: &str) -> Option<PathBuf> {
         let folder = self.folder.as_ref()?;
         match tenant {
@@ -104,8 +150,10 @@ impl Secrets {
         let Some(folder) = self.folder_of(tenant).filter(|_| is_file_name(name)) else {
             return Ok(None);
         };
-        match read_bounded(&folder.join(name)) {
-            Ok(bytes) if bytes.len() as u64 > SECRET_BYTES_MAX => {
+        // The connectors' files were released without a limit.
+        let bytes_max = if self.is_of_connectors { u64::MAX } else { SECRET_BYTES_MAX };
+        match read_bounded(&folder.join(name), bytes_max) {
+            Ok(bytes) if bytes.len() as u64 > bytes_max => {
                 Err(format!("the secret '{name}' is larger than {SECRET_BYTES_MAX} bytes"))
             }
             Ok(bytes) => skep_text::plain(&bytes)
@@ -117,25 +165,6 @@ impl Secrets {
     }
 }
 
-/// Says that a secret is missing, and how to add it. `reader` is the process that needs it, such as `the gateway`.
-#[must_use]
-pub fn missing(tenant: &str, name: &str, reader: &str) -> String {
-    let [variable, file] = ["__", "/"].map(|separator| match tenant {
-        DEFAULT_TENANT => name.to_owned(),
-        tenant => format!("{tenant}{separator}{name}"),
-    });
-    if variable.rsplit_once("__").is_some_and(|(_, last)| last != name) {
-        return format!(
-            "the secret '{name}' is not available, and in SECRET_{variable} the last two underscores end a \
-             tenant id; rename the secret, or add the file {file} to --secrets-dir"
-        );
-    }
-    format!(
-        "the secret '{name}' is not available; set SECRET_{variable} for {reader}, or add the file {file} to \
-         --secrets-dir"
-    )
-}
-
 /// `..` and Kubernetes' `..data` are valid tenant ids.
 fn is_file_name(name: &str) -> bool {
     !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\', '\0'])
@@ -145,9 +174,9 @@ fn is_absent(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory)
 }
 
-fn read_bounded(path: &Path) -> io::Result<Vec<u8>> {
+fn read_bounded(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    File::open(path)?.take(SECRET_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    File::open(path)?.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
@@ -165,10 +194,10 @@ mod tests {
         {
             std::fs::write(folder.path().join(name), value).unwrap();
         }
-        let environment = [("SECRET_C", "c"), ("SECRET_red__D", "d"), ("PATH", "p")];
+        let environment = [("SKEP_SECRET_C", "c"), ("SKEP_SECRET_red__D", "d"), ("SECRET_E", "e")];
         let environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let secrets =
-            Secrets::of_environment(&environment.into()).with_folder(Some(folder.path().into()));
+            Secrets::of_cluster(CLUSTER_PREFIX, &environment.into()).with_folder(Some(folder.path().into()));
 
         assert_eq!(Vec::from_iter(secrets.names(DEFAULT_TENANT).unwrap()), ["A", "C"]);
         assert_eq!(Vec::from_iter(secrets.names("red").unwrap()), ["B", "D", "LARGE"]);
@@ -179,5 +208,18 @@ mod tests {
             assert_eq!(secrets.get(tenant, name), Ok(None), "{tenant} {name}");
         }
         assert!(secrets.get("red", "LARGE").unwrap_err().contains("larger than"));
+    }
+
+    #[test]
+    fn a_missing_secret_names_the_sources_of_its_store() {
+        let none = BTreeMap::new();
+        for (secrets, variable, flag) in [
+            (Secrets::default(), "set SKEP_SECRET_red__A for", "red/A to --secrets-dir"),
+            (Secrets::of_cluster("OWN_", &none), "set OWN_red__A for", "red/A to --secrets-dir"),
+            (Secrets::of_connectors(&none), "set SECRET_red__A for", "to --connectors-secrets-dir"),
+        ] {
+            let message = secrets.missing("red", "A", "the reader");
+            assert!(message.contains(variable) && message.contains(flag), "{message}");
+        }
     }
 }

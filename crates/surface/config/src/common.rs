@@ -53,7 +53,7 @@ pub struct CommonConfig {
     pub access: AccessConfig,
     /// The document store.
     pub documents: DocumentConfig,
-    /// The secret store.
+    /// The cluster's secret store.
     pub secrets: skep_secrets::Secrets,
     /// The built-in connectors, if they are on.
     pub connectors: Option<skep_connectors::Settings>,

@@ -17,8 +17,9 @@ use crate::settings::*;
 use crate::values::{LogFormat, Value};
 
 /// The settings that `skep connectors` shares with servers.
-pub(crate) const CONNECTOR_SETTINGS: [&Declaration; 9] = [
+pub(crate) const CONNECTOR_SETTINGS: [&Declaration; 10] = [
     &SECRETS_DIR.declaration,
+    &SECRETS_ENV_PREFIX.declaration,
     &CONNECTORS_ALLOW.declaration,
     &CONNECTORS_SECRETS_DIR.declaration,
     &CONNECTORS_CA_FILE.declaration,
@@ -79,7 +80,13 @@ pub(crate) fn embedded(resolver: &mut Resolver, secrets: &Secrets) -> Option<Set
     Some(settings)
 }
 
-fn read(resolver: &mut Resolver, secrets: Secrets) -> Settings {
+fn read(resolver: &mut Resolver, cluster_secrets: Secrets) -> Settings {
+    let folder = resolver.get(&CONNECTORS_SECRETS_DIR);
+    if let Some(Err(error)) = folder.as_ref().map(std::fs::read_dir) {
+        resolver
+            .reject(&[&CONNECTORS_SECRETS_DIR], format_args!("cannot read the folder: {error}"));
+    }
+    let secrets = resolver.connector_secrets.clone().with_folder(folder);
     let (ca_file, proxy) = (resolver.get(&CONNECTORS_CA_FILE), resolver.get(&CONNECTORS_PROXY));
     if let Some(Err(error)) = ca_file.clone().map(|it| Roots::File(it).load()) {
         resolver.reject(&[&CONNECTORS_CA_FILE], error);
@@ -90,7 +97,7 @@ fn read(resolver: &mut Resolver, secrets: Secrets) -> Settings {
     let public_url = resolver.get(&CONNECTORS_PUBLIC_URL).or(resolver.get(&PUBLIC_URL));
     Settings {
         allowlist: resolver.get(&CONNECTORS_ALLOW).unwrap_or_default(),
-        secrets,
+        secrets: secrets.with_cluster(cluster_secrets),
         ca_file,
         proxy,
         concurrency: resolver.get(&CONNECTORS_CONCURRENCY),

@@ -15,7 +15,7 @@ use crate::file::{SettingsFile, text};
 use crate::flags::Flags;
 use crate::properties::{Properties, canonical, closest};
 use crate::report::{EffectiveValue, Origin, Problem, Report, Source};
-use crate::settings::{ALL, SHARED_CONFIG};
+use crate::settings::{ALL, SECRETS_ENV_PREFIX, SHARED_CONFIG};
 use crate::values::{Kind, Value};
 use crate::{access, exporters, protection, redact, spring, tls};
 
@@ -54,6 +54,7 @@ const SERVER_PREFIXES: &[&str] = &[
     "CAMUNDAMONITORING",
     "CAMUNDAOPERATE",
     "CAMUNDAPROCESSING",
+    "CAMUNDASECRETS",
     "CAMUNDASECURITY",
     "CAMUNDASYSTEM",
     "CAMUNDATASKLIST",
@@ -70,7 +71,9 @@ pub(crate) struct Resolver {
     pub(crate) properties: Properties,
     /// The variables of object storage providers.
     pub(crate) provider_variables: Variables,
-    /// The secrets in the environment.
+    /// The secrets of connectors in the environment.
+    pub(crate) connector_secrets: skep_connectors::Secrets,
+    /// The cluster's secrets in the environment.
     pub(crate) secrets: skep_secrets::Secrets,
     /// The host name that the environment gives.
     pub(crate) host_name: Option<String>,
@@ -87,7 +90,7 @@ impl Resolver {
     ) -> Self {
         let (values, invalid, properties, report) = Default::default();
         let provider_variables = Variables::of(environment);
-        let secrets = skep_secrets::Secrets::of_environment(environment);
+        let connector_secrets = skep_connectors::Secrets::of_environment(environment);
         let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
         let mut this = Self {
             role,
@@ -95,7 +98,8 @@ impl Resolver {
             invalid,
             properties,
             provider_variables,
-            secrets,
+            connector_secrets,
+            secrets: skep_secrets::Secrets::default(),
             host_name,
             report,
         };
@@ -131,6 +135,8 @@ impl Resolver {
         let spring = spring::of_json(&variables, &mut this.report.warnings).over(spring);
         this.read_properties(&spring);
         this.properties = variables.over(spring);
+        let prefix = this.get(&SECRETS_ENV_PREFIX);
+        this.secrets = skep_secrets::Secrets::of_cluster(&prefix, environment);
         if !is_complete {
             // The unreadable file may set any of these.
             let unset = ALL.iter().map(|it| it.key).filter(|key| !this.values.contains_key(key));
@@ -310,11 +316,14 @@ impl Resolver {
             variables().chain(OTHER_VARIABLES.iter().copied()).map(canonical).collect();
         known.extend(skep_terminal::connection::variables().map(canonical));
         let mut ignored = Vec::new();
+        let secret_prefix = self.get(&SECRETS_ENV_PREFIX);
         for (name, property) in self.properties.iter().filter(|(name, _)| !known.contains(*name)) {
-            if crate::identity::owns(name) {
+            let origin = &property.origin;
+            let is_secret = matches!(origin.source, Source::Environment)
+                && origin.name.starts_with(&secret_prefix);
+            if is_secret || crate::identity::owns(name) {
                 continue;
             }
-            let origin = &property.origin;
             if let Some(error) = tls::unsupported::check(name, &property.value, &self.properties) {
                 self.report.errors.extend(error.map(|error| Problem::at(origin, error)));
                 continue;

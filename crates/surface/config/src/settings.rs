@@ -425,9 +425,12 @@ declare! {
     }
 
     "Secrets" {
-        /// Folder with one file per secret, NAME or TENANT/NAME, besides the variables `SECRET_NAME` and
-        /// `SECRET_TENANT__NAME`
+        /// Folder with the values of `camunda.secrets.NAME`: one file per secret, NAME or TENANT/NAME
         SECRETS_DIR: Option<PathBuf> = both("secrets-dir", "FOLDER").aliases(&["CAMUNDA_SECRETS_STORES_FILE_DEFAULT_PATH"]);
+
+        /// Prefix of the environment variables with such values, before `NAME` or `TENANT__NAME`; `SECRET_` shares those
+        /// of the connectors with workers
+        SECRETS_ENV_PREFIX: String = both("secrets-env-prefix", "PREFIX").default(skep_secrets::CLUSTER_PREFIX);
     }
 
     "Connectors" {
@@ -437,7 +440,8 @@ declare! {
         /// Hosts that connectors may call, such as `api.example.com,*.example.org:443,billing.internal=10.0.0.0/8`
         CONNECTORS_ALLOW: Option<Allowlist> = both("connectors-allow", "HOSTS").default_help("none");
 
-        /// The older name of --secrets-dir
+        /// Folder with one file per secret, NAME or TENANT/NAME, besides the variables `SECRET_NAME` and
+        /// `SECRET_TENANT__NAME`
         CONNECTORS_SECRETS_DIR: Option<PathBuf> = both("connectors-secrets-dir", "FOLDER");
 
         /// PEM file with CA certificates of the called hosts, besides the system's

@@ -104,6 +104,13 @@ impl Feel {
                 "{name} cannot read cluster variables: use an input or output mapping"
             ));
         }
+        if text.contains("camunda.processInstance")
+            && expression.variables().iter().any(|it| &**it == "camunda")
+        {
+            return Err(format!(
+                "{name} cannot read camunda.processInstance: use an input or output mapping"
+            ));
+        }
         if !skep_bpmn::secrets::names_in(&expression).is_empty() {
             return Err(format!(
                 "{name} cannot use camunda.secrets: only input mappings and the plain properties of a listener can"
@@ -112,7 +119,7 @@ impl Feel {
         Ok(Some(Self { name, expression }))
     }
 
-    /// The value of a listener's property, with `{{secrets.NAME}}` for each `camunda.secrets.NAME`.
+    /// The value of a listener's property, with the placeholder `{{camunda.secrets.NAME}}` for each reference.
     pub(crate) fn evaluate_constant(
         name: &'static str,
         text: &str,
@@ -132,7 +139,7 @@ impl Feel {
                 "{name} may only copy or concatenate secrets, and their names need ASCII letters, digits, _ and -"
             ));
         }
-        let placeholder = |it: &Arc<str>| (Arc::clone(it), format!("{{{{secrets.{it}}}}}").into());
+        let placeholder = |it: &Arc<str>| (Arc::clone(it), format!("{{{{camunda.secrets.{it}}}}}").into());
         let secrets = FeelValue::Context(names.iter().map(placeholder).collect());
         let scope =
             Scope::default().with(skep_bpmn::secrets::ROOT, context([("secrets", secrets)]));

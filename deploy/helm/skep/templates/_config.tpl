@@ -31,6 +31,7 @@
 {{- if .caSecret }}{{ $_ = set $optional "oidc-ca-file" "/etc/skep/oidc-ca/ca.crt" }}{{ end -}}
 {{- end -}}
 {{- end -}}
+{{- if (default dict $v.secrets).existingSecret }}{{ $_ = set $optional "secrets-dir" "/etc/skep/cluster-secrets" }}{{ end -}}
 {{- if $v.chaos.enabled -}}
 {{- $_ = merge $optional (dict "chaos" true "chaos-token-file" "/etc/skep/chaos/token") -}}
 {{- end -}}

@@ -86,6 +86,7 @@ annotations:
 {{- $v := (first .).Values -}}
 {{- $secrets := include "skep.secrets" (first .) | fromJson -}}
 {{- $all := merge (dict "tls" $v.tls.existingSecret "client-ca" $v.tls.clientCaSecret) (pick $secrets "cluster-tls" "recovery" "chaos") -}}
+{{- with (default dict $v.secrets).existingSecret }}{{ $_ := set $all "cluster-secrets" . }}{{ end -}}
 {{- if eq (index . 1) "broker" }}{{ $_ := set $all "admin" $secrets.admin }}{{ end -}}
 {{- if eq $v.auth.method "oidc" }}{{ $_ := merge $all (dict "oidc" $v.auth.oidc.existingSecret "oidc-ca" $v.auth.oidc.caSecret) }}{{ end -}}
 {{- range $folder, $name := $all }}{{ if not $name }}{{ $_ := unset $all $folder }}{{ end }}{{ end -}}

@@ -22,6 +22,7 @@ class World:
             workspace,
             "--partitions=2",
             f"--connectors-secrets-dir={self.secrets}",
+            "--secrets-env-prefix=SECRET_",
             f"--connectors-ca-file={self.nginx.folder / 'ca.pem'}",
             allow=[
                 self.httpbin,

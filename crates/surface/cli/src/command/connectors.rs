@@ -25,7 +25,7 @@ inside a server. A model's {{secrets.NAME}} is the environment variable SECRET_N
 
 Examples:
   skep connectors --connectors-allow api.example.com
-  skep connectors --rest-address gateway:8080 --listen 0.0.0.0:8085 --secrets-dir /run/secrets")]
+  skep connectors --rest-address gateway:8080 --listen 0.0.0.0:8085 --connectors-secrets-dir /run/secrets")]
 pub(crate) struct ConnectorsArgs {
     /// Address for webhooks and /actuator/health; it has no TLS, so put a proxy in front of a public one
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8085")]

@@ -38,7 +38,7 @@ impl<'a> Properties<'a> {
     fn substitute(&mut self, text: &str, escape: fn(&str) -> String) -> Result<String, String> {
         self.secrets
             .as_mut()
-            .map_or_else(|| Ok(text.to_owned()), |it| it.apply(text, escape, |_| Ok(true)))
+            .map_or_else(|| Ok(text.to_owned()), |it| it.apply_to_model(text, escape))
     }
 
     /// `None` if it is absent or empty.
@@ -129,4 +129,35 @@ impl<'a> Properties<'a> {
 
 pub(super) fn missing(name: &str) -> String {
     format!("the property {name} is missing")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::secrets::Secrets;
+
+    fn map(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
+        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    }
+
+    #[test]
+    fn a_reference_reads_the_store_of_the_cluster() {
+        let environment = map(&[("SECRET_red__KEY", "own"), ("C_red__KEY", "shared")]);
+        let cluster = skep_secrets::Secrets::of_cluster("C_", &environment);
+        let secrets = Secrets::of_environment(&environment).with_cluster(cluster);
+        let properties = map(&[
+            ("both", r#"="{{secrets.KEY}} " + camunda.secrets.KEY"#),
+            ("missing", "=camunda.secrets.OTHER"),
+            ("transformed", "=upper case(camunda.secrets.KEY)"),
+        ]);
+        let inbound = Inbound { starts_instance: true, message_name: None, properties };
+        let mask = &mut Mask::default();
+        let secrets = Substitution { secrets: &secrets, tenant: "red", mask };
+        let mut properties = Properties::new(&inbound, Some(secrets));
+        assert_eq!(properties.required("both").unwrap(), "own shared");
+        assert!(properties.required("missing").unwrap_err().contains("set C_red__OTHER for"));
+        assert!(properties.required("transformed").unwrap_err().contains("copy or concatenate"));
+    }
 }

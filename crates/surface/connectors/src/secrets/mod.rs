@@ -1,4 +1,4 @@
-//! The substitution of `{{secrets.NAME}}`, and the masking of secrets.
+//! The stores that connectors read, the substitution of placeholders, and the masking of secrets.
 
 mod grants;
 mod mask;
@@ -6,31 +6,79 @@ mod resolved;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use regex::Regex;
-pub use skep_secrets::Secrets;
+use skep_secrets::Secrets as Store;
 
 pub(crate) use self::grants::Grants;
 pub(crate) use self::mask::Mask;
 
-/// `{{secrets.NAME}}`, or the deprecated `secrets.NAME`. Both may have `camunda.` in front.
+/// The two secret stores. Neither falls back to the other.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Secrets {
+    /// For `{{secrets.NAME}}`.
+    own: Store,
+    /// For `camunda.secrets.NAME` in the properties of a listener. The gateway resolves those of jobs.
+    cluster: Store,
+}
+
+impl Default for Secrets {
+    fn default() -> Self {
+        Self::of_environment(&BTreeMap::new())
+    }
+}
+
+impl Secrets {
+    /// Takes the connectors' own variables.
+    #[must_use]
+    pub fn of_environment(environment: &BTreeMap<String, String>) -> Self {
+        Self { own: Store::of_connectors(environment), cluster: Store::default() }
+    }
+
+    /// Adds the connectors' own folder.
+    #[must_use]
+    pub fn with_folder(self, folder: Option<PathBuf>) -> Self {
+        Self { own: self.own.with_folder(folder), cluster: self.cluster }
+    }
+
+    /// Adds the cluster's store.
+    #[must_use]
+    pub fn with_cluster(self, cluster: Store) -> Self {
+        Self { cluster, ..self }
+    }
+}
+
+/// `{{secrets.NAME}}`, or the deprecated `secrets.NAME`.
 struct Placeholder<'a> {
     range: Range<usize>,
     name: &'a str,
     has_braces: bool,
+    /// It has `camunda.` in front.
+    is_of_cluster: bool,
 }
 
-fn placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
+fn all_placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
     static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?-u)\{\{\s*(?:camunda\.)?secrets\.(\w[\w.-]*)\s*\}\}|\b(?:camunda\.)?secrets\.(\w+(?:-\w+)*)")
+        Regex::new(r"(?-u)\{\{\s*(camunda\.)?secrets\.(\w[\w.-]*)\s*\}\}|\b(camunda\.)?secrets\.(\w+(?:-\w+)*)")
             .expect("a valid pattern")
     });
     PATTERN.captures_iter(text).filter_map(|found| {
-        let name = found.get(1).or(found.get(2))?.as_str();
-        Some(Placeholder { range: found.get(0)?.range(), name, has_braces: found.get(1).is_some() })
+        Some(Placeholder {
+            range: found.get(0)?.range(),
+            name: found.get(2).or(found.get(4))?.as_str(),
+            has_braces: found.get(2).is_some(),
+            is_of_cluster: found.get(1).or(found.get(3)).is_some(),
+        })
     })
+}
+
+/// The placeholders in a job's input. The gateway has resolved the model's `camunda.secrets`, so any that are left are data.
+fn placeholders(text: &str) -> impl Iterator<Item = Placeholder<'_>> {
+    all_placeholders(text).filter(|it| !it.is_of_cluster)
 }
 
 /// Substitutes the secrets of one tenant, and remembers their values.
@@ -41,19 +89,40 @@ pub(crate) struct Substitution<'a> {
 }
 
 impl Substitution<'_> {
-    /// Replaces the placeholders whose name `is_granted`, in one pass: a value is never searched for placeholders.
+    /// Replaces the placeholders of a job's input whose name `is_granted`.
     pub(crate) fn apply(
         &mut self,
         text: &str,
         escape: fn(&str) -> String,
         mut is_granted: impl FnMut(&str) -> Result<bool, String>,
     ) -> Result<String, String> {
+        self.replace(text, escape, |it| Ok(!it.is_of_cluster && is_granted(it.name)?))
+    }
+
+    /// Replaces every placeholder, of both stores, in the model's own text.
+    pub(crate) fn apply_to_model(
+        &mut self,
+        text: &str,
+        escape: fn(&str) -> String,
+    ) -> Result<String, String> {
+        self.replace(text, escape, |_| Ok(true))
+    }
+
+    /// It makes one pass, so a value is never searched for placeholders.
+    fn replace(
+        &mut self,
+        text: &str,
+        escape: fn(&str) -> String,
+        mut is_granted: impl FnMut(&Placeholder<'_>) -> Result<bool, String>,
+    ) -> Result<String, String> {
         let (mut result, mut end) = (String::new(), 0);
-        for Placeholder { range, name, has_braces } in placeholders(text) {
-            if !is_granted(name)? {
+        for placeholder in all_placeholders(text) {
+            if !is_granted(&placeholder)? {
                 continue;
             }
-            match self.secrets.get(self.tenant, name)? {
+            let Placeholder { range, name, has_braces, is_of_cluster } = placeholder;
+            let store = if is_of_cluster { &self.secrets.cluster } else { &self.secrets.own };
+            match store.get(self.tenant, name)? {
                 Some(value) => {
                     self.mask.add(&value);
                     result += &text[end..range.start];
@@ -64,7 +133,7 @@ impl Substitution<'_> {
                 None if !has_braces
                     && range.len() < text.len()
                     && name.contains(char::is_lowercase) => {}
-                None => return Err(skep_secrets::missing(self.tenant, name, "the connectors")),
+                None => return Err(store.missing(self.tenant, name, "the connectors")),
             }
         }
         Ok(result + &text[end..])

@@ -158,12 +158,29 @@ fn a_tenant_reads_only_its_own_variables_and_files() {
     std::fs::write(folder.path().join("red/G"), "of red").unwrap();
     let secrets = secrets().with_folder(Some(folder.path().to_owned()));
     let of = |tenant| {
-        ["A", "F", "G", "red"].map(|name| secrets.get(tenant, name).unwrap().unwrap_or_default())
+        ["A", "F", "G", "red"].map(|name| secrets.own.get(tenant, name).unwrap().unwrap_or_default())
     };
     assert_eq!(of(DEFAULT_TENANT), ["alpha", "default", "", ""]);
     assert_eq!(of("red"), ["red", "", "of red", ""]);
     assert_eq!([of("."), of("blue")], [[""; 4]; 2]);
     assert!(!format!("{secrets:?}").contains("alpha"));
+}
+
+#[test]
+fn each_syntax_reads_only_its_own_store() {
+    let variables = [("C_A", "of cluster"), ("C_ONLY", "only")];
+    let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let secrets = secrets().with_cluster(Store::of_cluster("C_", &variables.into()));
+    let mut substitution =
+        Substitution { secrets: &secrets, tenant: DEFAULT_TENANT, mask: &mut Mask::default() };
+    let both = "{{secrets.A}}, {{camunda.secrets.A}}, camunda.secrets.A";
+    let mut of_model = |text| substitution.apply_to_model(text, str::to_owned);
+    assert_eq!(of_model(both).unwrap(), "alpha, of cluster, of cluster");
+    assert!(of_model("{{secrets.ONLY}}").unwrap_err().contains("set SECRET_ONLY for"));
+    assert!(of_model("{{camunda.secrets.B}}").unwrap_err().contains("set C_B for"));
+
+    let of_job = substitution.apply(both, str::to_owned, |_| Ok(true));
+    assert_eq!(of_job.unwrap(), "alpha, {{camunda.secrets.A}}, camunda.secrets.A");
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn reveal(
         return Err(("ACCESS_DENIED", REVEAL.denial(Some(reference))));
     }
     let value = secrets.get(tenant, name).map_err(|message| ("UNREADABLE", message))?;
-    value.ok_or_else(|| ("NOT_FOUND", skep_secrets::missing(tenant, name, READER)))
+    value.ok_or_else(|| ("NOT_FOUND", secrets.missing(tenant, name, READER)))
 }
 
 impl Scope {

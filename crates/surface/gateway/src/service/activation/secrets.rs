@@ -95,7 +95,7 @@ impl Values<'_> {
         let read = || {
             self.secrets
                 .get(tenant, name)?
-                .ok_or_else(|| skep_secrets::missing(tenant, name, READER))
+                .ok_or_else(|| self.secrets.missing(tenant, name, READER))
         };
         let value = self.read.entry((tenant.to_owned(), name.to_owned())).or_insert_with(read);
         value.as_deref().map_err(String::as_str)

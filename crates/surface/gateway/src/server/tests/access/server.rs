@@ -130,7 +130,7 @@ impl Server {
     /// Gives a tenant the secret `TOKEN`.
     pub(super) fn add_secret(&self, tenant: &str) {
         let environment = [(format!("SECRET_{tenant}__TOKEN"), "value".to_owned())].into();
-        self.gateway.set_secrets(skep_secrets::Secrets::of_environment(&environment));
+        self.gateway.set_secrets(skep_secrets::Secrets::of_cluster("SECRET_", &environment));
     }
 
     pub(super) async fn pin_clocks(&self) {

@@ -1,7 +1,7 @@
 //! Secrets: workers get their values, and nothing else has them.
 
 use futures::StreamExt;
-use skep_secrets::Secrets;
+use skep_secrets::{CLUSTER_PREFIX, Secrets};
 
 use super::engine::Engine;
 use super::*;
@@ -20,10 +20,10 @@ const HEADER: &str = "camunda.secrets.TOKEN s3cr3t";
 
 async fn start() -> (Engine, tempfile::TempDir) {
     let (engine, folder) = (Engine::with(PROCESS).await, tempfile::tempdir().unwrap());
-    let environment = [("SECRET_TOKEN", "s3cr3t"), ("SECRET_red__OTHER", "red")];
+    let environment = [("SKEP_SECRET_TOKEN", "s3cr3t"), ("SKEP_SECRET_red__OTHER", "red"), ("SECRET_OTHER", "of connectors")];
     let environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned()));
     engine.gateway.set_secrets(
-        Secrets::of_environment(&environment.into()).with_folder(Some(folder.path().into())),
+        Secrets::of_cluster(CLUSTER_PREFIX, &environment.into()).with_folder(Some(folder.path().into())),
     );
     (engine, folder)
 }
@@ -86,6 +86,7 @@ async fn a_missing_secret_is_an_incident_that_holds_up_no_other_job() {
         message.contains("'camunda.secrets.in-file' for the variable at '/list/0'"),
         "{message}"
     );
+    assert!(message.contains("add the file in-file to --secrets-dir"), "{message}");
     assert!(!engine.has_job("call").await);
 
     std::fs::write(folder.path().join("in-file"), "added\n").unwrap();
