@@ -27,6 +27,7 @@ mod xml;
 
 pub use model::Process;
 pub use properties::{Property, properties};
+pub use read::camunda::check_decisions;
 use skep_xml::Purpose;
 pub use skep_xml::{Violation, Violations};
 

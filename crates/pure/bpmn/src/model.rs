@@ -171,6 +171,20 @@ pub enum ElementKind {
 }
 
 impl ElementKind {
+    /// Whether a job does its work. The jobs of listeners do not count.
+    #[must_use]
+    pub fn has_job(&self) -> bool {
+        match self {
+            Self::ServiceTask(_)
+            | Self::SendTask(_)
+            | Self::ScriptTaskJob(_)
+            | Self::BusinessRuleTaskJob(_)
+            | Self::UserTaskJob(_) => true,
+            Self::AdHocSubProcess(ad_hoc) => ad_hoc.job.is_some(),
+            _ => matches!(self.event(), Some(EventDefinition::MessageJob(_))),
+        }
+    }
+
     /// What it waits for or throws as an event; none for what is no event.
     #[must_use]
     pub fn event(&self) -> Option<&EventDefinition> {

@@ -3,7 +3,7 @@
 
 mod ad_hoc;
 mod attributes;
-mod camunda;
+pub(crate) mod camunda;
 mod compensation;
 mod draft;
 mod elements;

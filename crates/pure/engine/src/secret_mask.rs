@@ -1,7 +1,8 @@
 //! Finds out where secret references end up in the result of an expression (ADR 53).
 //!
-//! The expression is evaluated twice: with the references, and with a *mask* of the same length in place of each. Process
-//! data is the same both times, so the results differ exactly where a reference from the model is.
+//! The expression is evaluated twice: with the references, and with a *mask* in place of each. Process data is the same
+//! both times, so the results differ exactly where a reference from the model is. A mask differs from its reference in
+//! length too, so an expression that measures one is detected.
 
 use std::collections::BTreeSet;
 
@@ -10,30 +11,33 @@ use skep_protocol::{SECRET_PREFIX, SecretField, SecretUse};
 
 use crate::strings;
 
-/// The first, the inner and the last bytes of a mask. No reference has one of them.
-const FIRST: u8 = b'^';
-const INNER: u8 = b'~';
-const LAST: u8 = b'|';
+/// The ends of a mask: Unicode noncharacters, which are reserved for a program's internal use.
+const OPEN: &str = "\u{fdd0}";
+const CLOSE: &str = "\u{fdd1}";
 
 /// The mask for the reference to a secret.
 pub(crate) fn mask(name: &str) -> String {
-    let inner = std::iter::repeat_n(INNER, SECRET_PREFIX.len() + name.len() - 2);
-    [FIRST].into_iter().chain(inner).chain([LAST]).map(char::from).collect()
+    format!("{OPEN}{name}{CLOSE}")
 }
 
 /// Masks the references in the strings of a value, and adds their names.
 pub(crate) fn mask_all(value: &[u8], names: &mut BTreeSet<String>) -> Vec<u8> {
-    let mut masked = value.to_vec();
-    strings::each(value, &mut |found| {
+    let masked = strings::replace(value, &mut |found| {
+        let (mut text, mut copied) = (String::new(), 0);
         for (offset, name) in names_in_text(found.text) {
-            let (mask, start) = (mask(name), found.start + offset);
-            if let Some(reference) = masked.get_mut(start..start + mask.len()) {
-                reference.copy_from_slice(mask.as_bytes());
-                names.insert(name.to_owned());
-            }
+            text.push_str(found.text.get(copied..offset)?);
+            text.push_str(&mask(name));
+            copied = offset + SECRET_PREFIX.len() + name.len();
+            names.insert(name.to_owned());
         }
+        found.text.get(copied..).filter(|_| copied > 0).map(|rest| text + rest)
     });
-    masked
+    masked.unwrap_or_else(|| value.to_vec())
+}
+
+/// Whether a string in a value could pass for a mask.
+pub(crate) fn is_imitated_in(value: &[u8]) -> bool {
+    strings::contain(value, OPEN)
 }
 
 /// The strings with references. `None`: the results differ in another way, so the expression has transformed one.
@@ -46,34 +50,18 @@ pub(crate) fn compare(
     if result == masked {
         return Some(fields);
     }
-    let mut unmasked = masked.to_vec();
-    strings::each(result, &mut |found| {
-        let mut secrets = Vec::new();
-        for (offset, _) in found.text.match_indices(SECRET_PREFIX) {
-            let rest = unmasked.get_mut(found.start + offset..).unwrap_or_default();
-            let Some(reference) =
-                mask_length(rest).and_then(|it| found.text.get(offset..offset + it))
-            else {
-                continue;
-            };
-            if let Some(name) = reference.strip_prefix(SECRET_PREFIX).filter(|name| is_known(name))
-            {
-                rest.iter_mut().zip(reference.bytes()).for_each(|(byte, own)| *byte = own);
-                let offset = u32::try_from(offset).unwrap_or(u32::MAX);
-                secrets.push(SecretUse { name: name.to_owned(), offset });
-            }
+    let unmasked = strings::replace(masked, &mut |found| {
+        let (before, masks) = found.text.split_once(OPEN)?;
+        let (mut text, mut secrets) = (before.to_owned(), Vec::new());
+        for part in masks.split(OPEN) {
+            let (name, after) = part.split_once(CLOSE).filter(|(name, _)| is_known(name))?;
+            let offset = u32::try_from(text.len()).ok()?;
+            secrets.push(SecretUse { name: name.to_owned(), offset });
+            text.extend([SECRET_PREFIX, name, after]);
         }
-        if !secrets.is_empty() {
-            let (path, text) = (found.path.to_vec(), found.text.to_owned());
-            fields.push(SecretField { path, secrets, text, position: 0 });
-        }
+        let path = found.path.to_vec();
+        fields.push(SecretField { path, secrets, text: text.clone(), position: 0 });
+        Some(text)
     })?;
     (unmasked == result).then_some(fields)
-}
-
-/// The length of the mask that these bytes begin with.
-fn mask_length(bytes: &[u8]) -> Option<usize> {
-    let rest = bytes.strip_prefix(&[FIRST])?;
-    let inner = rest.iter().position(|byte| *byte != INNER)?;
-    (rest.get(inner) == Some(&LAST)).then_some(inner + 2)
 }

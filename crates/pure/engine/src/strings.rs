@@ -20,6 +20,32 @@ pub(crate) fn each(value: &[u8], visit: &mut dyn FnMut(Found<'_>)) -> Option<()>
     walk(value, 0, &mut Vec::new(), visit).map(drop)
 }
 
+/// A copy with other strings where `change` returns one. `None`: as for [`each`].
+pub(crate) fn replace(
+    value: &[u8],
+    change: &mut dyn FnMut(&Found<'_>) -> Option<String>,
+) -> Option<Vec<u8>> {
+    let (mut copy, mut copied) = (Vec::with_capacity(value.len()), 0);
+    each(value, &mut |found| {
+        if let Some(text) = change(&found) {
+            copy.extend_from_slice(value.get(copied..found.position).unwrap_or_default());
+            msgpack::write_text(&text, &mut copy);
+            copied = found.start + found.text.len();
+        }
+    })?;
+    copy.extend_from_slice(value.get(copied..)?);
+    Some(copy)
+}
+
+/// Whether one of the strings contains a text, which must not be empty.
+pub(crate) fn contain(value: &[u8], text: &str) -> bool {
+    let mut is_found = false;
+    if value.windows(text.len()).any(|it| it == text.as_bytes()) {
+        each(value, &mut |found| is_found |= found.text.contains(text));
+    }
+    is_found
+}
+
 fn walk(
     bytes: &[u8],
     position: usize,

@@ -196,8 +196,8 @@ mod tests {
         }
         let environment = [("SKEP_SECRET_C", "c"), ("SKEP_SECRET_red__D", "d"), ("SECRET_E", "e")];
         let environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let secrets =
-            Secrets::of_cluster(CLUSTER_PREFIX, &environment.into()).with_folder(Some(folder.path().into()));
+        let secrets = Secrets::of_cluster(CLUSTER_PREFIX, &environment.into())
+            .with_folder(Some(folder.path().into()));
 
         assert_eq!(Vec::from_iter(secrets.names(DEFAULT_TENANT).unwrap()), ["A", "C"]);
         assert_eq!(Vec::from_iter(secrets.names("red").unwrap()), ["B", "D", "LARGE"]);

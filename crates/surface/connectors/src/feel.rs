@@ -139,7 +139,8 @@ impl Feel {
                 "{name} may only copy or concatenate secrets, and their names need ASCII letters, digits, _ and -"
             ));
         }
-        let placeholder = |it: &Arc<str>| (Arc::clone(it), format!("{{{{camunda.secrets.{it}}}}}").into());
+        let placeholder =
+            |it: &Arc<str>| (Arc::clone(it), format!("{{{{camunda.secrets.{it}}}}}").into());
         let secrets = FeelValue::Context(names.iter().map(placeholder).collect());
         let scope =
             Scope::default().with(skep_bpmn::secrets::ROOT, context([("secrets", secrets)]));

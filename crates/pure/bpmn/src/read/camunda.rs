@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use skep_feel::{Expression, VariablePath};
-use skep_xml::{Report, shorten};
+use skep_xml::{Purpose, Report, Violation, Violations, shorten};
 
-use crate::model::{Mapping, Value};
+use crate::model::Value;
 use crate::read::value::expression_text;
 use crate::secrets::{PREFIX, ROOT, is_name, name_in};
-use crate::xml::{BPMN, Node, ZEEBE, text_of};
+use crate::xml::{BPMN, BPMN_FILE, Node, ZEEBE, text_of};
 
 /// BPMN elements whose text is an expression.
 const EXPRESSION_ELEMENTS: [&str; 6] = [
@@ -51,7 +51,39 @@ fn check_text(report: &mut Report, node: Node<'_>, text: &str) {
     let feel = expression_text(text).filter(|feel| feel.contains(ROOT));
     // The reader of the attribute reports syntax errors.
     let Some(Ok(expression)) = feel.map(Expression::parse) else { return };
-    for path in secret_paths(report, node, &expression) {
+    refuse_secrets(report, node, &expression);
+}
+
+/// Checks the FEEL in a DMN file, whose decisions see the same variable `camunda`, and returns the warnings.
+///
+/// # Errors
+/// The file is no XML, or has secret references.
+pub fn check_decisions(xml: &str) -> Result<Vec<Violation>, Violations> {
+    // Most files have the word only in their namespaces.
+    if xml.split("camunda.").skip(1).all(|it| it.starts_with("org/") || it.starts_with("com/")) {
+        return Ok(Vec::new());
+    }
+    let document = skep_xml::read(xml, &BPMN_FILE)?;
+    let mut report = Report::new(xml, &BPMN_FILE, Purpose::Deploy);
+    let is_feel = |node: &Node<'_>| {
+        let parent = node.parent().map_or("", |it| it.tag_name().name());
+        node.tag_name().name() == "text" && !["textAnnotation", "annotationEntry"].contains(&parent)
+    };
+    for node in document.descendants().filter(is_feel) {
+        let text = text_of(node);
+        if text.contains(ROOT)
+            && let Ok(expression) =
+                Expression::parse(&text).or_else(|_| Expression::parse_unary_tests(&text))
+        {
+            refuse_secrets(&mut report, node, &expression);
+        }
+    }
+    let warnings = report.take_warnings();
+    report.finish().map(|()| warnings)
+}
+
+fn refuse_secrets(report: &mut Report, node: Node<'_>, expression: &Expression) {
+    for path in secret_paths(report, node, expression) {
         let reason = format!(
             "`{}` is a secret reference, which is resolved only in the input mapping of a task with a job; \
              move it there",
@@ -90,7 +122,6 @@ pub(crate) fn read_input(
     report: &mut Report,
     node: Node<'_>,
     source: &Value,
-    earlier: &[Mapping],
     has_job: bool,
 ) -> Vec<Arc<str>> {
     if has_literal_reference(source) {
@@ -99,7 +130,6 @@ pub(crate) fn read_input(
         report.refuse_deployment(node, reason);
     }
     let Value::Expression(expression) = source else { return Vec::new() };
-    warn_of_copies(report, node, expression, earlier);
     let mut names = Vec::new();
     for path in secret_paths(report, node, expression) {
         let reference = shown(&path);
@@ -112,17 +142,17 @@ pub(crate) fn read_input(
             continue;
         };
         if !has_job {
-            let text = format!(
-                "`{reference}` is not resolved here, because this element has no job; the variable gets the \
-                 placeholder. Map it on the task whose worker needs it"
+            let reason = format!(
+                "`{reference}` is not resolved here, because this element has no job; map it on the task whose \
+                 worker needs it"
             );
-            report.warn(node, text);
+            report.refuse_deployment(node, reason);
         } else if !path.is_copied {
-            let text = format!(
-                "this expression sees the placeholder of `{reference}`, not its value; only copy or concatenate \
-                 it. A name with a `-` needs backticks"
+            let reason = format!(
+                "this expression would see the placeholder of `{reference}`, not its value; only copy or \
+                 concatenate it. A name with a `-` needs backticks"
             );
-            report.warn(node, text);
+            report.refuse_deployment(node, reason);
         }
         names.push(Arc::clone(name));
     }
@@ -139,22 +169,6 @@ fn has_literal_reference(source: &Value) -> bool {
                     .iter()
                     .flat_map(|it| &it.strings)
                     .any(|it| it.contains(PREFIX))
-        }
-    }
-}
-
-/// A mapping that reads the target of an earlier one gets the placeholder as plain text.
-fn warn_of_copies(report: &mut Report, node: Node<'_>, source: &Expression, earlier: &[Mapping]) {
-    for mapping in earlier.iter().filter(|it| !it.secrets.is_empty()) {
-        let Some((variable, keys)) = mapping.target.split_first() else { continue };
-        let overlaps = |path: &VariablePath| path.keys.iter().zip(keys).all(|(a, b)| a == b);
-        if source.paths_into(variable).iter().any(overlaps) {
-            let text = format!(
-                "`{}` has the placeholder of a secret, and a copy of it is not resolved; repeat the secret \
-                 reference here",
-                shorten(&mapping.target.join("."))
-            );
-            report.warn(node, text);
         }
     }
 }

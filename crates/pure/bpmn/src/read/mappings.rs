@@ -41,7 +41,7 @@ pub(crate) fn read(
         let target = variable_path(report, child, "the target", target);
         if let (Some(source), Some(target)) = (source, target) {
             if is_input {
-                let secrets = camunda::read_input(report, child, &source, &inputs, has_job);
+                let secrets = camunda::read_input(report, child, &source, has_job);
                 inputs.push(Mapping { source, target, secrets });
             } else {
                 outputs.push(Mapping { source, target, secrets: Vec::new() });

@@ -33,6 +33,8 @@ fn a_reference_that_cannot_be_resolved_stops_only_the_deployment() {
             mapping("input", r#"="x camunda.secrets.A" + y"#),
             "in static text or in a string literal",
         ),
+        (mapping("input", "=camunda.secrets.db-password"), "needs backticks"),
+        (mapping("input", "=string length(camunda.secrets.A)"), "would see the placeholder"),
         (mapping("input", "=camunda.secrets"), "does not name one secret"),
         (mapping("input", "=camunda.secrets.A.b"), "does not name one secret"),
         (mapping("input", "=camunda.secrets.`../a`"), "does not name one secret"),
@@ -40,17 +42,17 @@ fn a_reference_that_cannot_be_resolved_stops_only_the_deployment() {
         assert_refused(&task(&inner), "it", reason);
         assert!(skep_bpmn::parse_deployed(&task(&inner)).is_ok(), "{inner}");
     }
+    let inner = extensions(&format!("<z:userTask/>{}", mapping("input", "=camunda.secrets.A")));
+    let model = doing(&format!(r#"<userTask id="it">{inner}</userTask>"#));
+    assert_refused(&model, "it", "this element has no job");
 }
 
 #[test]
 fn what_stays_null_or_a_placeholder_is_a_warning() {
-    let copy = "<z:ioMapping><z:input source='=camunda.secrets.A' target='a.b'/><z:input source='=a' target='c'/></z:ioMapping>";
     for (inner, text) in [
         (mapping("input", "=camunda.secret.A"), "`camunda.secret.A` is unknown"),
         (mapping("output", "=camunda.vars.A"), "`camunda.vars` has `env`"),
         (mapping("input", "=camunda.processInstance.id"), "has `key` and `businessId`"),
-        (mapping("input", "=camunda.secrets.db-password"), "needs backticks"),
-        (copy.to_owned(), "a copy of it is not resolved"),
         (
             "<z:taskHeaders><z:header key='a' value='camunda.secrets.A'/></z:taskHeaders>"
                 .to_owned(),
@@ -59,11 +61,6 @@ fn what_stays_null_or_a_placeholder_is_a_warning() {
     ] {
         assert_warned(&task(&inner), text);
     }
-    let inner = extensions(&format!("<z:userTask/>{}", mapping("input", "=camunda.secrets.A")));
-    assert_warned(
-        &doing(&format!(r#"<userTask id="it">{inner}</userTask>"#)),
-        "this element has no job",
-    );
 }
 
 #[test]

@@ -15,6 +15,7 @@ use skep_feel::{
 use skep_protocol::limits::NAME_BYTES_MAX;
 use skep_protocol::{ErrorType, FeatureLevel, Key};
 
+use super::secrets::evaluate_in_scope;
 use super::{explain, variables};
 use crate::context::Context;
 use crate::problem::{Outcome, Problem};
@@ -220,7 +221,7 @@ impl Context<'_> {
             return Ok(value.clone());
         }
         let variables = ScopeVariables::new(&self.state, scope_key);
-        Ok(evaluate(expression, &variables, &self.environment(), error_type)?.value)
+        Ok(evaluate_in_scope(expression, &variables, &self.environment(), error_type)?.value)
     }
 
     fn evaluate_with_warnings<'a>(
@@ -240,7 +241,7 @@ impl Context<'_> {
         let variables = ScopeVariables::new(&self.state, scope_key).or_in_tenant(tenant_id);
         let environment = self.environment().at(now_ms);
         let Evaluation { value, warnings } =
-            evaluate(expression, &variables, &environment, ErrorType::ExtractValueError)?;
+            evaluate_in_scope(expression, &variables, &environment, ErrorType::ExtractValueError)?;
         Ok(Evaluated { expression, value, warnings, scope_key })
     }
 

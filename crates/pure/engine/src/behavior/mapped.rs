@@ -11,6 +11,7 @@ use super::expression;
 use crate::document;
 
 /// A whole value, as FEEL sees it and as it is stored.
+#[derive(Clone)]
 pub(super) struct Whole {
     value: Value,
     bytes: Bytes,

@@ -7,14 +7,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use skep_bpmn::model::{Mapping, Value as ModelValue};
+use skep_bpmn::model::{Element, Mapping, Value as ModelValue};
 use skep_bpmn::secrets::ROOT;
 use skep_feel::{Value, Variables};
 use skep_protocol::{ErrorType, Feature, Key, SecretField};
 
 use super::expression::{self, ScopeVariables};
 use super::mapped::{Mapped, Whole};
-use super::secrets::{self, Tracing};
+use super::secrets::{self, Traced, Tracing};
 use super::variables;
 use crate::context::Context;
 use crate::problem::Outcome;
@@ -22,12 +22,8 @@ use crate::problem::Outcome;
 impl Context<'_> {
     /// Evaluates input mappings on the element's scope and sets the results local to it. `again`: what they
     /// set before does not count, so that `x = x + 1` adds 1 however often the activation is tried.
-    pub(crate) fn map_inputs(
-        &mut self,
-        mappings: &[Mapping],
-        scope_key: Key,
-        again: bool,
-    ) -> Outcome {
+    pub(crate) fn map_inputs(&mut self, element: &Element, scope_key: Key, again: bool) -> Outcome {
+        let mappings = element.inputs.as_slice();
         if mappings.is_empty() {
             return Ok(());
         }
@@ -36,10 +32,17 @@ impl Context<'_> {
             let targets = mappings.iter().filter_map(|mapping| mapping.target.first());
             scope = scope.hiding(targets.map(|name| &**name).collect());
         }
-        let mut fields = Vec::new();
-        let mapped = evaluate_mappings(mappings, &scope, |mapping, seen| {
-            self.evaluate_input(mapping, scope_key, seen, &mut fields)
-        })?;
+        let is_traced = mappings.iter().any(|mapping| may_have_references(mapping, &[]))
+            && self.feature_level >= Feature::SECRETS.level
+            && element.kind.has_job();
+        let (mapped, fields) = if is_traced {
+            self.trace_inputs(mappings, &scope, scope_key)?
+        } else {
+            let mapped = evaluate_mappings(mappings, &scope, |mapping, seen| {
+                self.evaluate_source(&mapping.source, scope_key, seen)
+            })?;
+            (mapped, Vec::new())
+        };
         let results = mapped.entries().map(|(name, mapped)| result(name, mapped, None));
         let results = results.collect::<Outcome<_>>()?;
         self.record_secret_references(scope_key, fields);
@@ -71,38 +74,47 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Evaluates an input mapping, and keeps `fields` at the secret references in the results so far.
-    fn evaluate_input(
+    /// Evaluates input mappings, and finds the secret references in their results.
+    fn trace_inputs<'a>(
         &self,
-        mapping: &Mapping,
+        mappings: &'a [Mapping],
+        scope: &ScopeVariables<'_>,
         scope_key: Key,
-        seen: &Seen<'_, '_>,
-        fields: &mut Vec<SecretField>,
-    ) -> Outcome<Whole> {
-        let target = || mapping.target.iter().map(|name| &**name);
-        fields.retain(|field| field.path.iter().zip(target()).any(|(one, other)| one != other));
-        let feel = match &mapping.source {
-            ModelValue::Expression(feel)
-                if secrets::reads_root(feel) && self.feature_level >= Feature::SECRETS.level =>
-            {
-                feel
+    ) -> Outcome<(Mapped<'a>, Vec<SecretField>)> {
+        let (mut mapped, mut masked) = (Mapped::default(), Mapped::default());
+        let mut fields: Vec<SecretField> = Vec::new();
+        for mapping in mappings {
+            let seen = Seen { scope, mapped: &mapped, target: &mapping.target };
+            let (whole, mask, found) = match &mapping.source {
+                ModelValue::Expression(feel) if may_have_references(mapping, &fields) => {
+                    let with_masks = Seen { scope, mapped: &masked, target: &mapping.target };
+                    let tracing = Tracing {
+                        masked: &with_masks,
+                        earlier: &fields,
+                        names: &mapping.secrets,
+                        ..seen.tracing()
+                    };
+                    let Traced { evaluation, masked: mask, fields: found } =
+                        tracing.evaluate(feel, &self.environment())?;
+                    let found = found.ok_or_else(|| secrets::transformed(feel))?;
+                    (Whole::from(evaluation.value), Whole::from(mask), found)
+                }
+                source => {
+                    let whole = self.evaluate_source(source, scope_key, &seen)?;
+                    (whole.clone(), whole, Vec::new())
+                }
+            };
+            let target = || mapping.target.iter().map(|name| &**name);
+            fields.retain(|field| field.path.iter().zip(target()).any(|(one, other)| one != other));
+            for mut field in found {
+                field.path = target().map(str::to_owned).chain(field.path).collect();
+                fields.push(field);
             }
-            source => return self.evaluate_source(source, scope_key, seen),
-        };
-        let tracing = Tracing {
-            scope: seen.scope,
-            variables: seen,
-            names: &mapping.secrets,
-            is_shadowed: seen.mapped.entry(ROOT).is_some() || seen.scope.stored(ROOT).is_some(),
-            error_type: ErrorType::IoMappingError,
-        };
-        let (evaluation, found) = tracing.evaluate(feel, &self.environment())?;
-        for mut field in found.ok_or_else(|| secrets::transformed(feel))? {
-            field.path = target().map(str::to_owned).chain(field.path).collect();
-            fields.push(field);
+            secrets::check_count(&fields)?;
+            mapped.put(&mapping.target, whole);
+            masked.put(&mapping.target, mask);
         }
-        secrets::check_count(fields)?;
-        Ok(Whole::from(evaluation.value))
+        Ok((mapped, fields))
     }
 
     fn evaluate_source(
@@ -120,10 +132,23 @@ impl Context<'_> {
         if let Some(stored) = seen.stored(feel) {
             return Ok(stored);
         }
-        expression::evaluate(feel, seen, &self.environment(), ErrorType::IoMappingError)
+        let environment = self.environment();
+        let evaluation = if secrets::reads_root(feel) {
+            seen.tracing().evaluate_without_references(feel, &environment)
+        } else {
+            expression::evaluate(feel, seen, &environment, ErrorType::IoMappingError)
+        };
+        evaluation
             .map(|evaluation| Whole::from(evaluation.value))
             .map_err(|problem| problem.at_scope(scope_key))
     }
+}
+
+/// Whether a mapping reads `camunda`, or a variable or entry that has one of the `earlier` references.
+fn may_have_references(mapping: &Mapping, earlier: &[SecretField]) -> bool {
+    let ModelValue::Expression(feel) = &mapping.source else { return false };
+    let is_read = |segment: &String| feel.variables().iter().any(|it| **it == **segment);
+    secrets::reads_root(feel) || earlier.iter().flat_map(|it| &it.path).any(is_read)
 }
 
 /// What all mappings give, as one context.
@@ -156,6 +181,12 @@ struct Seen<'a, 'b> {
 }
 
 impl Seen<'_, '_> {
+    fn tracing(&self) -> Tracing<'_> {
+        let mut tracing = Tracing::new(self.scope, self, ErrorType::IoMappingError);
+        tracing.is_shadowed |= self.mapped.entry(ROOT).is_some();
+        tracing
+    }
+
     /// The variable that an expression consists of, as it is stored: neither the digits of a number nor its
     /// sign are lost on the way through FEEL.
     fn stored(&self, feel: &skep_feel::Expression) -> Option<Whole> {

@@ -6,7 +6,7 @@ use skep_protocol::{DecisionCaller, DecisionEvaluationRecord, DecisionRecord, Er
 use super::Current;
 use crate::behavior::decision::Noted;
 use crate::behavior::expression::ScopeVariables;
-use crate::behavior::variables;
+use crate::behavior::{secrets, variables};
 use crate::context::Context;
 use crate::document;
 use crate::problem::{Outcome, Problem};
@@ -37,10 +37,12 @@ impl Context<'_> {
         let output = record.decision_output.clone();
         let failure = (!record.failed_decision_id.is_empty())
             .then(|| format!("{}{inputs}", record.evaluation_failure_message));
+        let resolved = secrets::check_decision(&scope, &record.variables, &output);
         self.write_evaluation(record);
         if let Some(failure) = failure {
             return Err(Problem::new(ErrorType::DecisionEvaluationError, failure));
         }
+        resolved?;
         let name = &called.result_variable;
         variables::check_depth(name, &output, ErrorType::DecisionEvaluationError)?;
         let variables = document::build(&[(name, output)]);

@@ -106,7 +106,7 @@ impl Context<'_> {
         let definition = Arc::clone(&current.definition);
         let element = definition.process.element(current.index);
         let hides_targets = again && !self.restore_item(&current);
-        let mapped = self.map_inputs(&element.inputs, key, hides_targets);
+        let mapped = self.map_inputs(element, key, hides_targets);
         let again = again || (mapped.is_ok() && !element.inputs.is_empty());
         let outcome = mapped.and_then(|()| self.begin_behind_listeners(&current, 0));
         if again {

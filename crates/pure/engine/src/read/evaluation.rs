@@ -102,10 +102,9 @@ pub(super) fn run(state: &State, evaluation: &Evaluation) -> Evaluated {
     let error_type = ErrorType::ExtractValueError;
     let names = names_in(&expression);
     let result = if reads_root(&expression) && !is_shadowed {
-        let scope = &variables.scope;
         let tracing =
-            Tracing { scope, variables: &variables, names: &names, is_shadowed, error_type };
-        tracing.evaluate(&expression, &environment)
+            Tracing { names: &names, ..Tracing::new(&variables.scope, &variables, error_type) };
+        tracing.evaluate(&expression, &environment).map(|it| (it.evaluation, it.fields))
     } else {
         evaluate(&expression, &variables, &environment, error_type).map(|it| (it, None))
     };

@@ -60,7 +60,7 @@ pub struct UserTask {
     /// Name of the process, or the id.
     #[prost(string, tag = "5")]
     pub process_name: String,
-    /// Business id of the instance that a client started, empty when none.
+    /// Business id of its process instance, empty when none.
     #[prost(string, tag = "6")]
     pub business_id: String,
     /// Tags of its process instance.
@@ -181,9 +181,9 @@ impl Entity for UserTask {
             lookup.root_of(record.root_process_instance_key, record.process_instance_key);
         self.is_suspended = lookup.state.is_suspended(record.process_instance_key);
         let instances = &lookup.state.element_instances;
-        let business_id = |root: &ElementInstance| root.record.business_id.clone();
+        let business_id = |it: &ElementInstance| it.record.business_id.clone();
         self.business_id =
-            instances.read(&self.root_process_instance_key, business_id).unwrap_or_default();
+            instances.read(&record.process_instance_key, business_id).unwrap_or_default();
         let tags = |instance: &ElementInstance| instance.record.tags.clone();
         self.tags = instances.read(&record.process_instance_key, tags).unwrap_or_default();
     }

@@ -158,7 +158,8 @@ fn a_tenant_reads_only_its_own_variables_and_files() {
     std::fs::write(folder.path().join("red/G"), "of red").unwrap();
     let secrets = secrets().with_folder(Some(folder.path().to_owned()));
     let of = |tenant| {
-        ["A", "F", "G", "red"].map(|name| secrets.own.get(tenant, name).unwrap().unwrap_or_default())
+        ["A", "F", "G", "red"]
+            .map(|name| secrets.own.get(tenant, name).unwrap().unwrap_or_default())
     };
     assert_eq!(of(DEFAULT_TENANT), ["alpha", "default", "", ""]);
     assert_eq!(of("red"), ["red", "", "of red", ""]);

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use skep_bpmn::Violation;
-use skep_bpmn::secrets::PREFIX;
 use skep_dmn::{Model, Outline};
 use skep_protocol::ResourceRecord;
 
@@ -77,15 +76,8 @@ fn read_one<'a>(
     let text = text_of(&file.content)?;
     let model = decision_graphs::read(&text, &models)?;
     let mut warnings = model.findings().to_vec();
-    warnings.extend(secret_reference(&text));
+    warnings.extend(skep_bpmn::check_decisions(&text)?);
     Ok(Graph { resource: file, model, imports, warnings })
-}
-
-/// Warns of the first secret reference, which would be null in a decision.
-fn secret_reference(text: &str) -> Option<Violation> {
-    let (line, _) = (1_u32..).zip(text.lines()).find(|(_, line)| line.contains(PREFIX))?;
-    let reason = "decisions cannot read secrets; move the reference to the input mapping of a task with a job";
-    Some(Violation::of_file(line, reason))
 }
 
 /// Ids that another file of the deployment has already.

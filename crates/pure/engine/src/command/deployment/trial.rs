@@ -175,17 +175,22 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_reference_in_a_decision_is_a_warning() {
-        let decision = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="g" name="G" namespace="n">
-            <decision id="d" name="D"><literalExpression><text>camunda.secrets.A</text></literalExpression></decision>
-            </definitions>"#;
-        let trials = try_deployment(&[file("g.dmn", decision)], 0);
-        assert!(
-            trials[0]
-                .warnings
-                .iter()
-                .any(|it| it.line == 2 && it.reason.contains("cannot read secrets"))
-        );
+    fn the_paths_below_camunda_are_checked_in_decisions() {
+        let trial = |feel: &str| {
+            let decision = format!(
+                r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="g" name="G" namespace="n">
+                <decision id="d" name="D"><literalExpression><text>{feel}</text></literalExpression></decision>
+                </definitions>"#
+            );
+            try_deployment(&[file("g.dmn", &decision)], 0).remove(0)
+        };
+        let has = |findings: &[Violation], text: &str| {
+            findings.iter().any(|it| it.line == 2 && it.reason.contains(text))
+        };
+        assert!(has(&trial("camunda.secrets.A").refusals, "is a secret reference"));
+        assert!(has(&trial("camunda.var.env.a").warnings, "`camunda.var.env.a` is unknown"));
+        let known = trial(r#"[camunda.vars.env.a, "camunda.secrets.A"]"#);
+        assert!(known.refusals.is_empty() && !has(&known.warnings, "evaluates to null"));
     }
 
     #[test]

@@ -20,10 +20,15 @@ const HEADER: &str = "camunda.secrets.TOKEN s3cr3t";
 
 async fn start() -> (Engine, tempfile::TempDir) {
     let (engine, folder) = (Engine::with(PROCESS).await, tempfile::tempdir().unwrap());
-    let environment = [("SKEP_SECRET_TOKEN", "s3cr3t"), ("SKEP_SECRET_red__OTHER", "red"), ("SECRET_OTHER", "of connectors")];
+    let environment = [
+        ("SKEP_SECRET_TOKEN", "s3cr3t"),
+        ("SKEP_SECRET_red__OTHER", "red"),
+        ("SECRET_OTHER", "of connectors"),
+    ];
     let environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned()));
     engine.gateway.set_secrets(
-        Secrets::of_cluster(CLUSTER_PREFIX, &environment.into()).with_folder(Some(folder.path().into())),
+        Secrets::of_cluster(CLUSTER_PREFIX, &environment.into())
+            .with_folder(Some(folder.path().into())),
     );
     (engine, folder)
 }
