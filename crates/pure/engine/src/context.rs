@@ -31,6 +31,8 @@ pub(crate) struct Waiting {
     pub(crate) awaited: BTreeMap<u64, Key>,
     /// Message to who awaits its correlation.
     pub(crate) correlations: BTreeMap<Key, RequestId>,
+    /// Those of these messages that no subscription will take, so only a claim on their business id can succeed.
+    pub(crate) claimed: BTreeSet<Key>,
     /// User task to who awaits that its listeners allow a change.
     pub(crate) user_tasks: BTreeMap<Key, RequestId>,
     /// Who awaits that other partitions have something.
@@ -71,6 +73,7 @@ impl Waiting {
             self.awaited.remove(&awaited.awaited_as);
         }
         self.correlations.retain(|_, other| is_other(other));
+        self.claimed.retain(|key| self.correlations.contains_key(key));
         self.user_tasks.retain(|_, other| is_other(other));
         self.distributions.retain(|waiter| is_other(&waiter.request));
     }

@@ -1,7 +1,7 @@
 //! Sends that are repeated until another partition has answered them: opening and closing of message
-//! subscriptions, correlations and their confirmation.
+//! subscriptions, correlations and their confirmation, and claims on business ids.
 //!
-//! What is unanswered is in state, in three tables that may hold a million rows for a partition that
+//! What is unanswered is in state, in four tables that may hold a million rows for a partition that
 //! is away. A pass looks at some rows of each from where the last one ended, so that every row has
 //! its turn, and keeps an account of when to repeat: of so many rows of each partition, as more of a
 //! silent one would not help. Never part of state: a new leader finds the same and counts anew.
@@ -15,6 +15,7 @@ use skep_protocol::{
 };
 
 use crate::behavior::message::to_instance_side;
+use crate::command::claim::to_other_side;
 use crate::engine::Settings;
 use crate::limits::{
     RESEND_LOOK_MS, RESEND_PAUSE_MAX_MS, RESEND_PAUSE_MS, RESEND_SCAN_MAX, RESEND_TRACKED_MAX,
@@ -32,6 +33,8 @@ enum Unanswered {
     Correlating(Key, Key),
     /// An element took a message.
     Correlated(Key, Key),
+    /// A business id is requested, granted or released.
+    Claim(Key),
 }
 
 /// When something is sent again, and the pause before that.
@@ -51,6 +54,7 @@ pub(crate) struct Resending {
     subscriptions_from: (Key, String),
     correlating_from: Key,
     correlated_from: (Key, Key),
+    claims_from: Key,
 }
 
 impl Resending {
@@ -80,7 +84,8 @@ impl Resending {
     pub(crate) fn next_ms(&self, state: &State) -> Option<i64> {
         let any = state.process_message_subscriptions_pending.first().is_some()
             || state.message_subscriptions_pending.first().is_some()
-            || state.process_message_correlations.first().is_some();
+            || state.process_message_correlations.first().is_some()
+            || state.claims_pending.first().is_some();
         any.then(|| self.looked_ms.saturating_add(RESEND_LOOK_MS))
     }
 
@@ -124,7 +129,7 @@ impl Resending {
             }
             if next.at_ms <= now_ms
                 && next.partition != settings.partition_id
-                && let Some(mut command) = command_of(state, id)
+                && let Some(mut command) = command_of(state, settings, id)
             {
                 state.stamp(&mut command);
                 effects.push(Effect::Send { partition: next.partition, command });
@@ -158,6 +163,10 @@ impl Resending {
         look(&state.process_message_correlations, &mut self.correlated_from, |id, record| {
             let partition = of_key(&record.correlation_key);
             found.push((Unanswered::Correlated(id.0, id.1), partition));
+        });
+        look(&state.claims_pending, &mut self.claims_from, |key, ()| {
+            let partition = claim_command(state, settings, *key).map(|(partition, _)| partition);
+            found.extend(partition.map(|it| (Unanswered::Claim(*key), it)));
         });
         found
     }
@@ -197,11 +206,17 @@ fn is_unanswered(state: &State, id: &Unanswered) -> bool {
         Unanswered::Correlated(element, message_key) => {
             state.process_message_correlations.contains(&(*element, *message_key))
         }
+        Unanswered::Claim(key) => state.claims_pending.contains(key),
     }
 }
 
+fn claim_command(state: &State, settings: Settings, key: Key) -> Option<(PartitionId, Command)> {
+    let claim = state.claims.get(&key)?;
+    Some(to_other_side(claim.pending()?, &claim.record, settings.partitions))
+}
+
 /// The command that asks again; `None` when it was answered after all.
-fn command_of(state: &State, id: &Unanswered) -> Option<Command> {
+fn command_of(state: &State, settings: Settings, id: &Unanswered) -> Option<Command> {
     match id {
         Unanswered::Subscription(element, name) => {
             let row = state.process_message_subscriptions.get(&(*element, name.clone()))?;
@@ -230,5 +245,6 @@ fn command_of(state: &State, id: &Unanswered) -> Option<Command> {
             let record = state.process_message_correlations.get(&(*element, *message_key))?;
             Some(to_message_side(&record, MessageSubscriptionIntent::Correlate))
         }
+        Unanswered::Claim(key) => claim_command(state, settings, *key).map(|(_, command)| command),
     }
 }

@@ -165,6 +165,7 @@ impl Payload {
             }
             Self::ClusterVariable(_, it) if it.has_secret_references => Some(Feature::SECRETS),
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
+            Self::BusinessIdClaim(..) => Some(Feature::MESSAGE_BUSINESS_ID),
             Self::SecretReference(..) => Some(Feature::SECRETS),
             Self::AgentDefinition(..) | Self::AgentInstance(..) | Self::AgentHistory(..) => {
                 Some(Feature::AGENTS)

@@ -220,6 +220,14 @@ intents! {
     AdHocSubProcessInstructionIntent {
         Activate = 0 "ACTIVATE", Activated = 1 "ACTIVATED", Complete = 2 "COMPLETE", Completed = 3 "COMPLETED",
     }
+    /// Intents of BUSINESS_ID_CLAIM: the commands, the events of the claimant, and those of the id's partition.
+    BusinessIdClaimIntent {
+        Request = 20 "REQUEST", Grant = 21 "GRANT", Defer = 22 "DEFER",
+        Confirm = 23 "CONFIRM", Release = 24 "RELEASE", Remove = 25 "REMOVE",
+        Requested = 26 "REQUESTED", Answered = 27 "ANSWERED", Acquired = 28 "ACQUIRED",
+        Releasing = 29 "RELEASING", Removed = 30 "REMOVED",
+        Queued = 31 "QUEUED", Granted = 32 "GRANTED", Confirmed = 33 "CONFIRMED", Released = 34 "RELEASED",
+    }
     /// Intents of SECRET_REFERENCE.
     SecretReferenceIntent { Mapped = 20 "MAPPED", }
     /// Intents of AGENT_DEFINITION. It is deleted with its process definition.

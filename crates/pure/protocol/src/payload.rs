@@ -149,6 +149,7 @@ payloads! {
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
+    217 BusinessIdClaim "BUSINESS_ID_CLAIM" BusinessIdClaimIntent BusinessIdClaimRecord,
     240 SecretReference "SECRET_REFERENCE" SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
     242 AgentInstance "AGENT_INSTANCE" AgentInstanceIntent Box<AgentInstanceRecord>,
@@ -278,6 +279,7 @@ impl Payload {
             Self::ClusterVariable(_, value) => value.encoded_len(),
             Self::IdentityIndex(_, value) => value.encoded_len(),
             Self::SecretReference(..)
+            | Self::BusinessIdClaim(..)
             | Self::AgentDefinition(..)
             | Self::AgentInstance(..)
             | Self::AgentHistory(..) => self.encoded_len(),

@@ -33,6 +33,7 @@ tenants! {
         ProcessEvent Escalation MultiInstance AdHocSubProcessInstruction CompensationSubscription
         Job UserTask Incident Timer Variable VariableDocument DecisionEvaluation
         Message MessageCorrelation MessageSubscription ProcessMessageSubscription MessageStartEventSubscription
+        BusinessIdClaim
         Signal SignalSubscription ConditionalSubscription ConditionalEvaluation
         SecretReference AgentDefinition AgentInstance AgentHistory;
     shared:

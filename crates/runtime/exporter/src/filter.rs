@@ -18,7 +18,8 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 10] = [
+const NOT_BY_DEFAULT: [ValueType; 11] = [
+    ValueType::BusinessIdClaim,
     ValueType::JobBatch,
     ValueType::MessageBatch,
     ValueType::ProcessEvent,

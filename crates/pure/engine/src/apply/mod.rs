@@ -10,6 +10,7 @@
 mod agent;
 mod batch_operation;
 mod checkpoint;
+mod claim;
 mod cluster_variable;
 mod decision;
 mod deployment;
@@ -141,6 +142,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
         Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
+        Payload::BusinessIdClaim(intent, value) => claim::apply(state, *intent, value, record),
         Payload::SecretReference(_, value) if value.fields.is_empty() => {
             state.secret_references.remove(&key);
         }

@@ -150,7 +150,7 @@ impl Check<'_, '_> {
             // Events, and commands that only Skep sends.
             Payload::Audit(..) | Payload::BatchOperationCreation(..) | Payload::BatchOperationExecution(..)
             | Payload::BatchOperationLifecycle(..) | Payload::Checkpoint(..) | Payload::CommandDistribution(..)
-            | Payload::CompensationSubscription(..) | Payload::ConditionalEvaluation(..)
+            | Payload::CompensationSubscription(..) | Payload::ConditionalEvaluation(..) | Payload::BusinessIdClaim(..)
             | Payload::ConditionalSubscription(..) | Payload::Decision(..) | Payload::DecisionEvaluation(..)
             | Payload::DecisionRequirements(..) | Payload::Deployment(..) | Payload::Error(..)
             | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..) | Payload::IdentitySetup(..)

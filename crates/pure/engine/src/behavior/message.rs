@@ -21,6 +21,8 @@ pub(crate) struct Correlated {
     pub(crate) subscriptions: usize,
     /// The first instance that it started.
     pub(crate) started_instance_key: Option<Key>,
+    /// It starts an instance if another partition grants its business id.
+    pub(crate) has_claims: bool,
     /// An instance because of which it did not start another: it has the same correlation key or business id.
     pub(crate) running: Option<RunningInstance>,
 }
@@ -99,6 +101,10 @@ impl Context<'_> {
             }
             match self.running_instance(&subscription, &message.correlation_key) {
                 Some(running) => drop(correlated.running.get_or_insert(running)),
+                None if self.is_remote_id(&message.business_id) => {
+                    self.claim_business_id(&subscription, message_key, message);
+                    correlated.has_claims = true;
+                }
                 None if let Some(key) = self.business_id_holder(&subscription, message) => {
                     self.block_message(&subscription, message_key, message);
                     let (bpmn_process_id, shares) = (subscription.bpmn_process_id, "business id");
@@ -118,7 +124,7 @@ impl Context<'_> {
     }
 
     /// The instance that stands in the way of another one with its correlation key.
-    pub(super) fn running_instance(
+    pub(crate) fn running_instance(
         &self,
         subscription: &MessageStartEventSubscriptionRecord,
         correlation_key: &str,
@@ -136,7 +142,7 @@ impl Context<'_> {
         })
     }
 
-    pub(super) fn start_subscriptions(
+    pub(crate) fn start_subscriptions(
         &self,
         message_name: &TenantName,
         definitions: Range<Key>,
@@ -152,7 +158,7 @@ impl Context<'_> {
     }
 
     /// Starts an instance; no other with the same correlation key may run.
-    pub(super) fn start_by_message(
+    pub(crate) fn start_by_message(
         &mut self,
         subscription: &MessageStartEventSubscriptionRecord,
         message_key: Key,
@@ -221,7 +227,10 @@ impl Context<'_> {
                 oldest = Some((key, message, subscription));
             }
         }
-        if let Some((key, message, subscription)) = oldest {
+        let Some((key, message, subscription)) = oldest else { return };
+        if self.is_remote_id(&message.business_id) {
+            self.claim_business_id(&subscription, key, &message);
+        } else {
             self.start_by_message(&subscription, key, &message);
         }
     }

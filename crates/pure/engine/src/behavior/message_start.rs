@@ -1,4 +1,6 @@
 //! Messages that start instances with a business id. One waits while an active instance of the process has its id.
+//!
+//! This is for the ids of the message's own partition. For the others, see `command/claim.rs`.
 
 use std::ops::ControlFlow;
 
@@ -13,13 +15,13 @@ use crate::state::{MessageLock, TenantName};
 type StartEvent = MessageStartEventSubscriptionRecord;
 
 impl Context<'_> {
-    /// The active instance on this partition that has the business id of a message.
+    /// The instance or claim that has the business id of a message, if this partition knows.
     pub(super) fn business_id_holder(
         &self,
         start: &StartEvent,
         message: &MessageRecord,
     ) -> Option<Key> {
-        if message.business_id.is_empty() {
+        if message.business_id.is_empty() || self.is_remote_id(&message.business_id) {
             return None;
         }
         let process = TenantName::new(&start.tenant_id, &start.bpmn_process_id);
@@ -31,8 +33,8 @@ impl Context<'_> {
         self.state.messages_blocked.contains(&(id, key, start.bpmn_process_id.clone()))
     }
 
-    /// Makes a buffered message wait for its business id.
-    pub(super) fn block_message(&mut self, start: &StartEvent, key: Key, message: &MessageRecord) {
+    /// Marks a buffered message as waiting, for its business id or then for its correlation key.
+    pub(crate) fn block_message(&mut self, start: &StartEvent, key: Key, message: &MessageRecord) {
         if message.time_to_live_ms <= 0 || self.is_blocked(start, key, message) {
             return;
         }
@@ -64,6 +66,10 @@ impl Context<'_> {
             if key <= lock.message_key && !self.is_blocked(start, key, &message) {
                 continue;
             }
+            let claims = self.state.claims_of(key);
+            if claims.iter().any(|it| it.record.bpmn_process_id == start.bpmn_process_id) {
+                continue;
+            }
             if self.business_id_holder(start, &message).is_none() {
                 return Some((key, message));
             }
@@ -71,29 +77,46 @@ impl Context<'_> {
         }
     }
 
-    /// An instance has ended or left its process: the oldest message that waits for its business id starts the next.
+    /// An instance has ended or left its process: a message that waits for its business id starts the next.
     pub(crate) fn start_blocked_message(&mut self, left: &ProcessInstanceRecord) {
         if left.business_id.is_empty()
-            || self.state.messages_blocked.is_unused()
-            || self.state.is_tenant_deleted(&left.tenant_id)
+            || self.state.messages_blocked.is_unused() && self.state.claims_queued.is_unused()
+            || self.is_remote_id(&left.business_id)
         {
             return;
         }
         let process = TenantName::new(&left.tenant_id, &left.bpmn_process_id);
-        let Some(definition) = self.latest_definition_key(&process) else { return };
-        let id = TenantName::new(&left.tenant_id, &left.business_id);
+        self.offer_business_id(&(process, left.business_id.clone()));
+    }
+
+    /// If an id of this partition is free, the oldest message here gets it, or else the oldest claim.
+    pub(crate) fn offer_business_id(&mut self, id: &(TenantName, String)) {
+        if !self.state.business_ids.contains(id) {
+            self.start_oldest_blocked(&id.0, &id.1);
+        }
+        if !self.state.business_ids.contains(id)
+            && let Some(claim) = self.state.first_queued_claim(id)
+        {
+            self.grant_claim(&claim.record);
+        }
+    }
+
+    fn start_oldest_blocked(&mut self, process: &TenantName, business_id: &str) {
+        if self.state.is_tenant_deleted(process.tenant_id()) {
+            return;
+        }
+        let Some(definition) = self.latest_definition_key(process) else { return };
+        let id = TenantName::new(process.tenant_id(), business_id);
         let (from, to) = ((id.clone(), NO_KEY, String::new()), (id, Key::MAX, String::new()));
         let mut next = None;
         self.state.messages_blocked.scan(&from, Some(&to), &mut |(_, key, process_id), ()| {
-            if *process_id == left.bpmn_process_id {
+            if process_id == process.name() {
                 next =
                     self.startable(*key, definition).map(|(start, message)| (start, *key, message));
             }
             if next.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        if let Some((start, key, message)) = next
-            && self.business_id_holder(&start, &message).is_none()
-        {
+        if let Some((start, key, message)) = next {
             self.start_by_message(&start, key, &message);
         }
     }

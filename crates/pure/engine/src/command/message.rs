@@ -57,6 +57,9 @@ impl Context<'_> {
             record.deadline_ms = self.now_ms.saturating_add(delay_ms);
             return self.event(key, Payload::Message(MessageIntent::ExpiryPostponed, record));
         }
+        if !record.business_id.is_empty() {
+            self.release_claims(key);
+        }
         if self.state.messages_postponed.contains(&key) && !self.state.is_correlated(key) {
             self.answer_no_correlation(key, &record.name, &record.correlation_key);
         }

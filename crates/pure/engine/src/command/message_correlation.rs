@@ -34,9 +34,12 @@ pub(super) fn correlate(
         let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlated, value);
         context.event(key, payload.clone());
         context.respond_accepted(key, payload);
-    } else if correlated.subscriptions > 0 {
+    } else if correlated.subscriptions > 0 || correlated.has_claims {
         if let Some(request) = context.request.take() {
             context.waiting.correlations.insert(key, request);
+            if correlated.subscriptions == 0 {
+                context.waiting.claimed.insert(key);
+            }
         }
     } else {
         let value = MessageCorrelationRecord { message_key: key, ..value.clone() };
@@ -86,15 +89,32 @@ impl Context<'_> {
         self.effect(Effect::Respond { request, response });
     }
 
-    /// Nobody took a message after all.
+    /// No subscription took a message after all.
     pub(super) fn answer_no_correlation(
         &mut self,
         message_key: Key,
         name: &str,
         correlation_key: &str,
     ) {
+        self.reject_correlation(message_key, name, correlation_key, None);
+    }
+
+    /// Tells whoever awaits a message that nothing took it, unless one of its claims may still start an instance.
+    pub(super) fn reject_correlation(
+        &mut self,
+        message_key: Key,
+        name: &str,
+        correlation_key: &str,
+        running: Option<&RunningInstance>,
+    ) {
+        if self.waiting.correlations.contains_key(&message_key)
+            && !self.state.claims_of(message_key).is_empty()
+        {
+            self.waiting.claimed.insert(message_key);
+            return;
+        }
         let Some(request) = self.waiting.correlations.remove(&message_key) else { return };
-        let rejection = not_correlated(name, correlation_key, None);
+        let rejection = not_correlated(name, correlation_key, running);
         let intent = MessageCorrelationIntent::Correlate.name();
         self.effect(Effect::Respond {
             request,

@@ -6,6 +6,7 @@ pub(crate) mod batch;
 pub(crate) mod batch_operation;
 mod business_id;
 pub(crate) mod checkpoint;
+pub(crate) mod claim;
 mod cluster_variable;
 mod conditional;
 mod creation;
@@ -126,6 +127,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => {
             message_correlation::correlate(context, command, value);
         }
+        Payload::BusinessIdClaim(intent, it) => claim::process(context, command, *intent, it),
         Payload::MessageSubscription(intent, value) => {
             message_subscription::process(context, command, *intent, value);
         }

@@ -109,7 +109,7 @@ fn purge(context: &mut Context<'_>, key: Key, purge_id: u64) {
     context.event(key, Payload::Purge(PurgeIntent::Purged, record));
     context.definitions.clear();
     *context.receivers = Receivers::default();
-    let Waiting { results, awaited: _, correlations, user_tasks, distributions } =
+    let Waiting { results, awaited: _, correlations, claimed: _, user_tasks, distributions } =
         std::mem::take(context.waiting);
     for DistributionWaiter { request, response, .. } in distributions {
         context.effect(Effect::Respond { request, response });
@@ -140,6 +140,7 @@ pub(crate) fn catch_up(context: &mut Context<'_>, command: &Command) -> bool {
         command.payload,
         Payload::MessageSubscription(..)
             | Payload::ProcessMessageSubscription(..)
+            | Payload::BusinessIdClaim(..)
             | Payload::CommandDistribution(..)
     );
     if is_of_partition && is_outdated(context, command) {

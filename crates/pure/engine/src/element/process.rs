@@ -38,6 +38,7 @@ impl Context<'_> {
             self.step(Step::Complete { key: parent, variables: for_parent });
         }
         self.forget_drained_definition(current.definition.key);
+        self.release_claims(current.key);
         if let Some(lock) = lock {
             self.start_next_by_message(&lock);
         }
@@ -94,6 +95,7 @@ impl Context<'_> {
             self.step(Step::FinishTermination { key: parent });
         }
         self.forget_drained_definition(current.definition.key);
+        self.release_claims(current.key);
         if let Some(lock) = lock {
             self.start_next_by_message(&lock);
         }

@@ -7,6 +7,7 @@ mod agents;
 mod backing;
 mod buffered_messages;
 mod children;
+mod claims;
 mod cluster_variables;
 mod compensations;
 mod conditions;
@@ -52,6 +53,7 @@ use skep_protocol::{
 use crate::budget::RowMeter;
 pub(crate) use agents::{AgentInstance, keys_below};
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
+pub(crate) use claims::Claim;
 pub(crate) use cluster_variables::{
     CLUSTER_VARIABLES_ROOT, after_connector_state, is_cluster_variables,
 };
@@ -339,7 +341,7 @@ tables! {
     37 creations: (u64, TenantName) => Creation,
     /// (end of the window, operation reference, process id).
     38 creation_expiries: (i64, u64, TenantName) => (),
-    /// (process id, business id) to its active root instance.
+    /// (process id, business id) to its active root instance, or to the claim that is about to start one.
     39 business_ids: (TenantName, String) => Key,
     /// (process definition, process instance).
     40 process_instances_by_definition: (Key, Key) => (),
@@ -450,6 +452,14 @@ tables! {
     101 messages_by_business_id: (TenantName, String, String, Key) => (),
     /// (business id, message, process id): starts that wait until the instance with that id ends.
     102 messages_blocked: (TenantName, Key, String) => (),
+    /// Claims on business ids: those that this partition has made, and those on its ids.
+    95 claims: Key => Claim,
+    /// Claims that wait for a response of the other partition.
+    96 claims_pending: Key => (),
+    /// (message or process instance, claim): the open claims that this partition has made.
+    97 claims_by_owner: (Key, Key) => (),
+    /// (process id, business id, time, claim): claims that wait for an id of this partition.
+    98 claims_queued: (TenantName, String, i64, Key) => (),
     /// Agent instances.
     103 agent_instances: Key => AgentInstance,
     /// Agent instance to its settings.

@@ -1,4 +1,4 @@
-//! The reports of agents, and how records about agents and secrets are shown.
+//! The reports of agents, and how records about agents, secrets and claims are shown.
 //!
 //! | command | what it does |
 //! |---|---|
@@ -84,6 +84,9 @@ pub(super) fn describe(names: &Names, key: Key, payload: &Payload) -> Option<(St
                 it.element_id, it.model_calls
             );
             (names.name(key).to_owned(), tail)
+        }
+        Payload::BusinessIdClaim(_, it) => {
+            (it.business_id.clone(), format!(" in {}", it.bpmn_process_id))
         }
         Payload::AgentHistory(_, it) => (it.history_item_id.clone(), String::new()),
         _ => return None,

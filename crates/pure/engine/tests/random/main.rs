@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test: what must not fail says so by panicking")]
 
 mod backup;
+mod business_ids;
 mod change;
 mod compared;
 mod explore;
@@ -102,6 +103,12 @@ fn suspension_migration_and_resolved_failures_leave_the_outcome_unchanged() {
 fn messages_reach_each_process_once_over_a_bad_network() {
     let correlated: u64 = (0..60).map(|seed| messages::run(seed, false)).sum();
     assert!(correlated > 60, "messages are correlated");
+}
+
+#[test]
+fn business_ids_are_unique_across_partitions_over_a_bad_network() {
+    let queued: u64 = (0..40).map(business_ids::run).sum();
+    assert!(queued > 40, "claims compete");
 }
 
 #[test]

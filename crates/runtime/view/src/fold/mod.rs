@@ -107,6 +107,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::HistoryDeletion(..)
         | Payload::Message(..)
         | Payload::MessageSubscription(..)
+        | Payload::BusinessIdClaim(..)
         | Payload::Timer(..)
         | Payload::VariableDocument(..)
         | Payload::ProcessInstanceCreation(..)

@@ -72,6 +72,7 @@ pub(super) fn migrate(
     context.move_compensation(plan.compensation);
     context.migrate_agents(key, &target, &value.mapping_instructions);
     context.respond_accepted(key, done);
+    context.move_claim(&instance.record, &target.process.id);
     context.move_message_lock(key, &target);
     context.start_blocked_message(&instance.record);
     if old != target_key {
