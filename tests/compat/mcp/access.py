@@ -76,14 +76,21 @@ async def check_rights_and_audit_behind_a_load_balancer(servers: Servers) -> Non
                 assert (await tools.error("createProcessInstance", **echo))["status"] == 403
                 assert (await tools.error("evaluateExpression", expression="1"))["status"] == 403
 
-        # The gateway writes its own denials a moment later.
-        await until(lambda: audited(admin, inboundChannelToolName="evaluateExpression"))
-        entries = await audited(admin, actorId="clerk", inboundChannelType="MCP")
-        assert {(it["inboundChannelToolName"], it["action"], it["result"]) for it in entries} >= {
+        expected = {
             ("refundOrder", "correlate_message", "SUCCESS"),
             ("createProcessInstance", "create_instance", "FAIL"),
             ("evaluateExpression", "evaluate_expression", "FAIL"),
-        }, entries
+            ("searchProcessInstances", "call_mcp_tool", "SUCCESS"),
+            ("getProcessInstance", "call_mcp_tool", "FAIL"),
+        }
+
+        async def complete_entries() -> list[Json]:
+            """The gateways write their own entries a moment later."""
+            items = await audited(admin, actorId="clerk", inboundChannelType="MCP")
+            seen = {(it["inboundChannelToolName"], it["action"], it["result"]) for it in items}
+            return items if seen >= expected else []
+
+        entries = await until(complete_entries)
         assert {it["sourceAddress"] for it in entries} == {"127.0.0.1"}, entries
         assert {it["inboundChannelType"] for it in await audited(admin, action="deploy")} == {None}
 

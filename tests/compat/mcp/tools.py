@@ -63,6 +63,8 @@ async def check_variables(tools: Tools, _: httpx2.AsyncClient, __: str) -> None:
         awaitCompletion=True,
     )
     assert "/variables/" in created["truncated"], created.keys()
+    inexact = {"processDefinitionId": "mcp-echo", "variables": {"id": 10**30 + 1}}
+    assert "lose precision" in (await tools.error("createProcessInstance", **inexact))["detail"]
     key = {"processInstanceKey": created["processInstanceKey"]}
     assert (await tools.call("getProcessInstance", **key))["state"] == "COMPLETED"
     seen, page = {}, {}

@@ -100,6 +100,10 @@ pub const AUDIT_DENIALS_MAX: usize = 200;
 /// Different logins and management calls that wait for a partition: a few megabytes during an outage.
 pub const AUDIT_OTHERS_MAX: usize = 10_000;
 
+/// Different calls of MCP tools that wait for a partition, and as many reads of secrets. Each kind has its own limit, so
+/// that a flood of one hides nothing else.
+pub const AUDIT_READS_MAX: usize = 5_000;
+
 /// Audit log entries that a gateway submits at once: few enough to leave room for clients' commands.
 pub const AUDIT_IN_FLIGHT_MAX: usize = 32;
 

@@ -7,9 +7,12 @@ use axum::http::{Extensions, header};
 use axum::response::Response;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use serde_json::value::RawValue;
 use skep_rest_model::Problem;
 
+use crate::audit::ToolCall;
 use crate::limits::API_RESPONSE_BYTES_MAX;
+use crate::raw;
 
 /// The way to the routes of the REST port.
 #[async_trait]
@@ -17,6 +20,9 @@ pub trait Transport: Send + Sync {
     /// Sends a request in the name of the client whose MCP request has the extensions `caller`. `tool` is the name for
     /// the audit log; it is empty while tools are being listed.
     async fn send(&self, caller: &Extensions, tool: &str, request: Request) -> Response;
+
+    /// Adds a call of that client to the audit log.
+    fn audit(&self, caller: &Extensions, call: ToolCall);
 }
 
 /// The failure of a tool, in the form of the REST API's errors.
@@ -48,6 +54,8 @@ pub(crate) struct Api<'a> {
     pub(crate) transport: &'a dyn Transport,
     pub(crate) caller: &'a Extensions,
     pub(crate) tool: &'a str,
+    /// The variables of the call, as the client wrote them.
+    pub(crate) variables: Option<&'a RawValue>,
 }
 
 impl Api<'_> {
@@ -62,7 +70,7 @@ impl Api<'_> {
             .method(method)
             .uri(path)
             .header(header::CONTENT_TYPE, "application/json")
-            .body(body.map_or_else(Body::empty, |json| json.to_string().into()))
+            .body(body.map_or_else(Body::empty, |json| raw::request(json, self.variables).into()))
             .map_err(|error| failure(500, "INTERNAL", error.to_string()))?;
         let response = self.transport.send(self.caller, self.tool, request).await;
         let is_success = response.status().is_success();

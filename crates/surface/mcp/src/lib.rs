@@ -9,6 +9,8 @@
 //! | `explain` | describes what an instance waits for |
 //! | `processes` | message start events as tools |
 //! | `output` | keeps a result within its size limit, and says what was cut |
+//! | `raw` | keeps the numbers in variables as the client wrote them |
+//! | `audit` | reports each call to the audit log |
 //! | `api` | the REST API, as one client's tool call sees it |
 //!
 //! To add a tool, list it in `catalog`. One that maps to a single route needs no code.
@@ -18,11 +20,13 @@
 #![forbid(unsafe_code)]
 
 mod api;
+mod audit;
 mod catalog;
 mod explain;
 mod limits;
 mod output;
 mod processes;
+mod raw;
 mod run;
 mod schema;
 mod server;
@@ -30,4 +34,5 @@ mod server;
 mod tests;
 
 pub use api::Transport;
+pub use audit::ToolCall;
 pub use server::router;

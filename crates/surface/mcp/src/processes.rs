@@ -33,7 +33,7 @@ pub(crate) struct ProcessTool {
     process_definition_id: String,
     process_definition_name: Option<String>,
     process_definition_version: i64,
-    tenant_id: String,
+    pub(crate) tenant_id: String,
     tool_name: String,
     tool_properties: Object,
 }

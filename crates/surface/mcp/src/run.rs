@@ -47,6 +47,15 @@ pub(crate) async fn run(
     Ok(structured(if result.is_null() { json!({"success": true}) } else { result }))
 }
 
+/// The entity that a call names by its key, for the audit log.
+pub(crate) fn target(spec: &Spec, arguments: &Object) -> String {
+    let named = key_parameter(spec.path).and_then(|name| {
+        let key = Key::deserialize(arguments.get(name)?).ok()?;
+        Some(format!("{name} {key}"))
+    });
+    named.unwrap_or_default()
+}
+
 /// A model that misplaces a filter must not get the unfiltered result.
 fn check_names(tool: &Tool, arguments: &Object) -> Result<(), Failure> {
     let known = tool.input_schema.get("properties").and_then(Value::as_object);

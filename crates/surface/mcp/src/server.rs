@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::http::request::Parts;
+use axum::middleware::from_fn;
 use rmcp::model::{
     CacheScope, CallToolRequestParams, CallToolResponse, CallToolResult, Implementation,
     ListToolsResult, PaginatedRequestParams, ServerCapabilities, ServerConfig, Tool,
@@ -16,10 +17,11 @@ use serde_json::Value;
 use skep_rest_model::Object;
 
 use crate::api::{Api, Failure, Transport};
+use crate::audit::audited;
 use crate::catalog::{OF_PROCESSES, Spec, TOOLS};
 use crate::limits::{LISTED_TOOLS_MAX, MCP_REQUEST_BYTES_MAX};
 use crate::output::{excerpt, failed};
-use crate::{processes, run, schema};
+use crate::{processes, raw, run, schema};
 
 const CLUSTER: &str = "Operates Skep, a BPMN and DMN process engine. A process definition is a deployed version of a \
     process, and a process instance is one execution of it. If an instance seems stuck, call explainProcessInstance.";
@@ -54,7 +56,7 @@ pub fn router(transport: Arc<dyn Transport>, openapi: &str) -> Result<Router, St
         let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
         router = router.route_service(path, service);
     }
-    Ok(router)
+    Ok(router.layer(from_fn(raw::keep)))
 }
 
 #[derive(Clone)]
@@ -70,7 +72,12 @@ impl Server {
         let request = context.extensions.get::<Parts>();
         let request = request
             .ok_or_else(|| ErrorData::internal_error("The HTTP request is missing", None))?;
-        Ok(Api { transport: &*self.transport, caller: &request.extensions, tool: "" })
+        Ok(Api {
+            transport: &*self.transport,
+            caller: &request.extensions,
+            tool: "",
+            variables: None,
+        })
     }
 
     /// The outer error is that of the protocol, the inner one that of the tool.
@@ -80,8 +87,13 @@ impl Server {
         name: &str,
         arguments: Object,
     ) -> Result<Result<CallToolResult, Failure>, ErrorData> {
+        let written = raw::arguments(api.caller);
         if let Some((spec, tool)) = self.tools.iter().find(|(spec, _)| spec.name == name) {
-            return Ok(run::run(Api { tool: spec.name, ..api }, spec, tool, arguments).await);
+            let variables = written.and_then(|it| raw::member(it, raw::VARIABLES));
+            let api = Api { tool: spec.name, variables, ..api };
+            let tenant_id = arguments.get("tenantId").and_then(Value::as_str).map(str::to_owned);
+            let target = run::target(spec, &arguments);
+            return Ok(audited(api, tenant_id, target, run::run(api, spec, tool, arguments)).await);
         }
         if !self.has_processes {
             return Err(unknown_tool(name, "does not exist"));
@@ -91,7 +103,9 @@ impl Server {
             Err(failure) => return Ok(Err(failure)),
         };
         if let Some(tool) = tools.get(name) {
-            return Ok(tool.call(Api { tool: &tool.base_name(), ..api }, arguments).await);
+            let (base_name, tenant_id) = (tool.base_name(), Some(tool.tenant_id.clone()));
+            let api = Api { tool: &base_name, variables: written, ..api };
+            return Ok(audited(api, tenant_id, String::new(), tool.call(api, arguments)).await);
         }
         Err(match tools.iter().find(|(_, tool)| tool.succeeds(name)) {
             Some((present, _)) => {

@@ -12,9 +12,9 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 
-use crate::Transport;
 use crate::catalog::{Action, TOOLS};
 use crate::limits::{LISTED_TOOLS_MAX, MCP_REQUEST_BYTES_MAX, TOOL_RESULT_BYTES_MAX};
+use crate::{ToolCall, Transport};
 
 const CLUSTER: &str = "/mcp/cluster";
 const PROCESSES: &str = "/mcp/processes";
@@ -26,6 +26,8 @@ struct Scripted {
     script: Script,
     /// `CALLER TOOL METHOD URI` of each request.
     requests: Mutex<Vec<String>>,
+    last_body: Mutex<String>,
+    audited: Mutex<Vec<ToolCall>>,
 }
 
 #[async_trait]
@@ -34,6 +36,7 @@ impl Transport for Scripted {
         let endpoint = format!("{} {}", request.method(), request.uri());
         self.requests.lock().push(format!("{} {tool} {endpoint}", caller.get::<&str>().unwrap()));
         let body = to_bytes(request.into_body(), usize::MAX).await.unwrap();
+        *self.last_body.lock() = String::from_utf8(body.to_vec()).unwrap();
         let (status, body) =
             (self.script)(&endpoint, &serde_json::from_slice(&body).unwrap_or_default());
         let body = match body {
@@ -42,6 +45,10 @@ impl Transport for Scripted {
             json => json.to_string(),
         };
         (StatusCode::from_u16(status).unwrap(), body).into_response()
+    }
+
+    fn audit(&self, _: &Extensions, call: ToolCall) {
+        self.audited.lock().push(call);
     }
 }
 
@@ -70,7 +77,12 @@ struct Servers {
 
 impl Servers {
     fn new(script: impl Fn(&str, &Value) -> (u16, Value) + Send + Sync + 'static) -> Self {
-        let api = Arc::new(Scripted { script: Box::new(script), requests: Mutex::default() });
+        let api = Arc::new(Scripted {
+            script: Box::new(script),
+            requests: Mutex::default(),
+            last_body: Mutex::default(),
+            audited: Mutex::default(),
+        });
         Self { router: crate::router(api.clone(), &openapi().to_string()).unwrap(), api }
     }
 
@@ -375,4 +387,54 @@ async fn many_process_tools_are_listed_in_pages() {
     let second = servers.tools(PROCESSES, first["nextCursor"].clone()).await;
     assert_eq!(names(&second), [format!("t{LISTED_TOOLS_MAX:05}")]);
     assert_eq!(second.get("nextCursor"), None);
+}
+
+/// Servers with the process tool `order`, whose REST API has no incident.
+fn with_order() -> Servers {
+    Servers::new(|endpoint, _| match endpoint {
+        "POST /v2/message-subscriptions/search" => (200, page(&[start_event(1, "order", 1)])),
+        "GET /v2/incidents/7" => (404, json!({"status": 404, "title": "NOT_FOUND", "detail": "7"})),
+        _ => (200, json!({"processInstanceKey": "9"})),
+    })
+}
+
+#[tokio::test]
+async fn numbers_in_variables_reach_the_rest_api_as_they_were_written() {
+    let servers = with_order();
+    let variables = r#"{"id": 123456789012345678901234567890, "rate": 0.12345678901234567890123}"#;
+    let fixed = format!(r#"{{"businessId": "a\"b", "variables": {variables}}}"#);
+    for (path, tool, arguments) in
+        [(CLUSTER, "createProcessInstance", fixed.as_str()), (PROCESSES, "order", variables)]
+    {
+        let params = format!(r#"{{"name": "{tool}", "arguments": {arguments}}}"#);
+        let call =
+            format!(r#"{{"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {params}}}"#);
+        let response = servers.post(path, &[], call).await;
+        to_bytes(response.into_body(), usize::MAX).await.unwrap();
+        let body = servers.api.last_body.lock().clone();
+        assert!(body.contains(variables) && serde_json::from_str::<Value>(&body).is_ok(), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn every_call_is_audited_once_without_its_arguments() {
+    let servers = with_order();
+    servers.call(CLUSTER, "getProcessInstance", json!({"processInstanceKey": 9})).await;
+    servers.call(CLUSTER, "getIncident", json!({"incidentKey": "7"})).await;
+    servers.call(CLUSTER, "getIncident", json!({"incidentKey": "private"})).await;
+    servers.call(PROCESSES, "order", json!({"card": "4111"})).await;
+    servers.tools(PROCESSES, Value::Null).await;
+    let audited = servers.api.audited.lock().clone();
+    let audited = audited
+        .iter()
+        .map(|it| (&*it.tool, it.tenant_id.as_deref(), &*it.target, it.failure.as_deref()));
+    assert_eq!(
+        audited.collect::<Vec<_>>(),
+        [
+            ("getProcessInstance", None, "processInstanceKey 9", None),
+            ("getIncident", None, "incidentKey 7", Some("NOT_FOUND")),
+            ("getIncident", None, "", Some("INVALID_ARGUMENT")),
+            ("order", Some("red"), "", None),
+        ]
+    );
 }

@@ -10,7 +10,7 @@ use axum::response::Response;
 use skep_gateway::Gateway;
 use skep_gateway::console::Console;
 use skep_gateway::server::{ApiForMcp, openapi_document};
-use skep_mcp::Transport;
+use skep_mcp::{ToolCall, Transport};
 use skep_terminal::failure::Failure;
 
 struct InProcess(ApiForMcp);
@@ -19,6 +19,11 @@ struct InProcess(ApiForMcp);
 impl Transport for InProcess {
     async fn send(&self, caller: &Extensions, tool: &str, request: Request) -> Response {
         self.0.send(caller, tool, request).await
+    }
+
+    fn audit(&self, caller: &Extensions, call: ToolCall) {
+        let ToolCall { tool, tenant_id, target, failure } = call;
+        self.0.audit(caller, tool, tenant_id, &target, failure.as_deref());
     }
 }
 

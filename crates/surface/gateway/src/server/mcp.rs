@@ -16,9 +16,9 @@ use tower::ServiceExt;
 
 use super::origin::{OriginPolicy, TrustedHosts};
 use super::rest_port;
-use crate::service::Gateway;
 use crate::service::access::{McpTool, Peer, Principal};
 use crate::service::authentication::{AuthenticationSettings, HttpUrl};
+use crate::service::{Call, Gateway, Protocol};
 use crate::transport::console::Console;
 use crate::transport::http::{Problem, json_response, login, problem};
 use crate::transport::login::browser::Browser;
@@ -30,13 +30,16 @@ const ENDPOINTS: [&str; 2] = ["/mcp/cluster", "/mcp/processes"];
 const METADATA: &str = "/.well-known/oauth-protected-resource";
 
 /// The routes of the REST port, for MCP tools to call in process.
-pub struct ApiForMcp(Router);
+pub struct ApiForMcp {
+    router: Router,
+    gateway: Gateway,
+}
 
 impl ApiForMcp {
     /// The routes of this gateway and this console.
     #[must_use]
     pub fn new(gateway: &Gateway, console: Console) -> Self {
-        Self(rest_port::router(gateway, console))
+        Self { router: rest_port::router(gateway, console), gateway: gateway.clone() }
     }
 
     /// Handles a tool's request in the name of the client whose MCP request has the extensions `caller`.
@@ -50,8 +53,25 @@ impl ApiForMcp {
         }
         extensions.insert(McpTool(tool.to_owned()));
         let trace = caller.get::<Context>().cloned().unwrap_or_default();
-        let Ok(response) = self.0.clone().oneshot(request).with_context(trace).await;
+        let Ok(response) = self.router.clone().oneshot(request).with_context(trace).await;
         response
+    }
+
+    /// Adds that client's call of a tool to the audit log. `target` is the entity that the call names.
+    pub fn audit(
+        &self,
+        caller: &Extensions,
+        tool: String,
+        tenant_id: Option<String>,
+        target: &str,
+        failure: Option<&str>,
+    ) {
+        let mut call =
+            Call::new(&self.gateway, Protocol::Rest, caller).through(Some(&McpTool(tool)));
+        if tenant_id.is_some() {
+            call = call.for_tenants(tenant_id);
+        }
+        call.audit_tool_call(target, failure);
     }
 }
 
@@ -166,4 +186,30 @@ async fn metadata(
     });
     // Without --public-url, it depends on the `Host` header.
     Ok(([(header::CACHE_CONTROL, "no-store")], json_response(document.to_string())).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+
+    use super::*;
+    use crate::testing::FakeBroker;
+
+    #[tokio::test]
+    async fn a_browser_needs_a_trusted_host_whatever_the_port_checks() {
+        let gateway = Arc::new(FakeBroker::echo(1)).gateway();
+        let servers = Router::new().route("/mcp/cluster", any(async || "served"));
+        let (settings, trusted) = (AuthenticationSettings::default(), TrustedHosts::default());
+        let router = router(Some(servers), &gateway, settings, &trusted, |it| it);
+        for (host, is_browser, status) in
+            [("other.example", true, 403), ("other.example", false, 200), ("localhost", true, 200)]
+        {
+            let mut request = Request::post("/mcp/cluster").header(header::HOST, host);
+            if is_browser {
+                request = request.header(header::ORIGIN, format!("http://{host}"));
+            }
+            let response = router.clone().oneshot(request.body(Body::empty()).unwrap()).await;
+            assert_eq!(response.unwrap().status().as_u16(), status, "{host}");
+        }
+    }
 }

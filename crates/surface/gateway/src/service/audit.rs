@@ -1,4 +1,5 @@
-//! Audit log entries for what reaches no partition: logins, denials in the gateway, and management calls.
+//! Audit log entries for what reaches no partition: logins, denials in the gateway, management calls, reads of secrets
+//! and calls of MCP tools.
 //!
 //! They wait in memory and are submitted once a second, identical ones as one entry with a count. Each kind has its
 //! own limit, so failed logins cannot push out a management call. What exceeds a limit is counted in an entry.
@@ -12,11 +13,14 @@ use skep_broker_api::Response;
 use skep_protocol::{AuditRecord, Caller};
 use tokio::sync::Notify;
 
-use super::Gateway;
+use super::{Gateway, Operation};
 use crate::limits::{
     AUDIT_ANONYMOUS_MAX, AUDIT_DENIALS_MAX, AUDIT_FLUSH_INTERVAL, AUDIT_IN_FLIGHT_MAX,
-    AUDIT_OTHERS_MAX,
+    AUDIT_OTHERS_MAX, AUDIT_READS_MAX,
 };
+
+/// The action of an MCP tool's call.
+pub(super) const TOOL_CALL: &str = "call_mcp_tool";
 
 /// The entries of one gateway that no partition has yet.
 #[derive(Default)]
@@ -28,8 +32,9 @@ pub(super) struct AuditQueue {
     flushing: tokio::sync::Mutex<()>,
 }
 
-/// Failures of anonymous callers, other failures, and successes.
-const LIMITS: [usize; 3] = [AUDIT_ANONYMOUS_MAX, AUDIT_DENIALS_MAX, AUDIT_OTHERS_MAX];
+/// Failures of anonymous callers, other failures, successes, tool calls, and revealed secrets.
+const LIMITS: [usize; 5] =
+    [AUDIT_ANONYMOUS_MAX, AUDIT_DENIALS_MAX, AUDIT_OTHERS_MAX, AUDIT_READS_MAX, AUDIT_READS_MAX];
 
 #[derive(Default)]
 struct Pending {
@@ -43,6 +48,8 @@ impl Pending {
     fn add(&mut self, mut entry: AuditRecord) {
         let kind = match (&*entry.action, entry.reason.is_empty()) {
             ("login", false) => 0,
+            (TOOL_CALL, _) => 3,
+            (action, true) if action == Operation::ResolveSecrets.label() => 4,
             (_, false) => 1,
             (_, true) => 2,
         };
@@ -169,5 +176,20 @@ mod tests {
         };
         assert_eq!((count("login") + count("audit_overflow"), count("take_backup")), (1000, 2));
         assert_eq!(entries.len(), AUDIT_ANONYMOUS_MAX + 3);
+    }
+
+    #[test]
+    fn a_flood_of_tool_calls_hides_no_other_entry() {
+        let mut pending = Pending::default();
+        for address in 0..AUDIT_OTHERS_MAX {
+            pending.add(entry(TOOL_CALL, address, "", 1));
+            pending.add(entry(TOOL_CALL, address, "NOT_FOUND", 1));
+        }
+        for (action, reason) in
+            [("resolve_secrets", ""), ("take_backup", ""), ("deploy", "FORBIDDEN")]
+        {
+            pending.add(entry(action, 1, reason, 2));
+        }
+        assert_eq!(pending.take().iter().filter(|it| it.time_ms == 2).count(), 3);
     }
 }

@@ -71,7 +71,7 @@ fn reveal(
 }
 
 impl Scope {
-    /// The values of the references that the caller may reveal, and an error for each other.
+    /// The values of the references that the caller may reveal, and an error for each other. Each is audited.
     pub(crate) async fn resolve_secrets(
         &self,
         mut references: Vec<String>,
@@ -103,7 +103,14 @@ impl Scope {
             }
             result
         };
-        self.gateway().read_secrets(resolve).await
+        let result = self.gateway().read_secrets(resolve).await?;
+        result.resolved.iter().for_each(|it| self.audit(&it.reference, None));
+        for error in &result.errors {
+            // A malformed reference may be a value that was pasted by mistake.
+            let reference = name_of(&error.reference).map_or("", |_| error.reference.as_str());
+            self.audit(reference, Some(&error.code));
+        }
+        Ok(result)
     }
 
     /// The references of the secrets that the caller may read.

@@ -1,4 +1,4 @@
-//! The gateway's audit log entries for calls: denials, and the outcomes of management changes.
+//! The gateway's audit log entries for calls: denials, management changes, revealed secrets and MCP tools.
 
 use std::sync::Arc;
 
@@ -6,6 +6,7 @@ use http::{Method, Uri};
 
 use super::{Call, Operation, Scope};
 use crate::error::{ErrorKind, GatewayError};
+use crate::service::audit::TOOL_CALL;
 
 /// A request extension: the name of the MCP tool that has made the request in process.
 #[derive(Clone)]
@@ -41,24 +42,31 @@ impl Call {
         // The query of a CSV link has the values of a filter.
         let endpoint =
             self.endpoint.as_deref().map(|(method, uri)| format!("{method} {}", uri.path()));
-        let endpoint = endpoint.unwrap_or_default();
+        self.audit_action(operation.label(), &endpoint.unwrap_or_default(), failure);
+    }
+
+    /// Records the call of its MCP tool, whatever requests that has made.
+    pub(crate) fn audit_tool_call(&self, target: &str, failure: Option<&str>) {
+        self.audit_action(TOOL_CALL, target, failure);
+    }
+
+    fn audit_action(&self, action: &str, detail: &str, failure: Option<&str>) {
         // An entry of a tenant that does not exist could be read by nobody.
         let rights = self.current_rights().ok().flatten();
         let tenant_id = match &self.tenant_ids[..] {
             [only] if rights.is_some_and(|it| it.has_tenant(only)) => only,
             _ => "",
         };
-        self.gateway.audit_in_tenant(
-            tenant_id,
-            &self.caller,
-            operation.label(),
-            &endpoint,
-            failure,
-        );
+        self.gateway.audit_in_tenant(tenant_id, &self.caller, action, detail, failure);
     }
 }
 
 impl Scope {
+    /// Records the outcome of its operation for one resource.
+    pub(in crate::service) fn audit(&self, resource: &str, failure: Option<&str>) {
+        self.call.audit_action(self.operation.label(), resource, failure);
+    }
+
     /// See [`Operation::is_management_change`].
     pub(in crate::service) fn is_management_change(&self) -> bool {
         self.operation.is_management_change()

@@ -340,3 +340,37 @@ async fn the_history_of_a_deleted_definition_needs_its_tenant_and_the_permission
         &json!({"operationType": "DELETE", "tenantId": "red", "processDefinitionId": "order"}),
     );
 }
+
+#[tokio::test]
+async fn every_reference_of_a_resolution_is_recorded_without_its_value() {
+    let server = Server::start().await;
+    let environment = [("S_red__A".to_owned(), "s3cr3t".to_owned())].into();
+    server.gateway.set_secrets(skep_secrets::Secrets::of_cluster("S_", &environment));
+    let references = ["camunda.secrets.A", "camunda.secrets.B", "s3cr3t"];
+    let body = json!({"references": references, "tenantId": "red"});
+    let (_, response) = server.call("root", "POST /v2/secrets/resolve", body).await;
+    assert_eq!(response["resolved"][0]["value"], "s3cr3t");
+
+    let entries = server.entries("root", json!({"action": "resolve_secrets"})).await;
+    assert_eq!(entries.len(), 3);
+    for (reference, result) in [(references[0], "SUCCESS"), (references[1], "FAIL")] {
+        let entry = entries.iter().find(|it| it["entityDescription"] == reference).unwrap();
+        assert_eq!((&entry["result"], &entry["tenantId"]), (&json!(result), &json!("red")));
+    }
+    assert!(!json!(entries).to_string().contains("s3cr3t"));
+}
+
+#[tokio::test]
+async fn a_tool_call_is_recorded_with_its_caller() {
+    let server = Server::start().await;
+    let mut caller = http::Extensions::new();
+    caller.insert(user("root"));
+    let api = crate::server::ApiForMcp::new(&server.gateway, Default::default());
+    api.audit(&caller, "getVariable".to_owned(), None, "variableKey 7", None);
+    let entries = server.entries("root", json!({"inboundChannelToolName": "getVariable"})).await;
+    let fields = ["action", "actorId", "entityDescription", "result", "inboundChannelType"];
+    assert_eq!(
+        fields.map(|name| entries[0][name].as_str().unwrap()),
+        ["call_mcp_tool", "root", "variableKey 7", "SUCCESS", "MCP"]
+    );
+}
