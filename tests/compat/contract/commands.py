@@ -1,13 +1,14 @@
 """The operations that the searches and their data do not need. `traffic.py` validates the responses."""
 
 import json
+import time
 import uuid
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from data import Server, equal, finish
+from data import PATIENCE_S, Server, equal, finish
 
 MODEL = (Path(__file__).parent / "commands.bpmn").read_bytes()
 
@@ -121,7 +122,11 @@ def business_ids(server: Server) -> None:
     for verb in ("publication", "correlation"):
         message = {"name": "contract-begin", "correlationKey": "", "businessId": uuid.uuid4().hex}
         server.do(f"/messages/{verb}", message)
-        equal(1, len(server.items("/process-instances/search", {"filter": {"businessId": message["businessId"]}})))
+        # A published message starts its instance once the partition of the id has granted that.
+        search, end = {"filter": {"businessId": message["businessId"]}}, time.monotonic() + PATIENCE_S
+        while not (started := server.items("/process-instances/search", search)) and time.monotonic() < end:
+            time.sleep(0.05)
+        equal(1, len(started))
 
 
 def secrets(server: Server) -> None:
