@@ -86,7 +86,9 @@ impl Context<'_> {
         for mapping in mappings {
             let seen = Seen { scope, mapped: &mapped, target: &mapping.target };
             let (whole, mask, found) = match &mapping.source {
-                ModelValue::Expression(feel) if may_have_references(mapping, &fields) => {
+                ModelValue::Expression(feel)
+                    if may_have_references(mapping, &fields) && seen.stored(feel).is_none() =>
+                {
                     let with_masks = Seen { scope, mapped: &masked, target: &mapping.target };
                     let tracing = Tracing {
                         masked: &with_masks,

@@ -66,6 +66,16 @@ fn the_largest_command_does_not_grow_with_the_buffer() {
 }
 
 #[test]
+fn a_backlog_has_only_the_messages_for_its_business_id() {
+    let publish = |id: &str| format!("each publish go key=k ttl=PT1H {id}\n");
+    let buffer = ["business=own", "business=other", "", "business=own"].map(publish).concat();
+    for partition in partitions() {
+        let script = format!("{buffer}create p partition=$P business=own");
+        assert_once_in_order(&play(partition, 130, &script), 3 * 130);
+    }
+}
+
+#[test]
 fn large_messages_need_not_fit_one_entry_together() {
     let publish = |bytes| format!(r#"publish go key=k ttl=PT1H {{"v":"{}"}}"#, "x".repeat(bytes));
     let script = format!(

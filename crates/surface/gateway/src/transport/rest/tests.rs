@@ -41,6 +41,7 @@ mod suspension;
 mod task_conflicts;
 mod tenants;
 mod user_tasks;
+mod version_tags;
 mod wait_states;
 
 use std::sync::Arc;

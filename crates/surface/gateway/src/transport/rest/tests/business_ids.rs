@@ -59,3 +59,52 @@ async fn messages_completions_and_grpc_carry_one() {
     engine.grpc.assign_process_instance_business_id(tonic::Request::new(request)).await.unwrap();
     assert_eq!(engine.job("pay", false).await.0["businessId"], "D");
 }
+
+#[tokio::test]
+async fn a_message_starts_no_second_instance_on_any_partition() {
+    let starts = r#"<message id="m" name="go"/><process id="p" isExecutable="true">
+        <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="work"/>
+        <startEvent id="told"><messageEventDefinition messageRef="m"/></startEvent>
+        <sequenceFlow id="b" sourceRef="told" targetRef="work"/>
+        <serviceTask id="work"><extensionElements><zeebe:taskDefinition type="pay"/></extensionElements></serviceTask>
+        </process>"#;
+    let engine = Engine::with_partitions(2, starts, &[]).await;
+    engine.broker.quiesce().await;
+    // `a` and `c` belong to partition 2, and a message without a key to partition 1.
+    let correlate = async |id: &str| {
+        engine.post("/v2/messages/correlation", json!({"name": "go", "businessId": id})).await
+    };
+    assert_eq!(correlate("a").await.0, 200);
+    let creation = json!({"processDefinitionId": "p", "businessId": "a"});
+    assert_eq!(engine.post("/v2/process-instances", creation).await.0, 409);
+    assert_eq!(engine.job("pay", false).await.0["businessId"], "a");
+
+    let instance = engine.create(json!({"businessId": "c"})).await;
+    let (_, job) = engine.job("pay", false).await;
+    let (status, problem) = correlate("c").await;
+    let holder = instance.rsplit('/').next().unwrap();
+    assert!(status == 404 && problem["detail"].as_str().unwrap().contains(holder), "{problem}");
+
+    let waiting = json!({"name": "go", "businessId": "c", "timeToLive": 3_600_000});
+    assert_eq!(engine.post("/v2/messages/publication", waiting).await.0, 200);
+    assert!(!engine.has_job("pay").await);
+    assert_eq!(engine.post(&format!("{job}/completion"), json!({})).await.0, 204);
+    assert_eq!(engine.job("pay", false).await.0["businessId"], "c");
+}
+
+#[tokio::test]
+async fn the_task_of_a_called_instance_has_its_business_id() {
+    let calls = r#"<process id="p" isExecutable="true">
+        <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="call"/>
+        <callActivity id="call"><extensionElements><zeebe:calledElement processId="child" businessId="item"/>
+        </extensionElements></callActivity></process>
+        <process id="child" isExecutable="true">
+        <startEvent id="begin"/><sequenceFlow id="b" sourceRef="begin" targetRef="check"/>
+        <userTask id="check"><extensionElements><zeebe:userTask/></extensionElements></userTask></process>"#;
+    let engine = Engine::with(calls).await;
+    engine.create(json!({"businessId": "order"})).await;
+    for filter in [json!({}), json!({"state": "CREATED"})] {
+        let (_, tasks) = engine.post("/v2/user-tasks/search", json!({"filter": filter})).await;
+        assert_eq!(tasks["items"][0]["businessId"], "item", "{tasks}");
+    }
+}

@@ -18,8 +18,45 @@ const PROCESS: &str = r#"<process id="p" isExecutable="true">
 const NOTE: &str = "camunda.secrets.TOKEN";
 const HEADER: &str = "camunda.secrets.TOKEN s3cr3t";
 
+const DECISION: &str = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="g" name="G" namespace="n">
+    <decision id="d" name="D"><literalExpression><text>camunda.vars.env.api.key</text></literalExpression></decision>
+    </definitions>"#;
+
+const JOB: &str = r#"<zeebe:taskDefinition type="call"/>"#;
+
 async fn start() -> (Engine, tempfile::TempDir) {
-    let (engine, folder) = (Engine::with(PROCESS).await, tempfile::tempdir().unwrap());
+    start_with(PROCESS).await
+}
+
+/// Starts an instance of a process with one element. The cluster variable `api` has a `url`, and a reference as `key`.
+async fn run(element: &str, extension: &str, inputs: &[(&str, &str)], variables: Value) -> Engine {
+    let input = |(target, source): &(&str, &str)| {
+        format!("<zeebe:input target='{target}' source='={source}'/>")
+    };
+    let inputs = inputs.iter().map(input).collect::<Vec<_>>().concat();
+    let process = format!(
+        r#"<process id="p" isExecutable="true">
+        <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="it"/>
+        <{element} id="it"><extensionElements>{extension}<zeebe:ioMapping>{inputs}</zeebe:ioMapping>
+        </extensionElements></{element}></process>"#
+    );
+    let (engine, _) = start_with(&process).await;
+    let api =
+        json!({"name": "api", "kind": "SECRET_REFERENCE", "value": {"url": "u", "key": NOTE}});
+    assert_eq!(engine.post("/v2/cluster-variables/global", api).await.0, 200);
+    engine.create(json!({"variables": variables})).await;
+    engine
+}
+
+async fn assert_incident(engine: &Engine, cause: &str) {
+    let incidents = items(engine, "incidents").await;
+    let message = incidents[0]["errorMessage"].as_str().unwrap_or_default();
+    assert!(message.contains(cause), "{incidents} lacks {cause}");
+}
+
+async fn start_with(process: &str) -> (Engine, tempfile::TempDir) {
+    let engine = Engine::with_files(process, &[("d.dmn", DECISION)]).await;
+    let folder = tempfile::tempdir().unwrap();
     let environment = [
         ("SKEP_SECRET_TOKEN", "s3cr3t"),
         ("SKEP_SECRET_red__OTHER", "red"),
@@ -151,4 +188,53 @@ async fn an_evaluation_names_its_secrets_and_reveals_none() {
     assert_eq!(answer["result"], json!([NOTE, "camunda.secrets.api", "camunda.secrets.plain"]));
     let secret = |name| json!({"storeId": "default", "secretName": name});
     assert_eq!(answer["referencedSecrets"], json!([secret("TOKEN"), secret("api")]));
+}
+
+#[tokio::test]
+async fn a_later_mapping_copies_a_reference_but_makes_none_of_process_data() {
+    let inputs = [
+        ("token", "camunda.secrets.TOKEN"),
+        ("api", "camunda.vars.env.api"),
+        ("auth.own", r#"note + " " + token"#),
+        ("auth.beside", "own"),
+        ("auth.shared", "if api != null then api.key else note"),
+        ("token", "note"),
+        ("replaced", "token"),
+    ];
+    let engine = run("serviceTask", JOB, &inputs, json!({"note": NOTE})).await;
+    let variables = engine.job("call", false).await.0["variables"].take();
+    assert_eq!(variables["auth"], json!({"own": HEADER, "beside": HEADER, "shared": "s3cr3t"}));
+    assert_eq!([&variables["token"], &variables["replaced"]], [NOTE; 2]);
+}
+
+#[tokio::test]
+async fn a_reference_that_is_measured_hidden_or_forged_is_an_incident() {
+    let forged = json!({"guess": NOTE, "same": NOTE, "other": "\u{fdd0}TOKEN\u{fdd1}"});
+    for (source, variables, cause) in [
+        ("string length(camunda.vars.env.api.key)", json!({}), "transforms one"),
+        ("camunda.secrets.TOKEN", json!({"camunda": {"secrets": {"TOKEN": "mine"}}}), "hides it"),
+        ("if guess = camunda.vars.env.api.key then same else other", forged, "U+FDD0"),
+    ] {
+        let engine = run("serviceTask", JOB, &[("x", source)], variables).await;
+        assert_incident(&engine, cause).await;
+        assert!(!engine.has_job("call").await);
+    }
+}
+
+#[tokio::test]
+async fn the_reference_of_a_cluster_variable_is_an_incident_where_nothing_resolves_it() {
+    let script = |feel: &str| format!("<zeebe:script expression='={feel}' resultVariable='x'/>");
+    let (copying, plain) =
+        (script("camunda.vars.env.api"), script("[camunda.vars.env.api.url, note]"));
+    let decision = "<zeebe:calledDecision decisionId='d' resultVariable='x'/>";
+    for (element, extension, source) in [
+        ("userTask", "<zeebe:userTask/>", "camunda.vars.env.api.key"),
+        ("scriptTask", copying.as_str(), "1"),
+        ("businessRuleTask", decision, "1"),
+    ] {
+        let engine = run(element, extension, &[("y", source)], json!({})).await;
+        assert_incident(&engine, "not to depend on a secret reference").await;
+    }
+    let engine = run("scriptTask", &plain, &[("y", "1")], json!({"note": NOTE})).await;
+    assert_eq!(items(&engine, "process-instances").await[0]["state"], "COMPLETED");
 }
