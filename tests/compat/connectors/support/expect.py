@@ -1,10 +1,11 @@
 """Assertions that show their values, and polling."""
 
+import os
 import threading
 import time
 
 # Seconds. Only a failing check waits this long.
-DEADLINE = 120
+DEADLINE = int(os.environ.get("CHECK_DEADLINE", "120"))
 # Ends all polling, so that an interrupted run exits.
 stopping = threading.Event()
 

@@ -1,6 +1,7 @@
 """The process of `mcp_app.py`, and tasks that call it."""
 
 import sys
+import threading
 from pathlib import Path
 
 from . import bpmn
@@ -10,13 +11,17 @@ MCP_CLIENT = "io.camunda.agenticai:mcpremoteclient:1"
 
 
 class McpServer:
+    """It starts when the first check needs it."""
+
     def __init__(self, workspace):
-        port = workspace.port()
-        self.address = f"127.0.0.1:{port}"
-        app = Path(__file__).with_name("mcp_app.py")
-        self.process = Process(workspace, [sys.executable, "-P", app, port])
+        self.workspace, self.port = workspace, workspace.port()
+        self.address = f"127.0.0.1:{self.port}"
+        self.process, self.starting = None, threading.Lock()
 
     def url(self, path):
+        command = [sys.executable, "-P", Path(__file__).with_name("mcp_app.py"), self.port]
+        with self.starting:
+            self.process = self.process or Process(self.workspace, command)
         self.process.logged("Uvicorn running")
         return f"http://{self.address}/{path}"
 

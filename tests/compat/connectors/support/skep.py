@@ -4,12 +4,26 @@ import json
 import os
 import shutil
 import subprocess
+import threading
 
 import requests
 
 from . import bpmn
 from .expect import DEADLINE, status, until
 from .process import Process, environment
+
+
+# The instance that the check of this thread has used last.
+current = threading.local()
+
+
+def describe_last_instance() -> str:
+    """For the report of a failed check. It forgets the instance."""
+    instance, current.instance = getattr(current, "instance", None), None
+    try:
+        return instance.describe() if instance else ""
+    except (AssertionError, requests.RequestException) as error:
+        return f"The last instance cannot be read: {error}\n"
 
 
 def command(*arguments):
@@ -42,10 +56,11 @@ class Skep:
         return self
 
     def __exit__(self, _kind, error, _trace):
+        if error:
+            log = f"The end of the server's log:\n{self.process.log()[-1500:]}"
+            error.add_note(describe_last_instance() + log)
         self.process.crash()
         shutil.rmtree(self.data)
-        if error:
-            error.add_note(f"The end of the server's log:\n{self.process.log()[-1500:]}")
 
     def start(self):
         self.process = Process(self.workspace, command("serve", *self.flags), self.env)
@@ -125,6 +140,20 @@ class Skep:
 class Instance:
     def __init__(self, skep, key):
         self.skep, self.key = skep, key
+        current.instance = self
+
+    def describe(self) -> str:
+        fields = {
+            "element-instances": ["elementId", "state"],
+            "jobs": ["elementId", "state", "retries", "errorMessage"],
+            "incidents": ["elementId", "state", "errorMessage"],
+            "variables": ["name", "value"],
+        }
+        lines = [f"The last instance, {self.key}:"]
+        for entity, names in fields.items():
+            rows = (" ".join(str(it.get(name)) for name in names) for it in self.search(entity))
+            lines += [f"  {entity}: {it:.400}" for it in rows][-20:]
+        return "\n".join(lines) + "\n"
 
     def search(self, entity, **conditions):
         return self.skep.search(entity, processInstanceKey=self.key, **conditions)
