@@ -34,7 +34,6 @@ from support.world import World
 
 # Those that wait for a lease come first, so that the others run meanwhile.
 MODULES = [
-    agent_example,
     example,
     lifecycle,
     running,
@@ -106,7 +105,7 @@ def main():
         if options.mode == "bench":
             return bench.run(workspace, options)
         if options.mode == "email":
-            return run(workspace, [email], options, email.MailWorld)
+            return run(workspace, [agent_example, email], options, email.MailWorld)
         return run(workspace, [keycloak] if options.mode else MODULES, options)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from .expect import DEADLINE
+from .expect import DEADLINE, until
 from .process import Process, Workspace
 
 PASSWORD = 'pa"ss w0rd'
@@ -64,7 +64,7 @@ class Account:
 class Relay(socketserver.ThreadingTCPServer):
     """Adds `implicit` TLS, or STARTTLS for `smtp` or `imap`, which GreenMail lacks.
 
-    It ends a connection in which the client sends `cut`, and sets `was_cut`.
+    Once a client sends `cut`, it sets `was_cut`, and forwards nothing more on that connection.
     """
 
     daemon_threads = True
@@ -80,6 +80,12 @@ class Relay(socketserver.ThreadingTCPServer):
             self.context.load_cert_chain(keys.with_suffix(".pem"), keys.with_suffix(".key"))
         threading.Thread(target=self.serve_forever, daemon=True).start()
         workspace.callback(self.shutdown)
+
+    def cut_at(self, text: bytes) -> None:
+        self.cut, self.was_cut = text, threading.Event()
+
+    def await_cut(self) -> None:
+        until(f"the client to send {self.cut!r}", self.was_cut.is_set)
 
     def finish_request(self, client: socket.socket, _address: object) -> None:
         with suppress(OSError), socket.create_connection(("127.0.0.1", self.upstream)) as server:
@@ -100,8 +106,9 @@ class Relay(socketserver.ThreadingTCPServer):
         while ready := select.select([client, server], [], [], DEADLINE)[0]:
             data = ready[0].recv(1 << 16)
             if self.cut and ready[0] is client and self.cut in data:
-                return self.was_cut.set()
+                self.was_cut.set()
+                while data:
+                    data = client.recv(1 << 16)
             if not data:
-                return None
+                return
             (server if ready[0] is client else client).sendall(data)
-        return None

@@ -3,7 +3,7 @@
 import json
 from dataclasses import dataclass
 
-from werkzeug import Request, Response
+from werkzeug import Response
 
 from . import bpmn
 from .bpmn import Element, prefixed, tag
@@ -63,16 +63,6 @@ def respond(turn, wire="completions"):
         return turn
     encode = {"completions": completions, "responses": responses, "messages": messages}[wire]
     return reply(encode(turn, []) if isinstance(turn, str) else encode(None, turn))
-
-
-def by_conversation(*turns):
-    """Responds by the number of the assistant's messages, so a repeated request gets the same."""
-
-    @Request.application
-    def application(request):
-        return respond(turns[sum(it["role"] == "assistant" for it in request.json["messages"])])
-
-    return application
 
 
 class Model:
