@@ -63,6 +63,21 @@ def check_filter(world):
     contains(call(world, "draw", filters=filters).incident(), "does not allow 'draw'")
 
 
+def check_a_filter_never_allows_more_by_mistake(world):
+    server = world.httpbin.route(reply({}))
+    mode = {"type": "aiAgentTool", "toolOperation.method": "tools/call"}
+    mode["toolOperation.params"] = {"name": "erase"}
+    for inputs, cause in [
+        ({"data.tools.included": ["add"]}, "'data.tools.included' is not supported"),
+        ({"data.connectorMode.toolModeFilters.tools.include": ["add"]}, "has excluded, included"),
+        ({"data.connectorMode.toolModeFilters.tools.included": "=missing"}, "is null"),
+        ({"data.connectorMode.standaloneModeFilters.tools.included": ["add"]}, "does not allow"),
+        ({"includedTools": ["add"]}, "'includedTools' has no effect"),
+    ]:
+        contains(world.skep.run(mcp_task(server.url, mode, **inputs)).incident(), cause)
+    equal(server.requests, [])
+
+
 def check_failures_name_their_cause(world):
     equal(call(world, "refuse").result()["isError"], True)
     missing = standalone(world, world.mcp.url("mcp"), "resources/read", resourceUri="notes://none")

@@ -6,7 +6,7 @@
 //! | module | job |
 //! |---|---|
 //! | `settings`, `definition` | what the inputs and the deployed model say |
-//! | `tools` | the tools that the model is offered, and its calls of them |
+//! | `tools`, `schema` | the tools that the model is offered, and the validation of its calls |
 //! | `context` | the state between jobs, and how a prompt, results and events advance it |
 //! | `conversation`, `memory` | messages, the context window, and their storage |
 //! | `provider` | the model call, with one file for each wire format |
@@ -18,10 +18,13 @@ mod definition;
 mod memory;
 mod provider;
 mod report;
+mod schema;
 mod settings;
 #[cfg(test)]
 mod tests;
 mod tools;
+
+use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use serde_json::{Map, Value, json};
@@ -30,22 +33,26 @@ use skep_feel::Value as FeelValue;
 use self::context::{Context, Inbox, Progress};
 use self::conversation::Message;
 pub(super) use self::definition::Agents;
-pub(super) use self::provider::check;
 use self::provider::{Finish, Provider, Reply};
 use self::report::{Reporter, Status};
 use self::settings::{Format, Settings};
 use self::tools::{Activation, Tools};
 use super::ad_hoc::Step;
+use super::known::Known;
 use super::rest::Authenticator;
 use super::upstream::quote;
 use super::{Call, Connector, Input};
+use crate::api::Retry;
 use crate::failure::Failure;
 use crate::feel;
 use crate::secrets::Mask;
 
+const INVALID_RESPONSE: &str = "FAILED_TO_PARSE_RESPONSE_CONTENT";
+
 pub(super) struct Agent {
     job_type: &'static str,
     is_sub_process: bool,
+    known: Known,
     authenticator: Authenticator,
 }
 
@@ -73,13 +80,11 @@ impl Connector for Agent {
     }
 
     fn data_inputs(&self) -> &'static [&'static str] {
-        &[
-            "/agentContext",
-            "/toolCallResults",
-            "/adHocSubProcessElements",
-            "/data/context",
-            "/data/tools/toolCallResults",
-        ]
+        if self.is_sub_process {
+            &["/agentContext", "/toolCallResults", "/adHocSubProcessElements"]
+        } else {
+            &["/data/context", "/data/tools/toolCallResults"]
+        }
     }
 
     fn is_agent(&self) -> bool {
@@ -88,6 +93,11 @@ impl Connector for Agent {
 
     fn endpoint(&self, input: &Input) -> Option<String> {
         Some(Provider::read(input).map(|it| it.endpoint()).unwrap_or_default())
+    }
+
+    fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        provider::check(mappings)?;
+        self.known.check_mappings(mappings)
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
@@ -126,11 +136,13 @@ impl Connector for Agent {
 
 impl Agent {
     pub(super) fn task(job_type: &'static str) -> Self {
-        Self { job_type, is_sub_process: false, authenticator: Authenticator::default() }
+        let known = Known::new(&[provider::INPUTS, settings::INPUTS, settings::TASK_INPUTS]);
+        Self { job_type, is_sub_process: false, known, authenticator: Authenticator::default() }
     }
 
     pub(super) fn sub_process(job_type: &'static str) -> Self {
-        Self { is_sub_process: true, ..Self::task(job_type) }
+        let known = Known::new(&[provider::INPUTS, settings::INPUTS]);
+        Self { job_type, is_sub_process: true, known, authenticator: Authenticator::default() }
     }
 
     async fn read(&self, call: &mut Call<'_>, input: Input) -> Result<(Turn, Inbox), Failure> {
@@ -140,6 +152,7 @@ impl Agent {
             .map_err(|error| format!("the input cannot be read: {error}"))?;
         settings::reject_secret_in_prompt(&job.custom_headers, &variables, &input)?;
         let (provider, settings) = (Provider::read(&input)?, Settings::read(&input)?);
+        self.known.check_input(&input)?;
         let (context, results, tools) = if self.is_sub_process {
             let elements = variables.get("adHocSubProcessElements");
             ("agentContext", "toolCallResults", Tools::read(elements)?)
@@ -181,7 +194,11 @@ impl Agent {
             json!({"elementInstanceScopeKey": call.job.element_instance_key, "state": "ACTIVE"});
         let query = json!({"filter": filter, "page": {"limit": 1}});
         // If the last tool has just ended, this job is cancelled and its failure is rejected.
-        let running = call.shared.api.post("/v2/element-instances/search", &query).await;
+        let api = call.shared.api.retrying(Retry::Always);
+        let running = api.post("/v2/element-instances/search", &query).await;
+        if let Err(error) = &running {
+            tracing::warn!(job = call.job.job_key, %error, "cannot tell whether the tools of an agent still run; it waits for them");
+        }
         if running.is_ok_and(|it| it["items"].as_array().is_some_and(Vec::is_empty)) {
             return Err(format!(
                 "the tool calls {missing} have ended without a result; give zeebe:adHoc the outputCollection \
@@ -253,12 +270,22 @@ fn decide(
     }
     match (&turn.settings.format, parse_json(&text)) {
         (Format::Text { parses_json: false }, _) => {}
+        (Format::Json { schema: expected, .. }, Ok(json))
+            if !expected.is_null() && activations.is_empty() =>
+        {
+            if let Some(cause) = schema::violation(expected, &json)? {
+                let message =
+                    format!("the model's response violates its schema: {}", quote(&cause, mask));
+                return Err(Failure::retryable(INVALID_RESPONSE, message));
+            }
+            result.insert("responseJson".to_owned(), json);
+        }
         (_, Ok(json)) => drop(result.insert("responseJson".to_owned(), json)),
         (Format::Json { .. }, Err(error)) if activations.is_empty() => {
             let cause =
                 if reply.finish == Finish::Length { ", as it reached the token limit" } else { "" };
             return Err(Failure::retryable(
-                "FAILED_TO_PARSE_RESPONSE_CONTENT",
+                INVALID_RESPONSE,
                 format!(
                     "the model's response is not JSON{cause} ({error}): {}",
                     quote(&text, mask)

@@ -3,7 +3,8 @@
 mod actions;
 mod compose;
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
 use lru::LruCache;
@@ -13,11 +14,29 @@ use tokio::sync::Semaphore;
 
 use self::actions::Action;
 use super::input::invalid;
+use super::known::{Known, Names};
 use super::{Call, Connector, Input};
 use crate::failure::Failure;
 use crate::limits::{CACHE_ENTRIES_MAX, MAIL_CONNECTIONS_MAX};
 use crate::mail::{Account, IMAP, SMTP, Session, smtp};
 use crate::{feel, media};
+
+const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
+
+const INPUTS: Names = &[
+    ("authentication", "type username password"),
+    ("data", "smtpActionDiscriminator imapActionDiscriminator"),
+    ("data.smtpConfig", "smtpHost smtpPort smtpCryptographicProtocol"),
+    ("data.smtpAction", "from to cc bcc subject body htmlBody contentType headers attachments"),
+    ("data.imapConfig", "imapHost imapPort imapCryptographicProtocol"),
+    (
+        "data.imapAction",
+        "listEmailsFolder maxToBeRead sortField sortOrder searchEmailFolder criteria",
+    ),
+    ("data.imapAction", "messageId readEmailFolder deleteEmailFolder fromFolder toFolder"),
+];
+
+static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[INPUTS]));
 
 pub(super) struct Email {
     /// The free connections of each server.
@@ -35,7 +54,7 @@ fn account(input: &Input) -> Result<(Account, bool), String> {
     let is_smtp = match input.required("protocol")?.trim().to_lowercase().as_str() {
         "smtp" => true,
         "imap" => false,
-        "pop3" => return Err("Skep has no POP3; set the input 'protocol' to imap".to_owned()),
+        "pop3" => return Err(NO_POP3.to_owned()),
         _ => return Err(invalid("protocol", "smtp or imap")),
     };
     Ok((Account::read(if is_smtp { &SMTP } else { &IMAP }, |name| input.text(name))?, is_smtp))
@@ -55,12 +74,20 @@ impl Connector for Email {
         account(input).ok().map(|(it, _)| format!("{}:{}", it.host, it.port))
     }
 
+    fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        if mappings.get("protocol").is_some_and(|it| it.trim().eq_ignore_ascii_case("pop3")) {
+            return Err(NO_POP3.to_owned());
+        }
+        KNOWN.check_mappings(mappings)
+    }
+
     async fn execute(
         &self,
         call: &mut Call<'_>,
         input: Input,
     ) -> Result<skep_feel::Value, Failure> {
         let (account, is_smtp) = account(&input)?;
+        KNOWN.check_input(&input)?;
         if let Some((username, password)) = &account.login {
             // As AUTH PLAIN sends them.
             call.mask.base64(&format!("\0{username}\0{password}"));

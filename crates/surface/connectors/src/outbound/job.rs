@@ -190,8 +190,8 @@ impl Executor {
     /// An empty model for a job that needs none.
     async fn model(&self, job: &Job) -> Result<Arc<Model>, ApiError> {
         let (is_required, key) = (job.needs_grants(), &job.process_definition_key);
-        let is_agent = self.connector.is_agent();
-        if !(is_required || is_agent || (self.connector.has_headers() && job.stores_response())) {
+        let has_agents = self.connector.reads_model();
+        if !(is_required || has_agents || (self.connector.has_headers() && job.stores_response())) {
             return Ok(Arc::default());
         }
         let model = self.models.lock().get_or_insert(key.clone(), Arc::default).clone();
@@ -200,7 +200,7 @@ impl Executor {
             Ok::<_, ApiError>(Arc::new(Model::read(
                 &api.model(key).await?,
                 &job.process_definition_id,
-                is_agent,
+                has_agents,
             )))
         };
         match model.get_or_try_init(load).await {

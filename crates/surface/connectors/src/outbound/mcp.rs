@@ -2,11 +2,14 @@
 //!
 //! The SDK has the protocol. Its transports send their requests through `link`, and so through `egress`.
 
+mod filter;
 mod link;
 mod operation;
 mod sse;
 mod streamable;
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -23,6 +26,7 @@ use skep_http::Request;
 use self::link::Link;
 use self::operation::Operation;
 use super::input::invalid;
+use super::known::{Known, Names};
 use super::rest::Authenticator;
 use super::{Call, Connector, Input, upstream};
 use crate::failure::Failure;
@@ -31,6 +35,27 @@ use crate::{egress, feel, media};
 
 /// The code of a JSON-RPC error, and of a violation of the protocol.
 const MCP_ERROR: &str = "MCP_ERROR";
+
+const AUTHENTICATION: &str = "data.transport.http|sse.authentication";
+
+const INPUTS: Names = &[
+    // A cache would only save time, so a model may ask for one.
+    ("data", "options.clientCache transport.type connectorMode.type"),
+    ("data.transport.http|sse", "url headers timeout"),
+    (AUTHENTICATION, "type username password token name value apiKeyLocation refreshToken"),
+    (AUTHENTICATION, Authenticator::OAUTH_INPUTS),
+    ("data.connectorMode.toolOperation", "method params"),
+    (
+        "data.connectorMode.operation",
+        "type toolName toolArguments resourceUri promptName promptArguments",
+    ),
+    (
+        "data.connectorMode.toolModeFilters|standaloneModeFilters.tools|resources|prompts",
+        "included excluded",
+    ),
+];
+
+static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[INPUTS]));
 
 type Session = RunningService<RoleClient, ClientConfig>;
 
@@ -84,7 +109,18 @@ impl Connector for McpClient {
         Some(Server::read(input).map(|it| it.request.endpoint.to_string()).unwrap_or_default())
     }
 
+    fn reads_model(&self) -> bool {
+        true
+    }
+
+    fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        KNOWN.check_mappings(mappings)?;
+        filter::reject_misplaced(&Vec::from_iter(mappings.clone()))
+    }
+
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
+        KNOWN.check_input(&input)?;
+        filter::reject_misplaced(call.agents.mappings_of(&call.job.element_id))?;
         let (mut server, operation) = (Server::read(&input)?, Operation::read(&input)?);
         let mut rejected = None;
         let mut result = loop {

@@ -6,6 +6,7 @@ mod email;
 mod functions;
 mod input;
 mod job;
+mod known;
 mod mcp;
 mod model;
 mod outcome;
@@ -14,6 +15,8 @@ mod send_message;
 mod slots;
 mod upstream;
 mod worker;
+
+use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use skep_feel::Value;
@@ -43,9 +46,19 @@ pub(crate) trait Connector: Send + Sync {
         false
     }
 
-    /// Whether its jobs are activated with a lease token, and get the agents of their process.
+    /// Whether its jobs are activated with a lease token.
     fn is_agent(&self) -> bool {
         false
+    }
+
+    /// Whether its jobs get the agents and the input mappings of their process.
+    fn reads_model(&self) -> bool {
+        self.is_agent()
+    }
+
+    /// Finds what every job would reject in the sources of a model's input mappings, by target.
+    fn check(&self, _mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        Ok(())
     }
 
     /// JSON pointers to inputs that are only data. They are null in its input, so no secret or function is resolved there.
@@ -73,13 +86,11 @@ pub(crate) fn all() -> Vec<Box<dyn Connector>> {
     ]
 }
 
-/// Validates the task headers of a built-in outbound connector, and the provider of an agent.
+/// Validates the task headers and the input mappings of a built-in outbound connector.
 pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> {
     if let Some(connector) = all().iter().find(|it| it.job_type() == usage.connector_type) {
         outcome::Expressions::read(&usage.headers)?;
-        if connector.is_agent() {
-            agent::check(&usage.inputs)?;
-        }
+        connector.check(&usage.inputs)?;
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ pub(super) struct Model {
     pub(super) grants: BTreeMap<String, Grants>,
     /// The header names that its output mappings, conditions and other expressions may read.
     pub(super) spellings: Arc<BTreeSet<String>>,
-    /// Only read for the agent connector.
+    /// Only read for the agent and the MCP client.
     pub(super) agents: Arc<Agents>,
 }
 

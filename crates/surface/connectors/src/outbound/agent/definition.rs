@@ -40,6 +40,10 @@ impl Agents {
         self.reported.contains(element_id)
     }
 
+    pub(in crate::outbound) fn mappings_of(&self, element_id: &str) -> &[(String, String)] {
+        self.mappings.get(element_id).map(Vec::as_slice).unwrap_or_default()
+    }
+
     /// Whether the element is known to have no input mapping for a variable.
     pub(super) fn omits(&self, element_id: &str, variable: &str) -> bool {
         let sets =

@@ -16,8 +16,7 @@ use serde_json::{Value, json};
 use skep_http::Response;
 use tokio::time::Instant;
 
-pub(super) use self::settings::Provider;
-pub(in crate::outbound) use self::settings::check;
+pub(super) use self::settings::{INPUTS, Provider, check};
 use super::Turn;
 use super::conversation::{self, Block, Medium, Message, Native, Role, ToolCall};
 use super::settings::Format;

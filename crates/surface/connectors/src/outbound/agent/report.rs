@@ -84,7 +84,9 @@ impl<'a> Reporter<'a> {
                 let changes = &history[usize::from(*configuration == digest)..];
                 match self.update(key, status, changes).await {
                     // It is completed, or a parallel instance of the element continues it.
-                    Err(error) if !is_member && !error.is_transient() => {}
+                    Err(error) if !is_member && !error.is_transient() => {
+                        tracing::info!(job = job.job_key, %error, "cannot continue an agent instance; creating another");
+                    }
                     other => return other.map(|()| key.clone()),
                 }
             }
@@ -188,10 +190,13 @@ impl<'a> Reporter<'a> {
             .map(drop)
     }
 
-    /// A job that was cancelled or replaced meanwhile is no cause for a warning.
+    /// A job that was cancelled, replaced or given to another worker is not found, and its items are discarded anyway.
     fn log(&self, error: &ApiError) {
-        if !matches!(error.status.as_u16(), 404 | 409) {
-            tracing::warn!(job = self.job.job_key, %error, "cannot report to an agent instance; its history has a gap");
+        let (job, instance) = (&self.job.job_key, &self.job.process_instance_key);
+        if error.status == 404 {
+            tracing::info!(job, instance, %error, "an agent instance has rejected the report of a job that has ended");
+        } else {
+            tracing::warn!(job, instance, %error, "cannot report to an agent instance; its history has a gap");
         }
     }
 }

@@ -7,12 +7,29 @@ use skep_bpmn::connectors::SECRETS_HEADER;
 
 use super::conversation::{Block, Message, Role};
 use super::memory::Storage;
+use super::schema;
 use crate::documents::DOCUMENT_KEY;
 use crate::limits::{CONTEXT_WINDOW_DEFAULT, MODEL_CALLS_DEFAULT};
 use crate::media;
 use crate::outbound::input::{Input, invalid};
+use crate::outbound::known::Names;
 
 const USER_PROMPT: &str = "data.userPrompt.prompt";
+const SCHEMA: &str = "data.response.format.schema";
+
+pub(super) const INPUTS: Names = &[
+    (
+        "data",
+        "systemPrompt.prompt userPrompt.prompt|documents limits.maxModelCalls events.behavior",
+    ),
+    ("data.memory", "contextWindowSize storage.type|timeToLive|customProperties"),
+    ("data.response", "includeAssistantMessage includeAgentContext"),
+    ("data.response.format", "type parseJson schema schemaName"),
+];
+
+/// The further inputs of a task.
+pub(super) const TASK_INPUTS: Names =
+    &[("data", "context tools.containerElementId|toolCallResults")];
 
 pub(super) enum Format {
     Text {
@@ -38,13 +55,24 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn read(input: &Input) -> Result<Self, String> {
+        let schema = input.context(SCHEMA)?;
+        if !schema.is_null() {
+            schema::violation(&schema, &Value::Null)
+                .map_err(|it| invalid(SCHEMA, &format!("a JSON Schema: {it}")))?;
+        }
         let format = match input.text("data.response.format.type")?.as_deref() {
+            None | Some("text") if !schema.is_null() => {
+                return Err(invalid(
+                    "data.response.format.type",
+                    "json, because there is a schema",
+                ));
+            }
             None | Some("text") => {
                 Format::Text { parses_json: input.flag("data.response.format.parseJson")? }
             }
             Some("json") => Format::Json {
                 name: input.text("data.response.format.schemaName")?.unwrap_or("Response".into()),
-                schema: input.context("data.response.format.schema")?,
+                schema,
             },
             Some(_) => return Err(invalid("data.response.format.type", "text or json")),
         };

@@ -2,11 +2,12 @@
 
 use serde_json::{Value, json};
 
+use super::Agent;
 use super::context::{Collected, Context, Inbox, Progress};
 use super::conversation::{self, Block, Message, Role, ToolCall, ToolResult};
 use super::provider::{Provider, check};
 use super::tools::Tools;
-use crate::outbound::Input;
+use crate::outbound::{Connector, Input};
 use crate::secrets::Mask;
 
 fn said(role: Role, text: &str) -> Message {
@@ -115,6 +116,55 @@ fn a_call_selects_only_the_element_of_an_offered_tool() {
         );
     }
     assert!(activation("find", json!("{")).unwrap_err().message.contains("not a JSON object"));
+}
+
+#[test]
+fn arguments_have_to_match_the_schema_of_their_tool() {
+    let parameters = json!([
+        {"name": "toolCall.action", "schema": {"enum": ["refund"]}},
+        {"name": "toolCall.amount", "type": "number", "options": {"required": false}},
+    ]);
+    let broken = json!([{"name": "toolCall.day", "type": "date"}]);
+    let elements = json!([
+        {"elementId": "pay", "parameters": parameters}, {"elementId": "plan", "parameters": broken},
+    ]);
+    let tools = Tools::read(&elements).unwrap();
+    let activation = |name, arguments| tools.activation(&call(name, arguments), &Mask::default());
+    assert!(activation("pay", json!({"action": "refund", "amount": null, "more": 1})).is_ok());
+    for (arguments, part) in [
+        (json!({"action": "erase"}), "/action"),
+        (json!({"action": null}), "/action"),
+        (json!({"action": "refund", "amount": "3"}), "/amount"),
+        (json!({}), "missing properties"),
+    ] {
+        let failure = activation("pay", arguments).unwrap_err();
+        assert!(!failure.is_permanent && failure.message.contains(part), "{}", failure.message);
+    }
+    assert!(activation("plan", json!({"day": "today"})).unwrap_err().is_permanent);
+}
+
+#[test]
+fn lint_accepts_the_inputs_of_public_models_and_no_others() {
+    let is_valid = |target: &str| {
+        Agent::sub_process("agent").check(&[(target.to_owned(), "=a".to_owned())].into()).is_ok()
+    };
+    for target in [
+        "provider.anthropic.backend.anthropic.apiKey",
+        "provider.anthropic.model.parameters.thinking.mode",
+        "provider.anthropic.model.parameters.promptCaching.enabled",
+        "provider.openai.backend.custom.authentication.apiKey",
+        "provider.openai.api.completions.maxCompletionTokens",
+        "provider.openaiCompatible.timeouts.timeout",
+        "data.userPrompt.documents",
+        "data.memory",
+        "agentContext",
+    ] {
+        assert!(is_valid(target), "{target}");
+    }
+    for target in ["provider.openai.model.parameters.topK", "data.limits.maxCalls", "data.context"]
+    {
+        assert!(!is_valid(target), "{target}");
+    }
 }
 
 #[test]

@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::conversation::ToolCall;
 use super::provider::FAILED_MODEL_CALL;
+use super::schema::violation;
 use crate::failure::Failure;
 use crate::limits::TOOL_NAME_CHARS_MAX;
 use crate::outbound::upstream::quote;
@@ -19,6 +20,9 @@ const INVALID_SCHEMA: &str = "AD_HOC_TOOL_SCHEMA_INVALID";
 const INVALID_GATEWAY: &str = "MCP_GATEWAY_INVALID_TOOL_DEFINITIONS";
 /// Between a gateway's id and the name of its tool.
 const SEPARATOR: &str = "___";
+/// The variables of an agent that each tool gets a null of its own for. What a tool writes goes to the nearest scope
+/// that has the name, and must not replace the agent's endpoint, key, limits or tools, or the results of other tools.
+const SHADOWED: [&str; 4] = ["provider", "data", "adHocSubProcessElements", "toolCallResults"];
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -58,8 +62,43 @@ impl Activation {
 
     /// An item of `activateElements`. The result is local, so that concurrent tools do not share it.
     pub(super) fn into_element(self) -> Value {
-        let variables = json!({"toolCall": self.tool_call, "toolCallResult": null});
+        let mut variables = json!({"toolCall": self.tool_call, "toolCallResult": null});
+        for name in SHADOWED {
+            variables[name] = Value::Null;
+        }
         json!({"elementId": self.tool_call["_meta"]["name"], "variables": variables})
+    }
+}
+
+impl Tool {
+    /// Models often send null for an optional parameter, and a tool cannot tell that from an absent one.
+    fn validate(&self, arguments: &Value, mask: &Mask) -> Result<(), Failure> {
+        let required = crate::media::items(&self.input_schema["required"]);
+        let members = arguments.as_object().into_iter().flatten();
+        let given: Map<String, Value> = members
+            .filter(|(name, value)| {
+                !value.is_null() || required.iter().any(|it| it.as_str() == Some(name.as_str()))
+            })
+            .map(|(name, value)| (name.clone(), value.clone()))
+            .collect();
+        let name = &self.name;
+        match violation(&self.input_schema, &Value::Object(given)) {
+            Ok(None) => Ok(()),
+            Ok(Some(cause)) => Err(Failure::retryable(
+                FAILED_MODEL_CALL,
+                format!(
+                    "the model called the tool '{name}' with arguments that violate its schema: {}",
+                    quote(&cause, mask)
+                ),
+            )),
+            Err(cause) => Err(Failure::permanent(
+                INVALID_SCHEMA,
+                format!(
+                    "the tool '{name}' has an invalid schema; correct its fromAi() calls: {}",
+                    quote(&cause, mask)
+                ),
+            )),
+        }
     }
 }
 
@@ -133,10 +172,14 @@ impl Tools {
             return Err(Failure::retryable(FAILED_MODEL_CALL, message));
         }
         let tool_call = match &tool.mcp_name {
+            // Its server validates the arguments, and tells the model what is wrong.
             Some(name) => {
                 json!({"method": "tools/call", "params": {"name": name, "arguments": call.arguments}})
             }
-            None => call.arguments.clone(),
+            None => {
+                tool.validate(&call.arguments, mask)?;
+                call.arguments.clone()
+            }
         };
         Ok(Activation::new(&tool.element_id, &call.id, tool_call))
     }

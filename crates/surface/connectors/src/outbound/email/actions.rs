@@ -38,6 +38,18 @@ fn path(name: &str) -> String {
     format!("data.imapAction.{name}")
 }
 
+impl Kind {
+    /// Besides the folder.
+    fn inputs(&self) -> &'static [&'static str] {
+        match self {
+            Self::List { .. } => &["maxToBeRead", "sortField", "sortOrder"],
+            Self::Search(_) => &["criteria"],
+            Self::Read { .. } | Self::Delete { .. } => &["messageId"],
+            Self::Move { .. } => &["messageId", TO_FOLDER],
+        }
+    }
+}
+
 impl Action {
     pub(super) fn read(input: &Input) -> Result<Self, String> {
         let id = || input.required(&path("messageId"));
@@ -57,16 +69,17 @@ impl Action {
                 return Err(invalid(DISCRIMINATOR, all));
             }
         };
-        // A folder under another name would silently mean INBOX.
-        let names = input.get("data.imapAction").as_object().into_iter().flat_map(|it| it.keys());
-        let mut folders = names.filter(|it| it.to_lowercase().contains("folder"));
-        if let Some(name) = folders.find(|it| {
-            ![folder_input, TO_FOLDER].contains(&it.as_str()) && !input.get(&path(it)).is_null()
-        }) {
+        // The folder of another action would silently mean INBOX, and its criteria all mails.
+        let own = [&[folder_input][..], kind.inputs()].concat();
+        let mut names =
+            input.get("data.imapAction").as_object().into_iter().flat_map(|it| it.keys());
+        if let Some(name) =
+            names.find(|it| !own.contains(&it.as_str()) && !input.get(&path(it)).is_null())
+        {
             return Err(format!(
-                "this action has no input '{}'; use '{}'",
+                "this action has no input '{}', only {}",
                 path(name),
-                path(folder_input)
+                own.join(", ")
             ));
         }
         Ok(Self {
@@ -241,6 +254,7 @@ mod tests {
         for (name, inputs, part) in [
             ("deleteEmailImap", json!({"messageId": "a", "folder": "Old"}), "deleteEmailFolder"),
             ("moveEmailImap", json!({"messageId": "a"}), "toFolder"),
+            ("listEmailsImap", json!({"criteria": {"field": "FROM"}}), "no input"),
             ("listEmailsImap", json!({"maxToBeRead": -1}), "maxToBeRead"),
             ("searchEmailsImap", json!({"criteria": {"field": "ALL", "value": "a"}}), "criteria"),
             (

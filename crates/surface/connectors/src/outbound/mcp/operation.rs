@@ -8,6 +8,7 @@ use rmcp::model::{
 };
 use serde_json::{Value, json};
 
+use super::filter::Filter;
 use super::{MCP_ERROR, Session};
 use crate::api::Retry;
 use crate::documents::File;
@@ -34,30 +35,6 @@ pub(super) struct Operation {
     is_agent_tool: bool,
 }
 
-/// By the name of a tool or prompt, or the URI of a resource.
-struct Filter {
-    /// Empty includes all.
-    included: Vec<String>,
-    excluded: Vec<String>,
-}
-
-impl Filter {
-    fn read(input: &Input, path: &str) -> Result<Self, String> {
-        let list = |name: &str| {
-            let path = format!("{path}.{name}");
-            serde_json::from_value::<Option<Vec<String>>>(input.get(&path).clone())
-                .map(Option::unwrap_or_default)
-                .map_err(|_| invalid(&path, "a list of strings, such as =[\"search\"]"))
-        };
-        Ok(Self { included: list("included")?, excluded: list("excluded")? })
-    }
-
-    fn allows(&self, name: &str) -> bool {
-        let has = |list: &[String]| list.iter().any(|it| it == name);
-        (self.included.is_empty() || has(&self.included)) && !has(&self.excluded)
-    }
-}
-
 impl Operation {
     pub(super) fn read(input: &Input) -> Result<Self, String> {
         let path = |name: &str| format!("{MODE}.{name}");
@@ -66,29 +43,23 @@ impl Operation {
             Some("standalone") => false,
             Some(_) => return Err(invalid(&path("type"), "aiAgentTool or standalone")),
         };
-        let [method_path, tool, arguments, filters] = match is_agent_tool {
+        let [method_path, tool, arguments] = match is_agent_tool {
             true => [
                 "toolOperation.method",
                 "toolOperation.params.name",
                 "toolOperation.params.arguments",
-                "toolModeFilters",
             ],
-            false => [
-                "operation.type",
-                "operation.toolName",
-                "operation.toolArguments",
-                "standaloneModeFilters",
-            ],
+            false => ["operation.type", "operation.toolName", "operation.toolArguments"],
         }
         .map(path);
         let name = input.required(&method_path)?;
         let subject = name.split('/').next().unwrap_or_default();
-        let filter = Filter::read(input, &format!("{filters}.{subject}"))?;
+        let filter = Filter::read(input, subject)?;
         let allowed = |path: &str| {
             let name = input.required(path)?;
             match filter.allows(&name) {
                 true => Ok(name),
-                false => Err(format!("the input '{filters}.{subject}' does not allow '{name}'")),
+                false => Err(format!("the filter of {subject} does not allow '{name}'")),
             }
         };
         let method = match name.as_str() {

@@ -16,6 +16,10 @@ pub(in crate::outbound) struct Authenticator {
 }
 
 impl Authenticator {
+    /// The names in the settings of an OAuth grant.
+    pub(in crate::outbound) const OAUTH_INPUTS: &'static str =
+        "oauthTokenEndpoint clientId clientSecret scopes audience clientAuthentication";
+
     /// Adds credentials to a request. Returns the OAuth token if it came from the cache: after a 401, call this again
     /// with that token as `rejected`.
     pub(in crate::outbound) async fn apply(

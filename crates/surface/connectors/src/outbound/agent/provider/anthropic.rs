@@ -32,12 +32,11 @@ pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
         _ => None,
     };
     let parameters = &prompt.provider.parameters;
-    let budget =
-        parameters.thinking_budget.filter(|_| parameters.thinking.as_deref() == Some("enabled"));
+    let (budget, display) = (parameters.thinking_budget, &parameters.thinking_display);
     let thinking = parameters
         .thinking
         .as_ref()
-        .map(|it| present(json!({"type": it, "budget_tokens": budget})));
+        .map(|it| present(json!({"type": it, "budget_tokens": budget, "display": display})));
     let output = (format.is_some() || parameters.effort.is_some())
         .then(|| present(json!({"format": format, "effort": parameters.effort})));
     let max_tokens = parameters.max_tokens.or(parameters.max_completion_tokens);
@@ -46,6 +45,7 @@ pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
         "tools": tools.collect::<Value>(), "thinking": thinking, "output_config": output,
         "max_tokens": max_tokens.unwrap_or(OUTPUT_TOKENS_DEFAULT + budget.unwrap_or(0)),
         "temperature": parameters.temperature, "top_p": parameters.top_p, "top_k": parameters.top_k,
+        "cache_control": parameters.caches_prompt.then(|| json!({"type": "ephemeral"})),
     }))
 }
 

@@ -11,12 +11,41 @@ use super::Wire;
 use crate::limits::MODEL_TIMEOUT_DEFAULT;
 use crate::outbound::agent::settings::count;
 use crate::outbound::input::{Input, invalid};
+use crate::outbound::known::Names;
+use crate::outbound::rest::Authenticator;
 use crate::outbound::upstream;
 use crate::secrets::Mask;
 use crate::{egress, media};
 
 const ADVICE: &str =
     "use openai, openaiCompatible or anthropic, with the vendor's API or a compatible endpoint";
+
+const CONNECTION: &str = "endpoint headers queryParameters bodyProperties apiKey organizationId projectId \
+                          authentication.type|apiKey|organizationId|projectId";
+const PARAMETERS: &str =
+    "maxTokens maxCompletionTokens maxOutputTokens temperature topP effort customParameters";
+const ANTHROPIC_PARAMETERS: &str = "topK thinking.mode|budgetTokens|display promptCaching.enabled";
+
+pub(in crate::outbound::agent) const INPUTS: Names = &[
+    ("provider", "type"),
+    (
+        "provider.openai|openaiCompatible|anthropic",
+        "model.model timeouts.timeout api.type backend.type",
+    ),
+    ("provider.openai|openaiCompatible|anthropic", CONNECTION),
+    ("provider.openai|openaiCompatible|anthropic.authentication", Authenticator::OAUTH_INPUTS),
+    ("provider.openai|openaiCompatible|anthropic.backend.*", CONNECTION),
+    ("provider.openai|openaiCompatible|anthropic.backend.*", "*Credential"),
+    (
+        "provider.openai|openaiCompatible|anthropic.backend.*.authentication",
+        Authenticator::OAUTH_INPUTS,
+    ),
+    ("provider.openai|openaiCompatible|anthropic.model.parameters", PARAMETERS),
+    ("provider.openai|openaiCompatible.api.completions|responses", PARAMETERS),
+    ("provider.anthropic.api.messages", PARAMETERS),
+    ("provider.anthropic.api.messages", ANTHROPIC_PARAMETERS),
+    ("provider.anthropic.model.parameters", ANTHROPIC_PARAMETERS),
+];
 
 pub(in crate::outbound::agent) struct Provider {
     /// The input `provider.type`.
@@ -44,6 +73,8 @@ pub(super) struct Parameters {
     pub(super) effort: Option<String>,
     pub(super) thinking: Option<String>,
     pub(super) thinking_budget: Option<u64>,
+    pub(super) thinking_display: Option<String>,
+    pub(super) caches_prompt: bool,
 }
 
 /// The groups of inputs in which a setting may be, the most specific first.
@@ -84,7 +115,7 @@ impl Groups<'_> {
 }
 
 /// Rejects a provider or a backend that Skep lacks, if the model names it without an expression or a secret.
-pub(in crate::outbound) fn check(inputs: &BTreeMap<String, String>) -> Result<(), String> {
+pub(in crate::outbound::agent) fn check(inputs: &BTreeMap<String, String>) -> Result<(), String> {
     let constant = |path: &str| {
         let source = inputs.get(path).map(|it| it.trim());
         source.filter(|it| !it.is_empty() && !it.starts_with('=') && !it.contains("secrets."))
@@ -213,6 +244,14 @@ impl Parameters {
     fn read(groups: &Groups<'_>) -> Result<Self, String> {
         let chosen =
             |name| Ok::<_, String>(groups.text(&[name])?.filter(|it| it != "modelDefault"));
+        let (thinking, budget) =
+            (chosen("thinking.mode")?, groups.path(&["thinking.budgetTokens"]));
+        let thinking_budget = count(groups.input, &budget)?;
+        if thinking_budget.is_some() && thinking.as_deref() != Some("enabled") {
+            return Err(format!(
+                "the input '{budget}' needs the thinking mode enabled; set or remove it"
+            ));
+        }
         Ok(Self {
             max_tokens: groups.count(&["maxTokens"])?,
             max_completion_tokens: groups.count(&["maxCompletionTokens", "maxOutputTokens"])?,
@@ -220,8 +259,10 @@ impl Parameters {
             top_p: groups.number("topP")?,
             top_k: groups.count(&["topK"])?,
             effort: chosen("effort")?,
-            thinking: chosen("thinking.mode")?,
-            thinking_budget: groups.count(&["thinking.budgetTokens"])?,
+            thinking,
+            thinking_budget,
+            thinking_display: chosen("thinking.display")?,
+            caches_prompt: groups.input.flag(&groups.path(&["promptCaching.enabled"]))?,
         })
     }
 }

@@ -1,0 +1,131 @@
+//! Rejects the inputs that a connector does not read. A misspelled limit or filter would otherwise have no effect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::input::{Input, invalid};
+
+/// Groups of inputs, each with the names in it; spaces separate them. A name covers all that is below it.
+///
+/// A segment of a path may have alternatives, as in `http|sse`, or start with `*`, which matches any text.
+pub(super) type Names = &'static [(&'static str, &'static str)];
+
+/// The inputs of a connector, as the segments of their paths. It says nothing of variables without a group.
+pub(super) struct Known(Vec<Vec<&'static str>>);
+
+fn is_match(segment: &str, name: &str) -> bool {
+    match segment.strip_prefix('*') {
+        Some(suffix) => name.ends_with(suffix),
+        None => segment.split('|').any(|it| it == name),
+    }
+}
+
+/// How many segments of a path match.
+fn depth(input: &[&str], path: &[&str]) -> usize {
+    input.iter().zip(path).take_while(|(segment, name)| is_match(segment, name)).count()
+}
+
+impl Known {
+    pub(super) fn new(tables: &[Names]) -> Self {
+        let mut inputs = Vec::new();
+        for (group, names) in tables.iter().copied().flatten().copied() {
+            for name in names.split_whitespace() {
+                inputs.push(group.split('.').chain(name.split('.')).collect());
+            }
+        }
+        Self(inputs)
+    }
+
+    /// Checks the input of a job. Null and empty text are absent.
+    pub(super) fn check_input(&self, input: &Input) -> Result<(), String> {
+        self.visit(&input.0, &mut Vec::new())
+    }
+
+    /// Checks the sources of a model's input mappings, by target.
+    pub(super) fn check_mappings(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        for (target, _) in mappings.iter().filter(|it| !it.1.trim().is_empty()) {
+            self.is_input(&target.trim().split('.').collect::<Vec<_>>())?;
+        }
+        Ok(())
+    }
+
+    fn visit<'a>(&self, value: &'a Value, path: &mut Vec<&'a str>) -> Result<(), String> {
+        match (value, self.is_input(path)) {
+            (_, Ok(true)) | (Value::Null, _) => Ok(()),
+            (Value::String(text), _) if text.is_empty() => Ok(()),
+            (Value::Object(members), _) => {
+                for (name, member) in members {
+                    path.push(name);
+                    self.visit(member, path)?;
+                    path.pop();
+                }
+                Ok(())
+            }
+            (_, Ok(false)) => Err(invalid(&path.join("."), "a context")),
+            (_, Err(error)) => Err(error),
+        }
+    }
+
+    /// False for a group of inputs, and an error for an unknown name in a group.
+    fn is_input(&self, path: &[&str]) -> Result<bool, String> {
+        if self.0.iter().any(|it| depth(it, path) == it.len()) {
+            return Ok(true);
+        }
+        let known = self.0.iter().map(|it| depth(it, path)).max().unwrap_or(0);
+        if known == path.len() || known == 0 {
+            return Ok(known < path.len());
+        }
+        let nearest = self.0.iter().filter(|it| depth(it, path) == known);
+        let names: BTreeSet<&str> =
+            nearest.flat_map(|it| it[known].split('|')).filter(|it| !it.starts_with('*')).collect();
+        Err(format!(
+            "the input '{}' is not supported; correct or remove it: '{}' has {}",
+            path.join("."),
+            path[..known].join("."),
+            Vec::from_iter(names).join(", ")
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    const NAMES: Names = &[("data", "type limits.max"), ("data.http|sse", "url *Login.key")];
+
+    #[test]
+    fn only_an_unknown_input_with_a_value_is_rejected() {
+        let check = |data: Value| {
+            Known::new(&[NAMES]).check_input(&Input(json!({"data": data, "other": {"a": 1}})))
+        };
+        let valid = json!({
+            "type": {"any": 1}, "sse": {"url": "u", "myLogin": {"key": "k"}}, "old": {"a": null, "b": ""},
+        });
+        assert_eq!(check(valid), Ok(()));
+        for (data, part) in [
+            (json!({"limits": {"maxx": 1}}), "'data.limits.maxx' is not supported"),
+            (json!({"limit": {"max": false}}), "'data' has http, limits, sse, type"),
+            (json!({"limits.max": 1}), "not supported"),
+            (json!({"allowed": []}), "'data.allowed'"),
+            (json!({"limits": 1}), "'data.limits' has to be a context"),
+            (json!("text"), "'data' has to be a context"),
+        ] {
+            let error = check(data).unwrap_err();
+            assert!(error.contains(part), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_mapping_may_set_a_group_or_a_helper() {
+        let is_valid = |(target, source): (&str, &str)| {
+            Known::new(&[NAMES])
+                .check_mappings(&[(target.to_owned(), source.to_owned())].into())
+                .is_ok()
+        };
+        let mappings = [("data.limits", "=a"), ("helper", "1"), ("data.a", ""), ("data.a", "=a")];
+        assert_eq!(mappings.map(is_valid), [true, true, true, false]);
+    }
+}
