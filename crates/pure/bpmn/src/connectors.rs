@@ -16,6 +16,8 @@ use crate::xml::{BPMN_FILE, bpmn_children, is_bpmn, zeebe_children};
 pub const EMAIL: &str = "io.camunda:email:1";
 /// The type of the inbound e-mail connector.
 pub const EMAIL_INBOUND: &str = "io.camunda:connector-email-inbound:1";
+/// The status of an e-mail listener before its first poll.
+pub const EMAIL_UNCHECKED: &str = "The e-mail connector has not checked its mailbox yet.";
 /// The type of the REST connector.
 pub const REST: &str = "io.camunda:http-json:1";
 /// The type of the connector that sends a message.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `runtime` | starts and stops everything |
 //! | `api`, `remote` | the cluster's REST API, in this process or over HTTP |
-//! | `state` | what runtimes share through that API: path owners, webhook problems, encrypted tokens |
+//! | `state` | what runtimes share through that API: path owners, listener problems, encrypted tokens, receipts of mails |
 //! | `outbound` | the job worker, result and error expressions, and one file per connector |
 //! | `inbound` | finds the deployed listeners, correlates events, and has the webhook and the e-mail listener |
 //! | `secrets` | where secrets come from, where a model may use them, and their masking |

@@ -198,6 +198,12 @@ pub(crate) const MAIL_MESSAGE_TTL_MIN: Duration = Duration::from_secs(600);
 /// waits this long.
 pub(crate) const MAIL_CLAIM: Duration = Duration::from_secs(90);
 
+/// How far the cluster's clock may be behind a runtime's, when that looks for a message whose key a crash has lost.
+pub(crate) const MAIL_CLOCK_SKEW: Duration = Duration::from_secs(30);
+
+/// How long a request for the status of a new e-mail listener waits for its first login, which usually takes less.
+pub(crate) const MAIL_STATUS_WAIT: Duration = Duration::from_secs(2);
+
 /// Connections to the port of `skep connectors`; further ones wait in the accept queue.
 pub(crate) const CONNECTIONS_MAX: usize = 4_096;
 

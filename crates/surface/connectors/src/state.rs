@@ -39,7 +39,7 @@ pub(crate) struct Owner {
     pub(crate) tenant_id: Option<String>,
 }
 
-/// Names an encrypted token.
+/// Names an encrypted token, or the receipt of a mail.
 #[derive(Clone)]
 pub(crate) struct TokenId {
     pub(crate) tenant_id: String,

@@ -1,11 +1,13 @@
 """The e-mail connectors against GreenMail."""
 
 import os
+import time
 from email import message_from_bytes, policy
 from email.message import EmailMessage
 
+import requests
 from support import bpmn
-from support.expect import contains, equal, until
+from support.expect import DEADLINE, contains, equal, until
 from support.greenmail import PASSWORD, Account, GreenMail, Relay
 from support.openssl import certificate
 from support.process import Process, Workspace
@@ -16,7 +18,16 @@ INBOUND = "io.camunda:connector-email-inbound:1"
 LOOPBACK = ["127.0.0.1", "localhost=127.0.0.1"]
 BACKLOG = int(os.environ.get("MAIL_BACKLOG", "10000"))
 STRATEGY = "data.pollingConfig.handlingStrategy"
+CATCH = "intermediateCatchEvent"
 BINARY = bytes(range(256))
+
+
+class MailSkep(Skep):
+    def deploy(self, *elements: bpmn.Element, **options: object) -> str:
+        """Like `skep deploy`, it asks for the status, which starts a listener at once."""
+        definition = super().deploy(*elements, **options)
+        self.api("GET", f"process-definitions/{definition}/connectors")
+        return definition
 
 
 class MailWorld:
@@ -29,7 +40,7 @@ class MailWorld:
 
     def server(self, *flags: str, durable: bool = False) -> Skep:
         options = {"allow": LOOPBACK, "secrets": {"MAIL": PASSWORD}, "durable": durable}
-        return Skep(self.workspace, "--partitions=2", *flags, **options)
+        return MailSkep(self.workspace, "--partitions=2", *flags, **options)
 
     def relay(self, upstream: int, tls: str = "", keys: str = "server") -> Relay:
         return Relay(self.workspace, upstream, tls, self.keys / keys)
@@ -90,6 +101,10 @@ def count(skep: Skep, definition: str) -> int:
     return skep.api("POST", "process-instances/search", query)["page"]["totalItems"]
 
 
+def accepts(skep: Skep, message: dict) -> bool:
+    return requests.post(f"{skep.url}/v2/messages/publication", json=message, timeout=DEADLINE).ok
+
+
 def all_read(account: Account, left: int = 0) -> None:
     until("the mails to be read", lambda: account.count("UNSEEN") == left)
 
@@ -98,12 +113,16 @@ def started(skep: Skep, definition: str) -> Instance:
     return until("an instance", lambda: skep.instances(definition))[0]
 
 
-def problem(skep: Skep, definition: str) -> str:
-    def find() -> list[str]:
-        items = skep.api("GET", f"process-definitions/{definition}/connectors")["items"]
-        return [it["advice"] for it in items if it.get("isMisconfigured")]
+def status(skep: Skep, definition: str) -> str:
+    (item,) = skep.api("GET", f"process-definitions/{definition}/connectors")["items"]
+    return "served" if item["isServed"] else item["advice"]
 
-    return until("a problem", find)[0]
+
+def await_status(skep: Skep, definition: str, part: str) -> None:
+    try:
+        until(f"the status {part!r}", lambda: part in status(skep, definition))
+    except TimeoutError:
+        contains(status(skep, definition), part)
 
 
 def check_a_backlog_is_listed_and_delivered(world: MailWorld) -> None:
@@ -118,25 +137,58 @@ def check_a_backlog_is_listed_and_delivered(world: MailWorld) -> None:
         equal(count(skep, definition), BACKLOG)
 
 
-def check_a_crash_before_the_mark_starts_no_second_instance(world: MailWorld) -> None:
-    accounts = {name: world.greenmail.account() for name in ["", None]}
-    relays = {name: world.relay(world.greenmail.imap) for name in accounts}
-    with world.server(durable=True) as skep:
-        definitions = {}
-        for name, account in accounts.items():
-            relays[name].cut = b"UID STORE"
-            account.add(mail("once", file=BINARY))
-            definitions[name] = skep.deploy(listener(account, port=relays[name].port, name=name))
-        until("the marks", lambda: all(it.was_cut.is_set() for it in relays.values()))
+def check_a_crash_before_the_mark_and_a_long_outage_repeat_nothing(world: MailWorld) -> None:
+    """For a message start event, a none start event, and an instance that waits twice."""
+    accounts = [world.greenmail.account() for _ in range(3)]
+    relays = [world.relay(world.greenmail.imap) for _ in accounts]
+    for account, relay in zip(accounts, relays, strict=True):
+        relay.cut_at(b"UID STORE")
+        account.add(mail("once", file=BINARY))
+    with world.server("--virtual-time", durable=True) as skep:
+        starts = [
+            skep.deploy(listener(accounts[at], port=relays[at].port, name=name))
+            for at, name in enumerate(["", None])
+        ]
+        first = listener(accounts[2], CATCH, relays[2].port, correlationKeyExpression="=subject")
+        second = bpmn.Element(first.kind, first.content)
+        waiting = skep.create(skep.deploy(first, second), key="once")
+        for relay in relays:
+            relay.await_cut()
+        # It expires after those of the mails, on the partition of the waiting instance's key.
+        marker = {"name": "marker", "correlationKey": "once", "messageId": "1"}
+        skep.api("POST", "messages/publication", marker | {"timeToLive": 2 * 3600 * 1000})
+        skep.api("PUT", "clock", {"timestamp": int(time.time() + 24 * 3600) * 1000})
+        until("the expiry of the messages", lambda: accepts(skep, marker))
         skep.process.crash()
-        for name, account in accounts.items():
+        for account, relay in zip(accounts, relays, strict=True):
             equal(account.count("UNSEEN"), 1)
-            relays[name].cut = b""
+            relay.cut_at(b"")
         skep.start()
-        for name, account in accounts.items():
+        for account in accounts:
             all_read(account)
-            (instance,) = skep.instances(definitions[name])
+        for definition in starts:
+            (instance,) = skep.instances(definition)
             equal(skep.download(instance.completed()["mail"]["attachments"][0]), BINARY)
+        equal(len(waiting.search("correlated-message-subscriptions")), 1)
+
+
+def check_a_mail_stays_unread_until_an_instance_takes_it(world: MailWorld) -> None:
+    account, skep = world.greenmail.account(), world.skep
+    definition = skep.deploy(listener(account, CATCH, correlationKeyExpression="=subject"))
+    account.add(mail("early"), mail("awaited"))
+    skep.create(definition, key="awaited").completed()
+    all_read(account, left=1)
+    equal(account.count("UNSEEN SUBJECT early"), 1)
+    equal(skep.create(definition, key="early").completed()["mail"]["subject"], "early")
+    all_read(account)
+
+
+def check_a_listener_is_served_only_after_its_login(world: MailWorld) -> None:
+    relay, skep = world.relay(world.greenmail.imap), world.skep
+    relay.cut_at(b"LOGIN")
+    definition = skep.deploy(listener(world.greenmail.account(), port=relay.port))
+    contains(status(skep, definition), "has not checked its mailbox yet")
+    await_status(skep, skep.deploy(listener(world.greenmail.account())), "served")
 
 
 def check_three_runtimes_start_one_instance_for_each_mail(world: MailWorld) -> None:
@@ -150,6 +202,8 @@ def check_three_runtimes_start_one_instance_for_each_mail(world: MailWorld) -> N
         runtimes = [Process(world.workspace, line, {"SECRET_MAIL": PASSWORD}) for _ in range(3)]
         for account in accounts.values():
             all_read(account)
+        for definition in definitions.values():
+            await_status(skep, definition, "served")
         for runtime in runtimes:
             runtime.stop()
         equal([count(skep, it) for it in definitions.values()], [30, 30])
@@ -200,7 +254,11 @@ def check_failures_name_their_cause(world: MailWorld) -> None:
     equal(skep.run(send(nobody, world.greenmail.smtp)).error()["code"], "535")
     equal(skep.run(send(nobody, world.workspace.port())).error()["code"], "408")
     contains(skep.run(bpmn.task(OUTBOUND, protocol="pop3")).incident(), "POP3")
-    contains(problem(skep, skep.deploy(listener(nobody))), "refused LOGIN")
+    await_status(skep, skep.deploy(listener(nobody)), "refused LOGIN")
+    copied = send(nobody, world.greenmail.smtp, copy="a@mail.test")
+    contains(skep.run(copied).incident(), "'data.smtpAction.copy' is not supported")
+    misspelled = listener(nobody, activationConditon="=false")
+    await_status(skep, skep.deploy(misspelled), "the most similar is activationCondition")
 
 
 def check_mailbox_actions(world: MailWorld) -> None:
@@ -242,7 +300,7 @@ def check_a_reply_reaches_the_instance_that_its_mail_started(world: MailWorld) -
         "correlationKeyExpression": f"={replies}[1].value",
         "resultVariable": "reply",
     }
-    definition = skep.deploy(start, listener(account, "intermediateCatchEvent", **catch))
+    definition = skep.deploy(start, listener(account, CATCH, **catch))
     account.add(mail("question"))
     instance = started(skep, definition)
     account.add(mail("answer", "yes", **{"In-Reply-To": "<question@mail.test>"}))
@@ -284,5 +342,5 @@ def check_a_mail_too_large_for_variables_stays_and_is_reported(world: MailWorld)
     odd = started(skep, definition).completed()["mail"]
     equal(odd["plainTextBody"].strip(), "Köln")
     contains(skep.download(odd["attachments"][0]), b"K\xf6ln")
-    contains(problem(skep, definition), "cannot deliver the mail with UID 1")
+    await_status(skep, definition, "cannot deliver the mail with UID 1")
     all_read(account, left=1)

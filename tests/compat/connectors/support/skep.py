@@ -12,7 +12,6 @@ from . import bpmn
 from .expect import DEADLINE, status, until
 from .process import Process, environment
 
-
 # The instance that the check of this thread has used last.
 current = threading.local()
 

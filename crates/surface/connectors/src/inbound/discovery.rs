@@ -18,7 +18,7 @@ use super::webhook::{self, Webhook};
 use crate::api::{Api, ApiError, typed};
 use crate::limits::{
     API_BACKOFF_MAX, DISCOVERY_DOWNLOADS, DISCOVERY_INTERVAL, DISCOVERY_PAGE_ROWS, DISCOVERY_PAUSE,
-    DISCOVERY_TIMEOUT, POLL_TIMEOUT,
+    DISCOVERY_TIMEOUT, MAIL_STATUS_WAIT, POLL_TIMEOUT,
 };
 use crate::outbound::WORKER_NAME;
 use crate::runtime::Shared;
@@ -46,13 +46,14 @@ pub(super) struct Check {
 }
 
 /// The id of a listener that gets no events, and the cause. The text never has the path, which may be a secret.
+/// An e-mail listener always has an entry, which is empty if all is well.
 pub(super) fn problem(
     shared: &Shared,
     routes: &Routes,
     listener: &Listener,
 ) -> Option<(String, String)> {
     if listener.is_email() {
-        return Some((listener.element_id.clone(), email::problem(shared, listener)?));
+        return Some((listener.element_id.clone(), email::status(shared, listener)));
     }
     let (tenant, mut mask) = (&*listener.definition.tenant_id, Mask::default());
     let secrets = Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
@@ -85,8 +86,17 @@ impl Discovery {
     /// Why listeners of a process's latest version get no events, by element id.
     pub(super) async fn problems(&self, shared: &Shared, key: &str) -> BTreeMap<String, String> {
         let Check { routes, latest, .. } = self.check().await.unwrap_or_default();
-        let own = latest.iter().filter(|it| it.definition.process_definition_key == key);
-        own.filter_map(|it| problem(shared, &routes, it)).collect()
+        let mut own = latest.to_vec();
+        own.retain(|it| it.definition.process_definition_key == key);
+        let logins = async {
+            for listener in &own {
+                if listener.is_email() {
+                    email::checked(shared, listener).await;
+                }
+            }
+        };
+        let _ = timeout(MAIL_STATUS_WAIT, logins).await;
+        own.iter().filter_map(|it| problem(shared, &routes, it)).collect()
     }
 
     pub(super) async fn run(&self, shared: &Shared) {
@@ -231,8 +241,8 @@ async fn load(
     let mut listeners = Vec::new();
     for usage in usages.into_iter().filter(|it| it.process_id == process) {
         let (element_id, Some(inbound)) = (usage.place.element_id, usage.inbound) else { continue };
-        let (definition, problem) = (definition.clone(), Default::default());
-        let mut listener = Listener { definition, element_id, path: None, inbound, problem };
+        let (definition, health) = (definition.clone(), watch::Sender::default());
+        let mut listener = Listener { definition, element_id, path: None, inbound, health };
         let (what, cause) = match usage.connector_type.as_str() {
             WEBHOOK => {
                 let mask = &mut Mask::default();
@@ -243,7 +253,7 @@ async fn load(
                 listener.path = path.ok();
                 ("a webhook", error.map(|it| mask.text(&it)))
             }
-            EMAIL_INBOUND => ("an e-mail listener", email::problem(shared, &listener)),
+            EMAIL_INBOUND => ("an e-mail listener", email::misconfiguration(shared, &listener)),
             _ => continue,
         };
         if let Some(cause) = cause.filter(|_| is_latest) {

@@ -6,12 +6,11 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::json;
 use skep_bpmn::connectors::{EMAIL_INBOUND, Inbound};
 use skep_rest_model::search::SearchResult;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 
 use crate::api::{Api, ApiError, typed};
 use crate::limits::WEBHOOK_REQUESTS_MAX;
@@ -31,8 +30,16 @@ pub(super) struct Listener {
     /// Of a webhook. `None` if it is invalid, or its secret is missing.
     pub(super) path: Option<String>,
     pub(super) inbound: Inbound,
-    /// Of an e-mail listener: what went wrong in its last poll.
-    pub(super) problem: Mutex<Option<String>>,
+    /// Of an e-mail listener.
+    pub(super) health: watch::Sender<Health>,
+}
+
+#[derive(Clone, Default, PartialEq)]
+pub(super) enum Health {
+    #[default]
+    Unchecked,
+    /// With what went wrong in the last poll.
+    Checked(Option<String>),
 }
 
 impl Listener {
@@ -248,7 +255,7 @@ mod tests {
                 element_id: "s".to_owned(),
                 path: Some("x".to_owned()),
                 inbound,
-                problem: Mutex::default(),
+                health: watch::Sender::default(),
             })]
         });
         let routes = build(listeners.iter().map(|it| Version {

@@ -27,7 +27,7 @@ const READ: Permission = permission!(ProcessDefinition: ReadProcessDefinition);
 const CREATE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
 const UPDATE: Permission = permission!(ProcessDefinition: UpdateProcessInstance);
 
-/// Why webhooks get no events, by element id.
+/// Why listeners get no events, by element id. An e-mail listener without a problem has an empty entry.
 pub(crate) type Problems = BTreeMap<String, String>;
 
 fn hash(text: &str) -> String {
@@ -137,14 +137,16 @@ impl Scope {
             .await
     }
 
-    /// The last report on a definition that the caller has read.
+    /// The last report on a definition that the caller has read; `None` if there is none on it or on a later version.
     pub(super) async fn reported_webhook_problems(
         &self,
         definition: &Value,
-    ) -> Result<Problems, GatewayError> {
+    ) -> Result<Option<Problems>, GatewayError> {
         let report = self.stored(&problems_name(definition)).await?.unwrap_or_default();
         let (key, problems): (String, Problems) = serde_json::from_str(&report).unwrap_or_default();
-        Ok(if key == text(definition, "processDefinitionKey") { problems } else { Problems::new() })
+        let own = text(definition, "processDefinitionKey");
+        let is_replaced = key.parse::<i64>().ok() > own.parse::<i64>().ok();
+        Ok(if key == own { Some(problems) } else { is_replaced.then(Problems::new) })
     }
 
     /// Compare-and-swap of an encrypted token of the request's tenant. Its `id` is a capability.

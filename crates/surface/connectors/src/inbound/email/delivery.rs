@@ -4,35 +4,102 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use skep_rest_model::search::SearchResult;
 
 use super::plan::Plan;
-use crate::api::{Api, ApiError, Retry, typed};
+use super::receipt::{Receipt, exists};
+use crate::api::{Api, ApiError, Retry};
 use crate::failure::Failure;
 use crate::feel::Scope;
 use crate::inbound::correlation::{Command, Correlation};
 use crate::inbound::routes::{Definition, Listener, Route};
 use crate::limits::{MAIL_CLAIM, MAIL_MESSAGE_TTL_MIN};
 use crate::mail::Received;
+use crate::runtime::Shared;
 
 const PUBLICATION: &str = "/v2/messages/publication";
 
 /// The name of the message that claims a mail for a none start event.
 const CLAIM: &str = "skep-email-claim";
 
+const NOT_STARTED: &str = "no instance is found for its message; check that the connectors have the permission \
+                           READ_PROCESS_INSTANCE, and deploy a new version";
+
+const IN_DOUBT: &str = "an instance may have taken its message before a long outage; check the instances with its \
+                        correlation key, and handle it by hand";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
+    /// An instance has it.
     Delivered,
-    /// It meets no activation condition, and all listeners consume such events.
+    /// No instance wants it, and all listeners consume such events.
     Consumed,
     /// It meets no activation condition, and stays as it is.
     Unmatched,
-    /// Another runtime is delivering it, or has crashed at that.
-    Claimed,
+    /// Its message waits for an instance, or another runtime has claimed it.
+    Pending,
+    /// No instance has taken its message in time.
+    Expired,
+}
+
+/// What has become of a mail so far.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The processes that have got it.
+    delivered: BTreeSet<String>,
+    /// Its messages with a correlation key, each with whether its listener consumes unmatched events.
+    receipts: Vec<(Receipt, bool)>,
+    /// The definitions whose start event got its message, after which no instance was found. Should one be hidden, a
+    /// repetition would start another.
+    unconfirmed: BTreeSet<String>,
+    /// Every process has got it, or has its message.
+    is_published: bool,
+}
+
+impl Progress {
+    /// Whether one of its messages may be buffered.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.receipts.iter().any(|it| !it.0.has_expired())
+    }
+
+    /// Follows up on the messages of a mail, without the mail. `None` if it has to be delivered, or tried again.
+    pub(super) async fn follow_up(&mut self, shared: &Shared) -> Result<Option<Verdict>, Failure> {
+        if !self.is_published || !self.delivered.is_empty() {
+            return Ok(None);
+        }
+        for (receipt, _) in &mut self.receipts {
+            receipt.refresh(shared).await?;
+            if receipt.is_taken(&shared.api).await? {
+                self.delivered.insert(receipt.process_id().to_owned());
+            }
+        }
+        Ok(self.verdict().filter(|it| *it != Verdict::Expired))
+    }
+
+    /// `None` if nothing was sent.
+    fn verdict(&self) -> Option<Verdict> {
+        if !self.delivered.is_empty() {
+            Some(Verdict::Delivered)
+        } else if self.receipts.is_empty() {
+            None
+        } else if self.is_waiting() {
+            Some(Verdict::Pending)
+        } else if self.receipts.iter().all(|it| it.1) {
+            Some(Verdict::Consumed)
+        } else {
+            Some(Verdict::Expired)
+        }
+    }
+
+    /// For a mail that is marked or gone.
+    pub(super) async fn delete_receipts(&mut self, shared: &Shared) {
+        for (receipt, _) in std::mem::take(&mut self.receipts) {
+            receipt.delete(shared).await;
+        }
+    }
 }
 
 pub(super) struct Delivery<'a> {
-    pub(super) api: &'a Api,
+    pub(super) shared: &'a Shared,
     pub(super) plan: &'a Plan,
     /// Identifies the mail.
     pub(super) id: String,
@@ -41,34 +108,43 @@ pub(super) struct Delivery<'a> {
 
 /// The element that gets a mail.
 struct Receiver<'a> {
-    definition: &'a Definition,
+    listener: &'a Listener,
     correlation: &'a Correlation,
+    /// With previews of the attachments.
+    command: Command,
 }
 
 impl<'a> Delivery<'a> {
-    /// Skips the processes in `delivered`, and adds those that get the mail.
-    pub(super) async fn run(
-        mut self,
-        delivered: &mut BTreeSet<String>,
-    ) -> Result<Verdict, Failure> {
+    /// Skips the processes that have got the mail.
+    pub(super) async fn run(mut self, progress: &mut Progress) -> Result<Verdict, Failure> {
         let (mut receivers, mut consumes) = (Vec::new(), Vec::new());
         for route in &self.plan.routes {
             receivers.extend(self.receiver(route, &mut consumes).await?);
         }
+        progress.is_published = false;
         for receiver in receivers {
-            let process = &receiver.definition.process_definition_id;
-            if !delivered.contains(process) && !self.deliver(&receiver).await? {
-                return Ok(Verdict::Claimed);
+            let process = &receiver.listener.definition.process_definition_id;
+            if progress.delivered.contains(process) {
+                continue;
             }
-            delivered.insert(process.clone());
+            // A business id would keep a message from the instances that wait for its correlation key.
+            let has_key =
+                receiver.command.body["correlationKey"].as_str().is_some_and(|it| !it.is_empty());
+            let is_delivered = if has_key || !receiver.listener.inbound.starts_instance {
+                self.publish(&receiver, &mut progress.receipts).await?
+            } else if self.start(&receiver, &mut progress.unconfirmed).await? {
+                true
+            } else {
+                return Ok(Verdict::Pending);
+            };
+            if is_delivered {
+                progress.delivered.insert(process.clone());
+            }
         }
-        Ok(if !delivered.is_empty() {
-            Verdict::Delivered
-        } else if !consumes.is_empty() && !consumes.contains(&false) {
-            Verdict::Consumed
-        } else {
-            Verdict::Unmatched
-        })
+        progress.is_published = true;
+        let is_consumed = !consumes.is_empty() && !consumes.contains(&false);
+        let otherwise = if is_consumed { Verdict::Consumed } else { Verdict::Unmatched };
+        Ok(progress.verdict().unwrap_or(otherwise))
     }
 
     /// The element of a process that the mail activates, in the oldest version that has one. Adds to `consumes`
@@ -81,9 +157,9 @@ impl<'a> Delivery<'a> {
         let (scope, mut is_early) = (Scope::of(&self.mail.json), false);
         let at =
             |listener: &Listener, cause: String| format!("at '{}', {cause}", listener.element_id);
-        let listeners = route.listeners(self.api).await?;
+        let listeners = route.listeners(&self.shared.api).await?;
         for version in listeners.chunk_by(|a, b| a.listener.definition == b.listener.definition) {
-            let mut found = None::<(Receiver<'a>, Command)>;
+            let mut found = None::<Receiver<'a>>;
             for active in version {
                 let (listener, definition) = (active.listener, &active.listener.definition);
                 let Some(correlation) = self.plan.correlation(listener) else { continue };
@@ -91,20 +167,20 @@ impl<'a> Delivery<'a> {
                     consumes.push(correlation.consumes_unmatched);
                     continue;
                 }
-                if !active.takes(self.api, || correlation.key(&scope).ok()?).await? {
+                if !active.takes(&self.shared.api, || correlation.key(&scope).ok()?).await? {
                     is_early = true;
                     continue;
                 }
                 // An expression that fails is found before anything is stored or sent.
                 let command = correlation.command(definition, &self.mail.json);
                 let command = command.map_err(|it| at(listener, it))?;
-                if found.as_ref().is_some_and(|it| it.1 != command) {
+                if found.as_ref().is_some_and(|it| it.command != command) {
                     return Err("it meets the activation conditions of several elements".into());
                 }
-                found = Some((Receiver { definition, correlation }, command));
+                found = Some(Receiver { listener, correlation, command });
             }
-            if let Some((receiver, _)) = found {
-                return Ok(Some(receiver));
+            if found.is_some() {
+                return Ok(found);
             }
         }
         // An instance of an older version may wait for it later, so nothing may consume it.
@@ -112,31 +188,104 @@ impl<'a> Delivery<'a> {
         Ok(None)
     }
 
-    /// Returns once the command is committed, now or earlier; false if the mail is claimed.
-    async fn deliver(&mut self, receiver: &Receiver<'_>) -> Result<bool, Failure> {
-        let Receiver { definition, correlation } = *receiver;
-        let api = self.api.retrying(Retry::IfNotApplied);
-        if !correlation.has_message() {
-            // The claim comes first: after it, the search sees whatever an earlier holder has created.
-            let is_claimed = self.claim(&api, definition).await?;
-            let has_instance = self.has_instance(&api, definition).await?;
-            if has_instance || !is_claimed {
-                return Ok(has_instance);
+    /// Starts an instance with the mail's id as its business id, unless there is one; false if the mail is claimed.
+    async fn start(
+        &mut self,
+        receiver: &Receiver<'_>,
+        unconfirmed: &mut BTreeSet<String>,
+    ) -> Result<bool, Failure> {
+        let (api, definition) = (self.api(), &receiver.listener.definition);
+        let is_message = receiver.correlation.has_message();
+        // The claim comes first: after it, the search sees whatever an earlier holder has created.
+        let may_start = is_message || self.claim(&api, definition).await?;
+        let has_instance = self.has_instance(&api, definition).await?;
+        if has_instance || !may_start {
+            return Ok(has_instance);
+        }
+        if unconfirmed.contains(&definition.process_definition_key) {
+            return Err(NOT_STARTED.into());
+        }
+        let is_duplicate = self.send(receiver, true).await?.is_none();
+        if !is_message
+            || (is_duplicate && has_own_id(&receiver.command.body))
+            || self.has_instance(&api, definition).await?
+        {
+            return Ok(true);
+        }
+        unconfirmed.extend((!is_duplicate).then(|| definition.process_definition_key.clone()));
+        Err(NOT_STARTED.into())
+    }
+
+    /// Publishes the message unless its receipt says so. True if an instance has taken it.
+    async fn publish(
+        &mut self,
+        receiver: &Receiver<'_>,
+        receipts: &mut Vec<(Receipt, bool)>,
+    ) -> Result<bool, Failure> {
+        let (shared, api, message) = (self.shared, self.api(), &receiver.command.body);
+        let definition = &receiver.listener.definition;
+        let mut receipt =
+            Receipt::open(shared, definition, &self.id, message, time_to_live_ms(message)).await?;
+        let mut is_repeated_event = false;
+        if !receipt.has_key() {
+            // Until then, the message id rejects a repetition.
+            if receipt.has_expired() && receipt.is_taken(&api).await? {
+                return Err(IN_DOUBT.into());
+            }
+            match self.send(receiver, false).await {
+                Ok(Some(response)) => {
+                    receipt
+                        .record(shared, response["messageKey"].as_str().map(str::to_owned))
+                        .await;
+                }
+                Ok(None) => is_repeated_event = receipt.is_new && has_own_id(message),
+                Err(failure) => {
+                    if receipt.is_new && failure.is_permanent {
+                        receipt.delete(shared).await;
+                    }
+                    return Err(failure);
+                }
             }
         }
-        let stores_attachments = correlation.may_map("attachments");
+        // Without a key, another runtime may be about to store it, so the next poll checks.
+        let is_taken = is_repeated_event || (receipt.has_key() && receipt.is_taken(&api).await?);
+        receipts.retain(|it| !it.0.is_same(&receipt));
+        receipts.push((receipt, receiver.correlation.consumes_unmatched));
+        Ok(is_taken)
+    }
+
+    /// The response once the command is committed; `None` if its message id is known.
+    async fn send(
+        &mut self,
+        receiver: &Receiver<'_>,
+        sets_business_id: bool,
+    ) -> Result<Option<Value>, Failure> {
+        let (api, definition) = (self.api(), &receiver.listener.definition);
+        let stores_attachments = receiver.correlation.may_map("attachments");
         if stores_attachments {
             let origin = json!({"processDefinitionId": definition.process_definition_id});
             self.mail.store_attachments(&api, &definition.tenant_id, &origin).await?;
         }
-        let Command { path, mut body } = correlation.command(definition, &self.mail.json)?;
-        self.identify(&mut body, correlation.has_message());
-        let Err(error) = api.post(path, &body).await else { return Ok(true) };
+        let Command { path, mut body } =
+            receiver.correlation.command(definition, &self.mail.json)?;
+        if sets_business_id {
+            body["businessId"] = json!(self.id);
+        }
+        if receiver.correlation.has_message() {
+            if !has_own_id(&body) {
+                body["messageId"] = json!(self.id);
+            }
+            body["timeToLive"] = json!(time_to_live_ms(&body));
+        }
+        let error = match api.post(path, &body).await {
+            Ok(response) => return Ok(Some(response)),
+            Err(error) => error,
+        };
         if stores_attachments && !(error.is_transient() && error.may_have_been_applied) {
             self.mail.delete_attachments(&api).await;
         }
         match error.status.as_u16() {
-            _ if error.is_duplicate => Ok(true),
+            _ if error.is_duplicate => Ok(None),
             // The deployment has not reached that partition yet.
             404 => Err(Failure::retryable("404", error.detail)),
             413 => Err(format!("{error}; select less of the mail with resultExpression").into()),
@@ -144,17 +293,8 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    /// Adds what the engine recognises a repetition by.
-    fn identify(&self, body: &mut Value, is_message: bool) {
-        if !is_message {
-            body["businessId"] = json!(self.id);
-            return;
-        }
-        if body["messageId"].as_str().is_none_or(str::is_empty) {
-            body["messageId"] = json!(self.id);
-        }
-        let least = MAIL_MESSAGE_TTL_MIN.as_millis() as u64;
-        body["timeToLive"] = json!(body["timeToLive"].as_u64().unwrap_or(0).max(least));
+    fn api(&self) -> Api {
+        self.shared.api.retrying(Retry::IfNotApplied)
     }
 
     /// A business id is unique only while its instance is active, so creations take turns: of the messages with one id,
@@ -175,8 +315,15 @@ impl<'a> Delivery<'a> {
             "businessId": self.id, "processDefinitionId": definition.process_definition_id,
             "tenantId": definition.tenant_id,
         });
-        let request = json!({"filter": filter, "page": {"limit": 1}});
-        let found = api.post("/v2/process-instances/search", &request).await?;
-        Ok(!typed::<SearchResult>(&found)?.items.is_empty())
+        exists(api, "/v2/process-instances/search", &filter).await
     }
+}
+
+fn time_to_live_ms(message: &Value) -> i64 {
+    message["timeToLive"].as_i64().unwrap_or(i64::MAX).max(MAIL_MESSAGE_TTL_MIN.as_millis() as i64)
+}
+
+/// Whether `messageIdExpression` has given an id, which other mails may have too.
+fn has_own_id(message: &Value) -> bool {
+    message["messageId"].as_str().is_some_and(|it| !it.is_empty())
 }

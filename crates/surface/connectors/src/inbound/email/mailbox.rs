@@ -16,6 +16,47 @@ const TARGET_FOLDER: &str = "data.pollingConfig.targetFolder";
 const STRATEGY: &str = "data.pollingConfig.handlingStrategy";
 const WAIT_TIME: &str = "data.pollingWaitTime";
 
+/// The properties that a listener reads.
+const KNOWN: [&str; 19] = [
+    "authentication.type",
+    "authentication.username",
+    "authentication.password",
+    "data.imapConfig.imapHost",
+    IMAP.port,
+    IMAP.encryption,
+    FOLDER,
+    TARGET_FOLDER,
+    STRATEGY,
+    WAIT_TIME,
+    "data.pollingConfigDiscriminator",
+    "activationCondition",
+    "consumeUnmatchedEvents",
+    "correlationRequired",
+    "correlationKeyExpression",
+    "messageIdExpression",
+    "messageTtl",
+    "resultVariable",
+    "resultExpression",
+];
+
+/// The edit distance of the last segments of two names.
+fn distance(one: &str, other: &str) -> usize {
+    let last = |name: &str| name.rsplit('.').next().unwrap_or_default().to_lowercase();
+    strsim::osa_distance(&last(one), &last(other))
+}
+
+/// Whether a property is meant for the listener, which does not read it. Other tools have properties too, so outside of
+/// the listener's groups only a folder or a near miss counts.
+fn is_unsupported(name: &str) -> bool {
+    let is_own = name.starts_with("data.")
+        || name.starts_with("authentication.")
+        || name.to_lowercase().contains("folder")
+        || (!name.contains('.')
+            && name.len() > 8
+            && KNOWN.into_iter().any(|it| distance(name, it) <= 2));
+    is_own && !KNOWN.contains(&name)
+}
+
 /// What happens to a mail that was delivered.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Handling {
@@ -52,15 +93,13 @@ impl Settings {
     }
 
     pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
-        // A folder under another name would silently mean INBOX.
-        let unknown = properties.inbound.properties.iter().find(|(name, value)| {
-            name.to_lowercase().contains("folder")
-                && ![FOLDER, TARGET_FOLDER].contains(&name.as_str())
-                && !value.trim().is_empty()
-        });
-        if let Some((name, _)) = unknown {
+        let mut all = properties.inbound.properties.iter();
+        if let Some((name, _)) =
+            all.find(|(name, it)| !it.trim().is_empty() && is_unsupported(name))
+        {
+            let nearest = KNOWN.into_iter().min_by_key(|it| distance(name, it)).unwrap_or_default();
             return Err(format!(
-                "{name} is not known; the folders are {FOLDER} and {TARGET_FOLDER}"
+                "the property {name} is not supported; correct or remove it: the most similar is {nearest}"
             ));
         }
         let folder = properties.text(FOLDER)?.unwrap_or_else(|| "INBOX".to_owned());

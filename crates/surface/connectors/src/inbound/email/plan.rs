@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::mailbox::{Mailbox, Settings};
 use crate::inbound::correlation::Correlation;
-use crate::inbound::routes::{Listener, Route};
+use crate::inbound::routes::{Health, Listener, Route};
 use crate::runtime::Shared;
 use crate::secrets::Mask;
 
@@ -82,13 +82,29 @@ impl Plan {
         self.members.iter().map(|it| (key(it), it.is_latest)).collect()
     }
 
+    pub(super) fn is_unchecked(&self) -> bool {
+        self.members.iter().any(|it| *it.listener.health.borrow() == Health::Unchecked)
+    }
+
+    /// Shows at new listeners that the folder is open, because a poll of a backlog takes long.
+    pub(super) fn confirm(&self) {
+        for Member { listener, .. } in &self.members {
+            let is_unchecked = *listener.health.borrow() == Health::Unchecked;
+            if is_unchecked {
+                listener.health.send_replace(Health::Checked(None));
+            }
+        }
+    }
+
     /// Shows the outcome of a poll at every listener, and logs a change.
     pub(super) fn report(&self, problem: Option<&str>) {
         let problem = problem.map(|it| self.mask.text(it));
         let mut has_changed = false;
         for Member { listener, .. } in &self.members {
-            has_changed |=
-                std::mem::replace(&mut *listener.problem.lock(), problem.clone()) != problem;
+            has_changed |= match listener.health.send_replace(Health::Checked(problem.clone())) {
+                Health::Unchecked => problem.is_some(),
+                Health::Checked(before) => before != problem,
+            };
         }
         let Some(member) = self.members.last().filter(|_| has_changed) else { return };
         let definition = &member.listener.definition;

@@ -1,20 +1,21 @@
-//! One pass over a folder. A mail is marked only after its commands are committed.
+//! One pass over a folder. A mail is marked only after an instance has got it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use data_encoding::HEXLOWER;
-use ring::digest::{SHA256, digest};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::delivery::{Delivery, Verdict};
+use super::delivery::{Delivery, Progress, Verdict};
 use super::mailbox::Handling;
 use super::plan::{Key, Plan};
 use super::schedule::Scheduler;
 use crate::failure::Failure;
 use crate::limits::{MAIL_BYTES_MAX, MAIL_PLAN_AGE_MAX, MAIL_RETRIES_MAX, MAIL_RETRY_PAUSE};
 use crate::mail::{Command, Folder, Received, Session, Summary};
+
+const EXPIRED: &str = "no instance has taken its message within messageTtl; handle it by hand, or set \
+                       consumeUnmatchedEvents to discard such mails";
 
 /// What a runtime remembers of the mails that remain in a folder. Forgetting it only repeats work.
 #[derive(Default)]
@@ -34,8 +35,7 @@ struct Remaining {
     retry: Option<Instant>,
     /// Why it could not be delivered.
     cause: Option<String>,
-    /// The processes that have got it.
-    delivered: BTreeSet<String>,
+    progress: Progress,
 }
 
 impl Memory {
@@ -53,8 +53,7 @@ impl Memory {
     }
 
     /// New mails come first, so that those which fail cannot block them.
-    fn queue(&mut self, uids: &[u32]) -> Vec<u32> {
-        self.remaining.retain(|uid, _| uids.binary_search(uid).is_ok());
+    fn queue(&self, uids: &[u32]) -> Vec<u32> {
         let now = Instant::now();
         let due = self.remaining.iter().filter_map(|(uid, it)| Some((it.retry?, *uid)));
         let mut due: Vec<_> = due.filter(|it| it.0 <= now).collect();
@@ -91,17 +90,20 @@ impl<'a> Poll<'a> {
         mut plan: Arc<Plan>,
         memory: &'a mut Memory,
     ) -> Result<(), Failure> {
-        if !is_awaited(scheduler, &plan).await? {
+        let is_waiting = memory.remaining.values().any(|it| it.progress.is_waiting());
+        if !is_waiting && !is_awaited(scheduler, &plan).await? {
             memory.remaining.values_mut().for_each(|it| it.cause = None);
             return Ok(());
         }
         let mut poll = Self::open(scheduler, key, memory).await?;
+        plan.confirm();
         let mut checked = None::<Instant>;
         for uid in poll.queue(&plan).await? {
             // The message of a deleted or replaced version would start nothing.
             if checked.is_none_or(|it| it.elapsed() >= MAIL_PLAN_AGE_MAX) {
                 let Some(current) = scheduler.current(key).await else { break };
                 (plan, checked) = (current, Some(Instant::now()));
+                plan.confirm();
             }
             poll.process(&plan, uid).await?;
         }
@@ -137,35 +139,44 @@ impl<'a> Poll<'a> {
             self.mark(uids.remove(at)).await?;
         }
         self.memory.unmarked = None;
+        let is_gone = |uid: &u32| uids.binary_search(uid).is_err();
+        let gone: Vec<u32> = self.memory.remaining.keys().copied().filter(is_gone).collect();
+        for uid in gone {
+            let mut remaining = self.memory.remaining.remove(&uid).unwrap_or_default();
+            remaining.progress.delete_receipts(&self.scheduler.shared).await;
+        }
         self.memory.follow(plan);
         Ok(self.memory.queue(&uids))
     }
 
     /// An error ends the poll; a mail that cannot be delivered does not.
     pub(super) async fn process(&mut self, plan: &Plan, uid: u32) -> Result<(), Failure> {
-        let mut delivered = self.memory.remaining.remove(&uid).unwrap_or_default().delivered;
-        let (outcome, now) = (self.deliver(plan, uid, &mut delivered).await, Instant::now());
+        let mut progress = self.memory.remaining.remove(&uid).unwrap_or_default().progress;
+        let (outcome, now) = (self.deliver(plan, uid, &mut progress).await, Instant::now());
         let (retry, cause) = match &outcome {
-            Ok(None) => return Ok(()),
+            Ok(None | Some(Verdict::Pending)) => (Some(now), None),
             Ok(Some(verdict @ (Verdict::Delivered | Verdict::Consumed))) => {
                 count(if *verdict == Verdict::Delivered { "delivered" } else { "unmatched" });
                 self.memory.unmarked = Some(uid);
                 // Should the server ignore the mark, the mail is still not delivered again.
-                self.memory.remaining.insert(uid, Remaining { delivered, ..Remaining::default() });
+                self.memory.remaining.insert(uid, Remaining { progress, ..Remaining::default() });
                 return self.mark(uid).await;
             }
             Ok(Some(Verdict::Unmatched)) => {
                 count("unmatched");
                 (None, None)
             }
-            Ok(Some(Verdict::Claimed)) => (Some(now), None),
+            Ok(Some(Verdict::Expired)) => {
+                count("failed");
+                (Some(now + MAIL_RETRY_PAUSE), Some(EXPIRED.to_owned()))
+            }
             Err(failure) => {
                 count("failed");
                 let retry = if failure.is_permanent { now + MAIL_RETRY_PAUSE } else { now };
                 (Some(retry), Some(failure.message.clone()))
             }
         };
-        self.memory.remaining.insert(uid, Remaining { retry, cause, delivered });
+        self.memory.remaining.insert(uid, Remaining { retry, cause, progress });
         match outcome {
             Err(failure) if !failure.is_permanent => {
                 let message = format!("the mail with UID {uid} failed: {}", failure.message);
@@ -180,21 +191,23 @@ impl<'a> Poll<'a> {
         &mut self,
         plan: &Plan,
         uid: u32,
-        delivered: &mut BTreeSet<String>,
+        progress: &mut Progress,
     ) -> Result<Option<Verdict>, Failure> {
+        let scheduler = self.scheduler;
+        if let Some(verdict) = progress.follow_up(&scheduler.shared).await? {
+            return Ok(Some(verdict));
+        }
         let is_unseen_only = self.key.1.is_unseen_only;
         let summary = self.session.summary(uid).await?;
         let Some(summary) = summary.filter(|it| !(it.is_deleted || (is_unseen_only && it.is_seen)))
         else {
             return Ok(None);
         };
-        let _buffer =
-            self.scheduler.buffer.acquire_many(summary.size.min(MAIL_BYTES_MAX) as u32).await;
+        let _buffer = scheduler.buffer.acquire_many(summary.size.min(MAIL_BYTES_MAX) as u32).await;
         let Some(source) = self.session.download(&summary).await? else { return Ok(None) };
         let mail = Received::parse(&summary, source).await?;
-        let delivery =
-            Delivery { api: &self.scheduler.shared.api, plan, id: self.id(&summary), mail };
-        delivery.run(delivered).await.map(Some)
+        let delivery = Delivery { shared: &scheduler.shared, plan, id: self.id(&summary), mail };
+        delivery.run(progress).await.map(Some)
     }
 
     /// The same in every runtime, and never that of another mail. A sender chooses the Message-ID, so that is not used.
@@ -203,7 +216,7 @@ impl<'a> Poll<'a> {
         let username = account.login.as_ref().map(|it| &it.0);
         // In case a server reuses UIDs without a new UIDVALIDITY.
         let received = mail.received.map(|it| it.as_second());
-        let identity = json!([
+        super::hashed_id(&json!([
             account.host,
             account.port,
             username,
@@ -211,9 +224,7 @@ impl<'a> Poll<'a> {
             self.memory.uid_validity,
             mail.uid,
             received
-        ]);
-        let hash = digest(&SHA256, identity.to_string().as_bytes());
-        format!("email-{}", HEXLOWER.encode(&hash.as_ref()[..16]))
+        ]))
     }
 
     async fn mark(&mut self, uid: u32) -> Result<(), Failure> {
@@ -223,6 +234,9 @@ impl<'a> Poll<'a> {
             (None, _) => self.session.mark_read(uid).await?,
         }
         self.memory.unmarked = None;
+        if let Some(remaining) = self.memory.remaining.get_mut(&uid) {
+            remaining.progress.delete_receipts(&self.scheduler.shared).await;
+        }
         Ok(())
     }
 }

@@ -37,11 +37,12 @@ struct Idle {
 }
 
 impl Idle {
-    /// `None` for an interval beyond the range of the clock.
+    /// At once for a new listener; `None` for an interval beyond the range of the clock.
     fn due(&self, plan: &Plan, now: Instant) -> Option<Instant> {
         // Servers lock an account after many failed logins.
         let backoff = MAIL_BACKOFF_MAX.min(MAIL_POLL_MIN * 2u32.pow(self.failures.min(16)));
-        self.polled.map_or(Some(now), |it| it.checked_add(plan.interval.max(backoff)))
+        let polled = self.polled.filter(|_| !plan.is_unchecked());
+        polled.map_or(Some(now), |it| it.checked_add(plan.interval.max(backoff)))
     }
 }
 

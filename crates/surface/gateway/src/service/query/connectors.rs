@@ -1,7 +1,7 @@
 //! The connectors of a process definition, and whether anything serves them.
 
 use serde_json::Value;
-use skep_bpmn::connectors::{Usage, WEBHOOK, usages};
+use skep_bpmn::connectors::{EMAIL_INBOUND, EMAIL_UNCHECKED, Usage, WEBHOOK, usages};
 use skep_rest_model::Items;
 use skep_rest_model::connectors::Connector;
 use skep_view::entity::PROCESS_DEFINITIONS;
@@ -45,12 +45,16 @@ impl Scope {
             Some(find) if has_inbound => find(definition_key).await,
             // The report of a runtime that has stopped says nothing.
             None if has_inbound && workers.contains_key(WEBHOOK) => {
-                self.reported_webhook_problems(&definition).await?
+                let reported = self.reported_webhook_problems(&definition).await?;
+                let mail = usages.iter().filter(|it| it.connector_type == EMAIL_INBOUND);
+                let unchecked =
+                    mail.map(|it| (it.place.element_id.clone(), EMAIL_UNCHECKED.to_owned()));
+                reported.unwrap_or_else(|| unchecked.collect())
             }
             _ => Default::default(),
         };
         let item = |usage: &Usage| {
-            let problem = problems.get(&usage.place.element_id);
+            let problem = problems.get(&usage.place.element_id).filter(|it| !it.is_empty());
             Connector {
                 element_id: usage.place.element_id.clone(),
                 r#type: usage.connector_type.clone(),
