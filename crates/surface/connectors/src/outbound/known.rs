@@ -29,7 +29,7 @@ fn depth(input: &[&str], path: &[&str]) -> usize {
 impl Known {
     pub(super) fn new(tables: &[Names]) -> Self {
         let mut inputs = Vec::new();
-        for (group, names) in tables.iter().copied().flatten().copied() {
+        for &(group, names) in tables.iter().copied().flatten() {
             for name in names.split_whitespace() {
                 inputs.push(group.split('.').chain(name.split('.')).collect());
             }
