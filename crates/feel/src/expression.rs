@@ -5,8 +5,8 @@ use std::sync::Arc;
 use crate::evaluate::{Quick, QuickTest};
 use crate::node::{Kind, Node, Program};
 use crate::{
-    Budget, Environment, EvaluationError, Leaf, NoVariables, ParseError, Session, Syntax, Value,
-    VariablePath, Variables, Warning, evaluate, parse,
+    Budget, Environment, EvaluationError, Formula, Leaf, NoVariables, ParseError, Session, Syntax,
+    Value, VariablePath, Variables, Warning, evaluate, parse,
 };
 
 /// An expression, parsed once and shared; cloning copies a pointer.
@@ -116,6 +116,11 @@ impl Expression {
     /// Each read of a variable with the keys that follow it, in the order of the text.
     pub fn paths_into(&self, variable: &str) -> Vec<VariablePath> {
         crate::paths::of(&self.0.program, variable)
+    }
+
+    /// Its boolean structure, as a condition.
+    pub fn formula(&self) -> Formula {
+        crate::formula::of(&self.0.program, &self.0.program.root)
     }
 
     /// The value, if it does not depend on anything.
