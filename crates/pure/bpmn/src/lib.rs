@@ -7,7 +7,8 @@
 //!
 //! Element indexes are valid only within one parsed model; anything that outlives it refers to
 //! elements by id. [`timer`] parses ISO 8601 and cron timers; the engine also uses it for the
-//! results of timer expressions.
+//! results of timer expressions. [`deadlock`] searches a parsed process for joins that wait forever;
+//! parsing never runs it.
 //!
 //! This crate never executes a model, and never silently ignores a construct: what Skep cannot run
 //! is rejected here.
@@ -16,6 +17,7 @@
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
 pub mod connectors;
+pub mod deadlock;
 pub mod job_types;
 pub mod limits;
 pub mod model;

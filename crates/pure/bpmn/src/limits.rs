@@ -35,3 +35,13 @@ pub const SECRET_NAME_BYTES_MAX: usize = 240;
 
 /// Longest static business id of a call activity, in characters: the limit of Camunda's API.
 pub const BUSINESS_ID_CHARS_MAX: usize = 256;
+
+/// Steps of the deadlock search in one process. A step is about one visit of a node, so this bounds time and memory alike
+/// on every machine.
+pub const DEADLOCK_PROCESS_STEPS_MAX: usize = 2_000_000;
+
+/// Steps of the deadlock search in all processes of a file, or of a deployment, whose response waits for them.
+pub const DEADLOCK_STEPS_MAX: usize = 4 * DEADLOCK_PROCESS_STEPS_MAX;
+
+/// Elements that a deadlock warning shows of its path. A person reads it; the middle of a longer one is elided.
+pub const DEADLOCK_PATH_ELEMENTS_MAX: usize = 30;

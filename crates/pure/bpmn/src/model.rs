@@ -85,6 +85,8 @@ pub struct Element {
     pub id: Arc<str>,
     /// BPMN name, or the id.
     pub name: Arc<str>,
+    /// Its line in the file, from 1.
+    pub line: u32,
     /// What it is and what it needs.
     pub kind: ElementKind,
     /// The enclosing process or sub-process; `None` for the process itself.

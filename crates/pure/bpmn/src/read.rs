@@ -71,7 +71,7 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
     let mut processes = Vec::new();
     for (draft, warnings) in drafts {
         let node = draft.elements.first().map(|root| root.node);
-        match finish(draft, warnings) {
+        match finish(&report, draft, warnings) {
             Some(process) => processes.push(process),
             None => {
                 if report.violations_count() == 0 {
@@ -114,7 +114,7 @@ fn check_ids(report: &mut Report, definitions: Node<'_>) {
 }
 
 /// Turns a draft without violations into a process; nothing if something is missing.
-fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> {
+fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> {
     let bytes_estimate = footprint::estimate(&draft);
     let newer_construct = newer::find(&draft);
     let mut elements = Vec::with_capacity(draft.elements.len());
@@ -124,6 +124,7 @@ fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> 
         elements.push(Element {
             name: name.map_or_else(|| Arc::clone(&id), Arc::from),
             id,
+            line: report.line_of(element.node),
             kind: element.kind?,
             scope: element.scope,
             incoming: element.incoming,

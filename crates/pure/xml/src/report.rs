@@ -112,6 +112,12 @@ impl Report {
         self.finding(node, String::new())
     }
 
+    /// The line of a node, from 1.
+    #[must_use]
+    pub fn line_of(&self, node: Node<'_>) -> u32 {
+        self.lines.of(node)
+    }
+
     /// The warnings since the last call.
     pub fn take_warnings(&mut self) -> Vec<Violation> {
         std::mem::take(&mut self.warnings)

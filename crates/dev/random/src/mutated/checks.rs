@@ -1,5 +1,6 @@
 //! What must hold for every file. That nothing panics and the stack suffices is checked by running at all.
 
+use skep_bpmn::deadlock::DeadlockCheck;
 use skep_bpmn::{Process, parse, parse_deployed};
 
 use super::{MODELS, mutation};
@@ -38,6 +39,12 @@ pub fn file(bytes: &[u8], thorough: bool, counts: &mut Counts) {
             assert!(!processes.is_empty(), "accepted without a process");
             for process in processes {
                 is_whole(process);
+                for warning in DeadlockCheck::default().warnings(process) {
+                    assert!(
+                        process.find(&warning.element_id).is_some(),
+                        "at no element: {warning:?}"
+                    );
+                }
             }
             assert!(parse_deployed(&text).is_ok(), "what can be deployed cannot be run");
         }

@@ -4,6 +4,7 @@ mod accepted;
 mod breadth;
 mod camunda;
 mod common;
+mod deadlock;
 mod deployed;
 mod exported;
 mod files;
