@@ -254,7 +254,7 @@ pub(crate) const TOOLS: &[Spec] = &[
         name: "lintModel",
         title: "Validate a model",
         description: "Validates a BPMN, DMN or form file without deploying it. Returns the errors that would reject a \
-            deployment, and warnings, with element id and line.",
+            deployment, and warnings such as deadlocks, with element id and line.",
         path: "/console/api/lint",
         action: Action::Lint,
         arguments: &[

@@ -61,6 +61,12 @@ mod tests {
     }
 
     #[test]
+    fn a_deadlock_is_a_warning_on_its_join() {
+        let join = r#"<parallelGateway id="t"/><task id="lost"/><sequenceFlow id="g" sourceRef="lost" targetRef="t"/>"#;
+        assert!(findings(join).iter().any(|it| it.starts_with(r#"warning Some("t") deadlock"#)));
+    }
+
+    #[test]
     fn a_form_with_a_null_component_has_a_warning() {
         let content = r#"{"id": "f", "components": [null]}"#.to_owned();
         let findings = lint(LintRequest { name: "f.form".to_owned(), content }, 0);

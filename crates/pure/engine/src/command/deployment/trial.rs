@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_bpmn::Violation;
+use skep_bpmn::deadlock::DeadlockCheck;
 use skep_protocol::{Command, DeploymentIntent, DeploymentRecord, NO_KEY, Payload, ResourceRecord};
 
 use super::refusal::{Reason, Refusal};
@@ -52,6 +53,16 @@ pub fn try_deployment(files: &[ResourceRecord], now_ms: i64) -> Vec<Trial> {
         trial.missing.extend(missing);
         if trial.refusals.is_empty() {
             trial.warnings.extend_from_slice(warnings);
+        }
+    }
+    // A real deployment leaves this search to the gateway: it must not delay the partition.
+    for processes in resources.processes.chunk_by(|one, other| std::ptr::eq(one.0, other.0)) {
+        let mut check = DeadlockCheck::default();
+        for (file, process) in processes {
+            let Some(trial) = place(file).and_then(|at| trials.get_mut(at)) else { continue };
+            if trial.refusals.is_empty() {
+                trial.warnings.extend(check.warnings(process));
+            }
         }
     }
     for form in &resources.forms {
@@ -186,6 +197,18 @@ mod tests {
                 .iter()
                 .any(|it| it.line == 2 && it.reason.contains("cannot read secrets"))
         );
+    }
+
+    #[test]
+    fn a_deadlock_is_a_warning() {
+        let inside = r#"<startEvent id="s"/><parallelGateway id="join"/><task id="again"/>
+            <sequenceFlow id="f" sourceRef="s" targetRef="join"/><sequenceFlow id="g" sourceRef="join" targetRef="again"/>
+            <sequenceFlow id="h" sourceRef="again" targetRef="join"/>"#;
+        let trials = try_deployment(&[file("a.bpmn", &process("a", inside))], 0);
+        assert_eq!(trials[0].refusals, []);
+        let is_deadlock =
+            |it: &Violation| it.element_id == "join" && it.reason.contains("never fire");
+        assert!(trials[0].warnings.iter().any(is_deadlock), "{trials:?}");
     }
 
     #[test]
