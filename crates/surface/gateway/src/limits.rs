@@ -357,6 +357,15 @@ pub const LINT_WAIT_MAX: Duration = Duration::from_secs(5);
 /// Findings of one validation: more than anyone reads. The response counts the rest.
 pub const LINT_FINDINGS_MAX: usize = 500;
 
+/// Deployments that a gateway searches for deadlocks at once. Each takes a core, so they cannot starve other requests.
+pub const DEADLOCK_SEARCHES_MAX: usize = 2;
+
+/// How long the response to an accepted deployment waits for its deadlock search: far below the request timeouts of clients.
+pub const DEADLOCK_WAIT_MAX: Duration = Duration::from_secs(3);
+
+/// Bytes of the deadlock warnings of one deployment: more than anyone reads. The response counts the rest.
+pub const DEADLOCK_WARNINGS_BYTES_MAX: usize = 64 * 1024;
+
 /// Resources of one multipart deployment.
 pub const DEPLOYMENT_RESOURCES_MAX: usize = 1_000;
 

@@ -64,3 +64,12 @@ pub(crate) fn files() -> [(&'static str, String); 6] {
         ("robot.rpa", r#"{"id": "robot", "script": "x"}"#.to_owned()),
     ]
 }
+
+/// Every instance stops at `merge`, a parallel join of alternative paths.
+pub(crate) const DEADLOCK: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL">
+    <process id="deadlock" isExecutable="true">
+        <startEvent id="start"/><exclusiveGateway id="split" default="no"/><parallelGateway id="merge"/>
+        <sequenceFlow id="in" sourceRef="start" targetRef="split"/>
+        <sequenceFlow id="yes" sourceRef="split" targetRef="merge"><conditionExpression>=x</conditionExpression></sequenceFlow>
+        <sequenceFlow id="no" sourceRef="split" targetRef="merge"/>
+    </process></definitions>"#;

@@ -5,6 +5,7 @@
 
 mod agents;
 mod batch_operations;
+mod deadlocks;
 mod decision_instances;
 mod evaluation;
 mod instances;

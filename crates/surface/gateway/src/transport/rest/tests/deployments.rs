@@ -5,6 +5,7 @@ use tonic::Code;
 use super::*;
 use crate::proto::gateway_server::Gateway as _;
 use crate::proto::{self, deployment::Metadata};
+use crate::testing::models::DEADLOCK;
 use crate::testing::real;
 use crate::transport::grpc::GrpcService;
 
@@ -18,13 +19,13 @@ const FILES: [(&str, &str); 4] = [
     ("robot.rpa", r#"{"id": "robot"}"#),
 ];
 
-fn multipart() -> Request<axum::body::Body> {
-    let part = |(name, content): (&str, &str)| {
+fn multipart(files: &[(&str, &str)]) -> Request<axum::body::Body> {
+    let part = |(name, content): &(&str, &str)| {
         format!(
             "--b\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"{name}\"\r\n\r\n{content}\r\n"
         )
     };
-    let body = FILES.map(part).concat() + "--b--\r\n";
+    let body = files.iter().map(part).collect::<String>() + "--b--\r\n";
     Request::post("/v2/deployments")
         .header("content-type", "multipart/form-data; boundary=b")
         .body(axum::body::Body::from(body))
@@ -35,7 +36,7 @@ fn multipart() -> Request<axum::body::Body> {
 async fn every_kind_is_listed_with_warnings_and_can_be_deleted() {
     let (gateway, broker) = real(2).await;
     let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway));
-    let (status, body) = send(&router, multipart()).await;
+    let (status, body) = send(&router, multipart(&FILES)).await;
     assert_eq!(status, 200, "{body}");
     let entries = body["deployments"].as_array().unwrap();
     let kind = |entry: &Value| {
@@ -104,5 +105,23 @@ async fn clients_of_the_first_versions_deploy_processes() {
     let deployed = grpc.deploy_process(request).await.unwrap().into_inner();
     let process = &deployed.processes[0];
     assert_eq!((process.bpmn_process_id.as_str(), process.version), ("lost", 1));
+    broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_model_with_a_deadlock_is_deployed_with_a_warning() {
+    let (gateway, broker) = real(1).await;
+    let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway));
+    let (status, body) = send(&router, multipart(&[("stuck.bpmn", DEADLOCK)])).await;
+    assert_eq!(status, 200, "{body}");
+    let warning = body["warnings"][0].as_str().unwrap();
+    let place = "'stuck.bpmn': element `merge` (line 3, bpmn:parallelGateway): deadlock";
+    assert!(warning.starts_with(place) && warning.contains("start -> split -> merge"), "{warning}");
+
+    let resource = proto::Resource { name: "stuck.bpmn".to_owned(), content: DEADLOCK.into() };
+    let request =
+        proto::DeployResourceRequest { resources: vec![resource], tenant_id: String::new() };
+    let answer = grpc.deploy_resource(tonic::Request::new(request)).await.unwrap().into_inner();
+    assert_eq!(answer.warnings, [warning]);
     broker.shutdown().await;
 }
