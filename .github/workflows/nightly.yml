@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, sim, mutations, counts, crash, cluster, chaos, upgrade, s3, login, kubernetes, fuzz]
+        step: [advisories, sim, mutations, counts, crash, cluster, chaos, upgrade, s3, login, operaton, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -47,7 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: matrix.step == 'login'
+      - if: matrix.step == 'login' || matrix.step == 'operaton'
         uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
@@ -65,7 +65,7 @@ jobs:
             advisories) cargo install --locked cargo-deny ;;
             counts) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
-            login) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            login | operaton) apt-get install --yes --no-install-recommends maven python3-venv ;;
             kubernetes)
               apt-get install --yes --no-install-recommends bubblewrap
               conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2
@@ -84,6 +84,8 @@ jobs:
             fuzz/artifacts
             target/cluster-test/**/*.log
             target/cluster-test/**/report.json
+            target/compat/operaton/*.log
+            target/compat/operaton/failures
             target/testbench/runs
             target/tmp/**/*.log
           if-no-files-found: ignore

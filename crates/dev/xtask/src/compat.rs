@@ -7,6 +7,7 @@ mod cluster;
 mod connector_runtime;
 mod email;
 pub(crate) mod login;
+pub(crate) mod operaton;
 mod options;
 mod process_test;
 pub(crate) mod toolchains;

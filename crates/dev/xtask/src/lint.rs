@@ -5,7 +5,7 @@
 
 use std::process::Command;
 
-use crate::compat::{Places, Suite, toolchains, workers};
+use crate::compat::{Places, Suite, operaton, toolchains, workers};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
 
@@ -63,26 +63,35 @@ pub(crate) fn run() -> Outcome {
 fn python(places: &Places) -> Outcome {
     let tools = places.target.join("lint/python");
     toolchains::install_python(&places.sources.join("requirements-lint.txt"), &tools)?;
-    let tool = |name: &str| {
+    let tool = |name: &str, program: &Places| {
         let mut command = Command::new(tools.join("venv/bin").join(name));
-        command.current_dir(&places.sources);
+        command.current_dir(&program.sources);
         command
     };
-    run_quietly(tool("ruff").args(["check", "--no-cache"]))?;
-    run_quietly(
-        tool("ruff")
-            .args(["check", "--no-cache", "--config", "pyproject.toml", "--ignore", "ANN"])
-            .args(PYTHON_TESTS.map(|file| workspace::root().join(file))),
-    )?;
-    run_quietly(tool("ruff").args(["format", "--diff", "--no-cache"]))?;
-    run_quietly(
-        tool("mypy")
-            .arg("--python-executable")
-            .arg(places.made.join("venv/bin/python"))
-            .arg("--cache-dir")
-            .arg(tools.join("mypy-cache"))
-            .arg("."),
-    )
+    let config = places.sources.join("pyproject.toml");
+    let ruff = |action: &str, program: &Places| {
+        let mut command = tool("ruff", program);
+        command.args([action, "--no-cache", "--config"]).arg(&config);
+        command
+    };
+    let tests = PYTHON_TESTS.map(|file| workspace::root().join(file));
+    run_quietly(ruff("check", places).args(["--ignore", "ANN"]).args(tests))?;
+    // The Operaton suite is checked as strictly as the example.
+    for program in [places, &operaton::install(&places.target)?] {
+        run_quietly(&mut ruff("check", program))?;
+        run_quietly(ruff("format", program).arg("--diff"))?;
+        run_quietly(
+            tool("mypy", program)
+                .arg("--config-file")
+                .arg(&config)
+                .arg("--python-executable")
+                .arg(program.made.join("venv/bin/python"))
+                .arg("--cache-dir")
+                .arg(program.made.join("mypy-cache"))
+                .args(["--explicit-package-bases", "."]),
+        )?;
+    }
+    Ok(())
 }
 
 fn typescript(places: &Places) -> Outcome {

@@ -97,6 +97,8 @@ enum Task {
     Compat(compat::Options),
     /// Log in with the official clients and the console against a real Keycloak
     LoginTest(compat::login::Options),
+    /// Run random models on Skep and on a real Operaton, and compare the traces
+    OperatonTest(compat::operaton::Options),
     /// Run the dashboard's queries and the alert rules on a real Prometheus that scrapes a loaded cluster
     MonitoringTest(monitoring::Options),
     /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
@@ -183,6 +185,7 @@ fn main() -> ExitCode {
         Task::Lint => lint::run(),
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
+        Task::OperatonTest(options) => compat::operaton::run(&options),
         Task::MonitoringTest(options) => monitoring::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist(options) => dist::run(&options),

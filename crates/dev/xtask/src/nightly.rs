@@ -14,6 +14,9 @@ use crate::workspace;
 /// Seeds of a sweep. From this number on, the simulator also checks its coverage.
 const SEEDS: u64 = 10_000;
 
+/// Random models that are compared with Operaton; each takes a second or two.
+const MODELS: u64 = 500;
+
 /// A step, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Step {
@@ -28,6 +31,7 @@ enum Step {
     Upgrade,
     S3,
     Login,
+    Operaton,
     Kubernetes,
     Fuzz,
 }
@@ -54,6 +58,7 @@ impl Step {
             }
             Self::S3 => vec!["backup-test".to_owned()],
             Self::Login => vec!["login-test".to_owned()],
+            Self::Operaton => vec![format!("operaton-test --seed {seed} --models {MODELS}")],
             Self::Kubernetes => vec!["kube-test".to_owned()],
             Self::Fuzz => vec!["fuzz".to_owned()],
         }
@@ -90,7 +95,7 @@ pub(crate) struct Options {
     /// Print the selected steps with their commands, and run nothing
     #[arg(long)]
     list: bool,
-    /// First seed of the sweep, and the seed of the crash and cluster tests [default: new, from the clock]
+    /// First seed of the sweep, and the seed of the crash, cluster and Operaton tests [default: new, from the clock]
     #[arg(long, value_parser = clap::value_parser!(u64).range(..1 << 53))]
     seed: Option<u64>,
 }
