@@ -184,6 +184,9 @@ pub const WORKERS_KNOWN_MAX: usize = 10_000;
 /// is noticed after this.
 pub const DUE_SLEEP_MAX_MS: u64 = 5_000;
 
+/// Interval at which workers are reminded of limited jobs that have a permit, in microseconds.
+pub const JOB_REMINDER_US: u64 = 1_000_000;
+
 /// Disk space that is reserved for checkpoints and for commands that free space, in bytes. It includes the journal's
 /// ballast file, so that no other process can take it. Enough for the checkpoint after thousands of cancellations.
 pub const SPACE_RESERVE_BYTES: u64 = skep_storage::limits::BALLAST_BYTES_DEFAULT;

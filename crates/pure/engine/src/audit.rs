@@ -9,8 +9,8 @@ use skep_protocol::fields::Field;
 use skep_protocol::{
     AuditIntent, AuditRecord, BatchOperationLifecycleIntent, ClusterVariableIntent, Command,
     EntityType, Feature, GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent,
-    JobIntent, Key, NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType,
-    UserTaskIntent, tenant_or_default,
+    JobIntent, JobLimitIntent, JobLimitRecord, Key, NO_KEY, Payload, ProcessInstanceIntent,
+    RecordType, RejectionType, UserTaskIntent, tenant_or_default,
 };
 
 pub(crate) use self::batch_item::ItemEntry;
@@ -87,9 +87,10 @@ fn begin(context: &Context<'_>, command: &Command) -> Begun {
     entry.entity_type = entity_type.to_owned();
     entry.category = match payload {
         Payload::UserTask(..) => "USER_TASKS",
-        Payload::IdentitySetup(..) | Payload::GlobalListener(..) | Payload::ClusterVariable(..) => {
-            "ADMIN"
-        }
+        Payload::IdentitySetup(..)
+        | Payload::GlobalListener(..)
+        | Payload::ClusterVariable(..)
+        | Payload::JobLimit(..) => "ADMIN",
         _ => "DEPLOYED_RESOURCES",
     }
     .to_owned();
@@ -197,6 +198,10 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
         Payload::Job(JobIntent::Fail, _) => ("fail_job", "JOB", "UPDATE"),
         Payload::Job(JobIntent::ThrowError, _) => ("throw_error", "JOB", "UPDATE"),
         Payload::Job(..) => ("update_job", "JOB", "UPDATE"),
+        Payload::JobLimit(JobLimitIntent::Pause, _) => ("pause_job_type", "RESOURCE", "SUSPEND"),
+        Payload::JobLimit(JobLimitIntent::Resume, _) => ("resume_job_type", "RESOURCE", "RESUME"),
+        Payload::JobLimit(JobLimitIntent::Delete, _) => ("delete_job_limit", "RESOURCE", "DELETE"),
+        Payload::JobLimit(..) => ("set_job_limit", "RESOURCE", "UPDATE"),
         Payload::UserTask(UserTaskIntent::Complete, _) => ("complete_user_task", "USER_TASK", "COMPLETE"),
         Payload::UserTask(UserTaskIntent::Update, _) => ("update_user_task", "USER_TASK", "UPDATE"),
         Payload::UserTask(_, task) if task.assignee.is_empty() => ("unassign_user_task", "USER_TASK", "UNASSIGN"),
@@ -258,6 +263,7 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
             value.name.clone()
         }
         Payload::GlobalListener(_, value) => value.id.clone(),
+        Payload::JobLimit(_, value) => describe_limit(value),
         Payload::BatchOperationCreation(_, value) => {
             entry.batch_operation_type = value.batch_operation_type().name().to_owned();
             let items = format!("{} items", value.item_keys.len());
@@ -274,6 +280,18 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         }
         _ => return,
     };
+}
+
+/// The job type, and the settings that a request has.
+fn describe_limit(limit: &JobLimitRecord) -> String {
+    let (count, period_ms) = (limit.rate_count, limit.rate_period_ms);
+    let parts = [
+        Some(limit.job_type.clone()),
+        (limit.max_active > 0).then(|| format!("{} active", limit.max_active)),
+        (count > 0).then(|| format!("{count} in {period_ms} ms")),
+        (!limit.header.is_empty()).then(|| format!("per header {}", limit.header)),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
 }
 
 /// Names the variables that a resolution sets, if any. An entry never has their values.

@@ -78,6 +78,7 @@
 //! - Deployments are distributed at least once and in order (ADR 6). Their events are upserts, so
 //!   redelivery is idempotent
 //!   (`tests/scripts/dmn/a_distribution_delivered_twice_leaves_one_version.txt`).
+//! - Job limits are kept by permits, which partition 1 grants to the others (ADR 62).
 //! - The partition count is state. `SCALE` raises it, and a new partition receives the deployed
 //!   resources by distribution. Correlation keys do not move: they are hashed over the cluster's
 //!   initial partitions.

@@ -206,6 +206,36 @@ pub const JOBS_INDEXED_MAX: usize = 1_000;
 /// Job queues that a read cache takes between evictions: a process has a few job types, a client can name any number.
 pub const JOB_QUEUES_CACHED_MAX: usize = 10_000;
 
+/// Limited or paused job types of all tenants. A new partition gets them in one command.
+pub const JOB_LIMITS_MAX: usize = 1_000;
+
+/// Characters of the job type and of the header name of a job limit: every job under it has them in its keys.
+pub const JOB_LIMIT_NAME_CHARS_MAX: usize = 256;
+
+/// Characters of a header value that name its pool. A longer value is named by its start and a hash.
+pub const JOB_POOL_VALUE_CHARS_MAX: usize = 200;
+
+/// Longest period of a job limit's rate, in milliseconds: 31 days, for a monthly quota.
+pub const JOB_RATE_PERIOD_MS_MAX: i64 = 31 * 24 * 60 * 60 * 1000;
+
+/// Slots of a rate's sliding window. An activation stays in it for at most one slot too long.
+pub(crate) const RATE_WINDOW_SLOTS: i64 = 100;
+
+/// Jobs that one command reindexes or admits, and pools that it reports: a few milliseconds.
+pub const JOB_PERMIT_SLICE: usize = 500;
+
+/// Pause before permits are offered again to a partition that could not be reached, in milliseconds.
+pub(crate) const JOB_PERMIT_RETRY_MS: i64 = 250;
+
+/// Time after which a job loses its permit to a worker that may not take it, in milliseconds. Its own workers were woken.
+pub const JOB_PERMIT_UNUSED_MS: i64 = 1_000;
+
+/// Admitted jobs that one activation checks for that.
+pub(crate) const JOB_PERMITS_REVOKED_MAX: usize = 64;
+
+/// Time for which other processes then get the permits first, in milliseconds: a process without workers wastes a tenth.
+pub const UNSERVED_PROCESS_DEFERRAL_MS: i64 = 10 * JOB_PERMIT_UNUSED_MS;
+
 /// Default budget of a partition's parsed processes and decisions, in bytes.
 pub(crate) const MODEL_CACHE_BYTES: usize = 256 * 1024 * 1024;
 

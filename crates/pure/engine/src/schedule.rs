@@ -3,18 +3,20 @@
 mod backlog;
 
 use self::backlog::Backlog;
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use skep_protocol::{
     BatchOperationExecutionIntent, BatchOperationRecord, Command, Feature, FeatureLevel,
-    IdentityIndexIntent, IdentityIndexRecord, JobIntent, JobRecord, Key, MessageBatchIntent,
-    MessageBatchRecord, NO_KEY, PartitionId, Payload, ProcessInstanceBatchIntent,
-    ProcessInstanceBatchRecord, ScaleIntent, ScaleRecord, TimerIntent, TimerRecord,
+    IdentityIndexIntent, IdentityIndexRecord, JobIntent, JobPermitIntent, JobPermitRecord,
+    JobRecord, Key, MessageBatchIntent, MessageBatchRecord, NO_KEY, PartitionId, Payload,
+    ProcessInstanceBatchIntent, ProcessInstanceBatchRecord, ScaleIntent, ScaleRecord, TimerIntent,
+    TimerRecord,
 };
 
 use crate::distribute;
 use crate::limits::{BOOTSTRAP_PENDING_MAX, DUE_COMMANDS_MAX};
-use crate::state::{State, Table, TableKey, TableValue};
+use crate::state::{State, Table, TableKey, TableValue, TenantName};
 
 /// Selects due work so that every process gets a share. Holds no state of the partition.
 #[derive(Default)]
@@ -55,6 +57,7 @@ impl Scheduler {
                 Payload::Job(JobIntent::RecurAfterBackoff, JobRecord::default()),
             ));
         }
+        commands.extend(job_permits(state, now_ms));
         for partition_id in bootstraps_to_go_on(state) {
             let record = ScaleRecord { partition_id, ..ScaleRecord::default() };
             commands.push(Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)));
@@ -77,6 +80,22 @@ pub(crate) fn identity_backfill(state: &State, level: FeatureLevel) -> Option<Co
     (level >= Feature::IDENTITY_INDEX.level && state.needs_identity_backfill()).then(|| {
         let record = IdentityIndexRecord::default();
         Command::new(NO_KEY, Payload::IdentityIndex(IdentityIndexIntent::Backfill, record))
+    })
+}
+
+/// One command for each job limit that has pools to report or permits to grant, or is not enforced yet.
+fn job_permits(state: &State, now_ms: i64) -> impl Iterator<Item = Command> {
+    let mut due: BTreeMap<TenantName, Vec<String>> = BTreeMap::new();
+    for (_, name, value) in first_keys(&state.job_limits_due, |(due_ms, ..)| *due_ms <= now_ms) {
+        due.entry(name).or_default().push(value);
+    }
+    for (name, ..) in first_keys(&state.job_pools_unreported, |_| true) {
+        due.entry(name).or_default();
+    }
+    due.into_iter().map(|(name, values)| {
+        let (job_type, tenant_id) = (name.name().to_owned(), name.tenant_id().to_owned());
+        let record = JobPermitRecord { job_type, tenant_id, values, ..JobPermitRecord::default() };
+        Command::new(NO_KEY, Payload::JobPermit(JobPermitIntent::Settle, record))
     })
 }
 
@@ -139,5 +158,8 @@ pub(crate) fn next_due_ms(state: &State) -> Option<i64> {
     let back_off = state.job_back_offs.first().map(|((due_ms, _), ())| due_ms);
     let message = state.message_deadlines.first().map(|((due_ms, _), ())| due_ms);
     let operation = batch_operations(state, i64::MAX, 1).first().map(|(due_ms, _)| *due_ms);
-    [operation, bootstrap, batch, timer, deadline, back_off, message].into_iter().flatten().min()
+    let report = state.job_pools_unreported.first().map(|_| i64::MIN);
+    let permits = report.or_else(|| state.job_limits_due.first().map(|((due_ms, ..), ())| due_ms));
+    let all = [operation, bootstrap, batch, timer, deadline, back_off, message, permits];
+    all.into_iter().flatten().min()
 }

@@ -107,6 +107,8 @@ impl Feature {
     pub const LATE_SUBSCRIPTION: Self = Self::v3("subscribing after a start event");
     /// SECRET_REFERENCE records. The gateway of an earlier release would deliver the placeholders.
     pub const SECRETS: Self = Self::v3("a secret reference");
+    /// JOB_LIMIT and JOB_PERMIT records.
+    pub const JOB_LIMITS: Self = Self::v3("a job limit");
     /// AGENT_DEFINITION, AGENT_INSTANCE and AGENT_HISTORY records.
     pub const AGENTS: Self = Self::v3("an agent");
     /// A leader at level 2 would correlate the message to any instance.
@@ -159,6 +161,7 @@ impl Payload {
             }
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::IdentityIndex(..) => Some(Feature::IDENTITY_INDEX),
+            Self::JobLimit(..) | Self::JobPermit(..) => Some(Feature::JOB_LIMITS),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
             Self::ClusterVariable(_, it) if it.is_connector_state() => {
                 Some(Feature::CONNECTOR_STATE)

@@ -40,6 +40,18 @@ intents! {
     }
     /// Intents of JOB_BATCH.
     JobBatchIntent { Activate = 0 "ACTIVATE", Activated = 1 "ACTIVATED", }
+    /// Intents of JOB_LIMIT. DISTRIBUTE carries one change to the other partitions, and SYNCHRONIZE all limits.
+    JobLimitIntent {
+        Update = 20 "UPDATE", Updated = 21 "UPDATED", Delete = 22 "DELETE", Deleted = 23 "DELETED",
+        Pause = 24 "PAUSE", Resume = 25 "RESUME", Distribute = 26 "DISTRIBUTE", Synchronize = 27 "SYNCHRONIZE",
+    }
+    /// Intents of JOB_PERMIT. A REPORT is REPORTED by its sender and RECORDED by partition 1; a GRANT is GRANTED by
+    /// partition 1 and ADMITTED by its receiver.
+    JobPermitIntent {
+        Settle = 20 "SETTLE", Reindexed = 21 "REINDEXED",
+        Report = 22 "REPORT", Reported = 23 "REPORTED", Recorded = 24 "RECORDED",
+        Grant = 25 "GRANT", Granted = 26 "GRANTED", Admitted = 27 "ADMITTED", Revoked = 28 "REVOKED",
+    }
     /// Intents of DEPLOYMENT.
     DeploymentIntent {
         Create = 0 "CREATE", Created = 1 "CREATED", Distribute = 2 "DISTRIBUTE",

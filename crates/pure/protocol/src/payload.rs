@@ -149,11 +149,13 @@ payloads! {
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
+    230 JobPermit "JOB_PERMIT" JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
     242 AgentInstance "AGENT_INSTANCE" AgentInstanceIntent Box<AgentInstanceRecord>,
     243 AgentHistory "AGENT_HISTORY" AgentHistoryIntent Box<AgentHistoryRecord>,
     247 IdentityIndex "IDENTITY_INDEX" IdentityIndexIntent IdentityIndexRecord,
+    248 JobLimit "JOB_LIMIT" JobLimitIntent JobLimitRecord,
     249 Audit "AUDIT_LOG" AuditIntent Box<AuditRecord>,
     251 Purge "PURGE" PurgeIntent PurgeRecord,
     252 Reader "READER" ReaderIntent ReaderRecord,
@@ -276,6 +278,7 @@ impl Payload {
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
             identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
             Self::ClusterVariable(_, value) => value.encoded_len(),
+            Self::JobLimit(..) | Self::JobPermit(..) => self.encoded_len(),
             Self::IdentityIndex(_, value) => value.encoded_len(),
             Self::SecretReference(..)
             | Self::AgentDefinition(..)

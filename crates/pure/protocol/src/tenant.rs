@@ -31,7 +31,7 @@ tenants! {
         ProcessInstance ProcessInstanceCreation ProcessInstanceResult ProcessInstanceBatch
         ProcessInstanceModification ProcessInstanceMigration ProcessInstanceBusinessId HistoryDeletion
         ProcessEvent Escalation MultiInstance AdHocSubProcessInstruction CompensationSubscription
-        Job UserTask Incident Timer Variable VariableDocument DecisionEvaluation
+        Job JobLimit JobPermit UserTask Incident Timer Variable VariableDocument DecisionEvaluation
         Message MessageCorrelation MessageSubscription ProcessMessageSubscription MessageStartEventSubscription
         Signal SignalSubscription ConditionalSubscription ConditionalEvaluation
         SecretReference AgentDefinition AgentInstance AgentHistory;

@@ -18,8 +18,10 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 10] = [
+const NOT_BY_DEFAULT: [ValueType; 12] = [
     ValueType::JobBatch,
+    ValueType::JobLimit,
+    ValueType::JobPermit,
     ValueType::MessageBatch,
     ValueType::ProcessEvent,
     ValueType::ProcessInstanceBatch,
@@ -183,8 +185,15 @@ impl Filter {
         };
         of_type
             && self.types.contains(&record.payload.value_type())
+            && self.lets_distribution(&record.payload)
             && self.lets_process(&record.payload)
             && self.lets_variable(&record.payload)
+    }
+
+    /// Every limited job causes distributions of permits. They are exported only with JOB_PERMIT.
+    fn lets_distribution(&self, payload: &Payload) -> bool {
+        let Payload::CommandDistribution(_, it) = payload else { return true };
+        it.value_type != ValueType::JobPermit as u32 || self.types.contains(&ValueType::JobPermit)
     }
 
     fn lets_process(&self, payload: &Payload) -> bool {

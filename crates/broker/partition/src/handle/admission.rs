@@ -57,6 +57,8 @@ impl AdmissionLevel {
                 _,
             )
             | Payload::JobBatch(JobBatchIntent::Activate, _)
+            | Payload::JobLimit(..)
+            | Payload::JobPermit(..)
             | Payload::Incident(IncidentIntent::Resolve, _)
             // Resolving an incident often needs a corrected variable first.
             | Payload::VariableDocument(..)

@@ -31,6 +31,7 @@ use crate::processor::incident_log::IncidentLog;
 use crate::processor::keys::KeyPolicy;
 use crate::processor::memory::MemoryShare;
 use crate::processor::pacing::Pacing;
+use crate::processor::push::JobReminder;
 use crate::processor::reads::Reads;
 use crate::processor::scheduler::FairScheduler;
 use crate::processor::space::{DiskBudget, PendingBytes};
@@ -160,6 +161,7 @@ pub struct Partition<E, R> {
     pub(super) thread_time: (u64, u64),
     /// Job types whose streams have credit again.
     pub(super) streams_with_credit: Vec<String>,
+    pub(super) job_reminder: JobReminder,
     pub(super) checkpoints: Checkpoints,
     pub(super) distributions: Distributions,
     pub(super) captures: Captures,
@@ -239,6 +241,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             contention: CpuContention::default(),
             thread_time: (0, 0),
             streams_with_credit: Vec::new(),
+            job_reminder: JobReminder::default(),
             checkpoints,
             distributions: Distributions::default(),
             captures: Captures::default(),
@@ -317,7 +320,11 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             self.round().await?;
         }
         self.advance_reads()?;
-        self.incident_log.end_period(self.parts.id, self.parts.clock.monotonic_us());
+        let now_us = self.parts.clock.monotonic_us();
+        self.incident_log.end_period(self.parts.id, now_us);
+        if now_us >= self.job_reminder.due_us {
+            self.remind_workers(now_us);
+        }
         self.advance_checkpoint().await?;
         if self.stopping && self.has_drained() {
             return Err(Exit::Stopped);
@@ -520,7 +527,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         request.reply.send(Err(error));
     }
 
-    fn may_process(&self) -> bool {
+    pub(super) fn may_process(&self) -> bool {
         self.leading.is_some()
             && !self.needs_rebuild
             && self.stalled.is_none()
@@ -617,6 +624,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         }
         if self.distributions.any() {
             wait_ms = wait_ms.min(limits::DISTRIBUTION_LOOK_US / 1_000);
+        }
+        if self.job_reminder.has_limits {
+            wait_ms = wait_ms.min(limits::JOB_REMINDER_US / 1_000);
         }
         if self.is_space_low() || self.stalled.is_some() {
             // Work may be due but not admitted, so poll at a fixed interval.

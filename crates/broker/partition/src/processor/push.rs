@@ -11,10 +11,32 @@ use skep_raft::Replication;
 
 use crate::handle::AdmissionLevel;
 use crate::jobs::{Parked, StreamSlot};
+use crate::limits::JOB_REMINDER_US;
 use crate::processor::event_loop::{Partition, PendingResponse, Round};
 use crate::state::StateMachine;
 
+/// When workers are next reminded of the jobs that have a permit.
+#[derive(Default)]
+pub(super) struct JobReminder {
+    /// Monotonic microseconds.
+    pub(super) due_us: u64,
+    /// Whether there was a job limit the last time.
+    pub(super) has_limits: bool,
+}
+
 impl<E: StateMachine, R: Replication> Partition<E, R> {
+    /// Offers the jobs that have a permit again. A stream misses jobs that were admitted before it was opened, and under
+    /// a limit they would block all later ones.
+    pub(super) fn remind_workers(&mut self, now_us: u64) {
+        let types = if self.may_process() { self.engine.admitted_job_types() } else { None };
+        let due_us = now_us.saturating_add(JOB_REMINDER_US);
+        self.job_reminder = JobReminder { due_us, has_limits: types.is_some() };
+        for job_type in types.into_iter().flatten() {
+            self.parts.hub.announcements.announce(&job_type);
+            self.streams_with_credit.push(job_type);
+        }
+    }
+
     /// Pushes the jobs that the round made available, and those that waited for stream credit.
     pub(super) fn push_jobs(&mut self, now_ms: i64, round: &mut Round) {
         let mut types: BTreeSet<String> =

@@ -94,6 +94,10 @@ pub trait StateMachine {
     fn count_incidents(&mut self, _rows_max: usize) -> bool {
         true
     }
+    /// The limited job types whose permits no worker has used yet; `None` if there is no limit.
+    fn admitted_job_types(&self) -> Option<Vec<String>> {
+        None
+    }
     /// The incidents by error type, once they are counted.
     fn incidents(&self) -> Option<Vec<(ErrorType, u64)>> {
         None
@@ -195,6 +199,10 @@ impl StateMachine for Engine {
 
     fn pending_distributions(&self) -> Vec<PendingDistributions> {
         Self::pending_distributions(self)
+    }
+
+    fn admitted_job_types(&self) -> Option<Vec<String>> {
+        Self::admitted_job_types(self)
     }
 
     fn take_failure(&self) -> Option<BackingError> {

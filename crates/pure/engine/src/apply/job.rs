@@ -2,6 +2,7 @@
 
 use skep_protocol::{JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY};
 
+use crate::state::job_limits::JobStage;
 use crate::state::{Job, JobState, State};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: JobIntent, value: &JobRecord) {
@@ -104,11 +105,19 @@ pub(super) fn change(
     state.jobs.insert(key, job);
 }
 
+/// Moves a job to where the limit of its type puts it now. It loses its permit, unless it is active.
+pub(super) fn reindex(state: &mut State, key: Key) {
+    let job = state.jobs.expect(&key);
+    leave_indexes(state, key, &job);
+    enter_indexes(state, key, &job);
+}
+
 fn enter_indexes(state: &mut State, key: Key, job: &Job) {
     if job.is(JobState::Activatable) {
         state.insert_activatable(&job.record, key, false);
     } else if job.is(JobState::Activated) {
         state.job_deadlines.insert((job.record.deadline_ms, key), ());
+        state.enter_pool(&job.record, key, JobStage::Active);
     } else if job.is(JobState::Failed) && job.record.recurring_time_ms > 0 {
         state.job_back_offs.insert((job.record.recurring_time_ms, key), ());
     }
@@ -118,10 +127,15 @@ fn leave_indexes(state: &mut State, key: Key, job: &Job) {
     if job.is(JobState::Activatable) {
         state.remove_activatable(&job.record, key);
     } else if job.is(JobState::Activated) {
-        state.job_deadlines.remove(&(job.record.deadline_ms, key));
+        leave_active(state, key, job.record.deadline_ms);
     } else if job.record.recurring_time_ms > 0 {
         state.job_back_offs.remove(&(job.record.recurring_time_ms, key));
     }
+}
+
+fn leave_active(state: &mut State, key: Key, deadline_ms: i64) {
+    state.job_deadlines.remove(&(deadline_ms, key));
+    state.leave_pool(key);
 }
 
 fn remove(state: &mut State, key: Key) {
@@ -132,7 +146,7 @@ fn remove(state: &mut State, key: Key) {
     });
     match waiting {
         Some(job) => leave_indexes(state, key, &job),
-        None => state.job_deadlines.remove(&(deadline_ms, key)),
+        None => leave_active(state, key, deadline_ms),
     }
     state.element_instances.update(&element_key, |instance| instance.job_key = NO_KEY);
 }
@@ -154,5 +168,6 @@ pub(crate) fn apply_batch(state: &mut State, value: &JobBatchRecord) {
             job.lease_token =
                 if value.with_lease { lease_token(*key, value.deadline_ms) } else { String::new() };
         });
+        state.count_activation(*key);
     }
 }

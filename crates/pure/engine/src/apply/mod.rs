@@ -20,6 +20,7 @@ mod history_deletion;
 mod identity;
 mod incident;
 mod job;
+mod job_limit;
 mod message;
 mod message_start;
 mod message_subscription;
@@ -79,6 +80,8 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::Variable(_, value) => variable::apply(state, key, value),
         Payload::Job(intent, value) => job::apply(state, key, *intent, value),
         Payload::JobBatch(_, value) => job::apply_batch(state, value),
+        Payload::JobLimit(_, value) => job_limit::apply(state, value, record.timestamp_ms),
+        Payload::JobPermit(intent, it) => job_limit::apply_permit(state, *intent, it, record),
         Payload::Incident(intent, value) => {
             incident::apply(state, key, *intent, value, record.timestamp_ms);
         }

@@ -15,10 +15,11 @@ use skep_protocol::{
     BatchOperationLifecycleIntent, ClusterVariableIntent, ClusterVariableRecord, Command,
     ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent, GlobalListenerIntent,
     HistoryDeletionIntent, IdentitySetupIntent, IncidentIntent, JobBatchIntent, JobIntent,
-    MessageCorrelationIntent, MessageIntent, NO_KEY, Payload, ProcessInstanceBusinessIdIntent,
-    ProcessInstanceCreationIntent, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
-    ProcessInstanceModificationIntent, Rejection, RejectionType, ResourceDeletionIntent,
-    SignalIntent, UserTaskIntent, VariableDocumentIntent, permission, tenant_or_default,
+    JobLimitIntent, JobLimitRecord, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
+    ResourceDeletionIntent, SignalIntent, UserTaskIntent, VariableDocumentIntent, permission,
+    tenant_or_default,
 };
 
 use self::owner::Owner;
@@ -93,6 +94,7 @@ impl Check<'_, '_> {
             Payload::JobBatch(JobBatchIntent::Activate, value) => {
                 value.tenant_ids.iter().try_for_each(|id| self.member_of(id))
             }
+            Payload::JobLimit(intent, value) => self.on_job_limit(*intent, value),
             Payload::UserTask(
                 intent @ (UserTaskIntent::Complete | UserTaskIntent::Assign | UserTaskIntent::Claim
                     | UserTaskIntent::Update),
@@ -162,7 +164,7 @@ impl Check<'_, '_> {
             | Payload::ProcessInstanceResult(..) | Payload::ProcessMessageSubscription(..) | Payload::Purge(..)
             | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
             | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
-            | Payload::Variable(..) => self.internal(),
+            | Payload::Variable(..) | Payload::JobPermit(..) => self.internal(),
         }
     }
 
@@ -251,6 +253,15 @@ impl Check<'_, '_> {
             self.member_of(&value.tenant_id)?;
         }
         self.on_named(permission, &value.name)
+    }
+
+    fn on_job_limit(&self, intent: JobLimitIntent, value: &JobLimitRecord) -> Verdict {
+        use JobLimitIntent::{Delete, Pause, Resume, Update};
+        if !matches!(intent, Update | Delete | Pause | Resume) {
+            return self.internal();
+        }
+        self.member_of(&value.tenant_id)?;
+        self.on_named(permission!(System: Update), &value.job_type)
     }
 
     fn internal(&self) -> Verdict {

@@ -6,6 +6,7 @@ use skep_protocol::{
     RejectionType, UserTaskRecord,
 };
 
+use super::job_permit;
 use super::job_selection::select;
 use crate::apply::lease_token;
 use crate::behavior::{secrets, variables};
@@ -24,6 +25,7 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
         Ok(0) | Err(_) => JOBS_RESPONSE_BYTES_MAX,
         Ok(limit) => limit,
     };
+    job_permit::before_activation(context, value, command.caller.rights().map(|it| &**it));
     let batch = collect(context, command, value, limit);
     if batch.jobs.is_empty() && batch.too_large.is_empty() && batch.unresolvable.is_empty() {
         // Nothing happened: not worth a record, which a thousand idle workers would write each second.

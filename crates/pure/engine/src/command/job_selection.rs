@@ -22,6 +22,7 @@ pub(super) fn select(
         let queue = JobQueue { tenant_id, job_type: &request.job_type };
         match processes {
             _ if rights.is_some_and(|rights| !rights.has_tenant(tenant_id)) => Vec::new(),
+            _ if state.is_job_queue_closed(queue) => Vec::new(),
             Ids::None => Vec::new(),
             Ids::All => state.first_jobs(queue, count),
             Ids::Only(_) => {

@@ -18,6 +18,8 @@ mod identity;
 mod incident;
 mod job;
 mod job_batch;
+mod job_limit;
+mod job_permit;
 mod job_selection;
 mod message;
 mod message_correlation;
@@ -107,9 +109,9 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
             agent::report(context, command, *intent, value);
         }
         Payload::Job(intent, value) => job::process(context, command, *intent, value),
-        Payload::UserTask(intent, value) => {
-            user_task::process(context, command, *intent, value);
-        }
+        Payload::JobLimit(intent, value) => job_limit::process(context, command, *intent, value),
+        Payload::JobPermit(intent, value) => job_permit::process(context, command, *intent, value),
+        Payload::UserTask(intent, value) => user_task::process(context, command, *intent, value),
         Payload::JobBatch(skep_protocol::JobBatchIntent::Activate, value) => {
             job_batch::activate(context, command, value);
         }

@@ -105,7 +105,8 @@ pub(crate) fn acknowledge(
         }
     }
     for key in &keys {
-        let record = CommandDistributionRecord { partition_id, ..Default::default() };
+        let value_type = permit_type(&context.state, *key).unwrap_or_default();
+        let record = CommandDistributionRecord { partition_id, value_type, ..Default::default() };
         let payload = Payload::CommandDistribution(CommandDistributionIntent::Acknowledged, record);
         context.event(*key, payload);
         finish(context, *key);
@@ -126,6 +127,15 @@ pub(crate) fn acknowledge(
     }
     release_responses(context, partition_id);
     context.distribute_to(partition_id);
+}
+
+/// The value type of a distribution of job permits, by which exporters leave out its acknowledgement.
+fn permit_type(state: &State, key: Key) -> Option<u32> {
+    if state.job_limits.is_unused() {
+        return None;
+    }
+    let value_type = state.distributions.read(&key, |it| it.value_type);
+    value_type.filter(|it| *it == ValueType::JobPermit as u32)
 }
 
 /// All receivers of a distribution have it, unless one has not.

@@ -23,6 +23,7 @@ pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
             keys([it.batch_operation_key, target])
         }
         Payload::IdentityIndex(IdentityIndexIntent::Distribute, _) => vec!["identities".to_owned()],
+        Payload::JobLimit(..) | Payload::JobPermit(..) => vec!["job limits".to_owned()],
         Payload::Scale(..) => vec!["partitions".to_owned()],
         _ => return None,
     })

@@ -8,7 +8,7 @@ use skep_protocol::{Command, EntityType, ErrorType, IdentityRecord, ReaderRecord
 use super::Engine;
 use crate::command;
 use crate::distribute::{self, PendingDistributions};
-use crate::state::{BackingError, RowVisitor, StateDigest, WrittenVisitor};
+use crate::state::{BackingError, JobQueue, RowVisitor, StateDigest, WrittenVisitor};
 use crate::subject;
 
 /// Begins the names of READER rows that hold a reader's data instead of its position. It sorts after every reader's name.
@@ -19,6 +19,17 @@ impl Engine {
     #[must_use]
     pub fn pending_distributions(&self) -> Vec<PendingDistributions> {
         distribute::pending(&self.state, &self.receivers, self.partition_count())
+    }
+
+    /// The limited job types that have jobs with a permit and without a worker; `None` if there is no limit.
+    #[must_use]
+    pub fn admitted_job_types(&self) -> Option<Vec<String>> {
+        let limits = Some(self.state.all_job_limits()).filter(|it| !it.is_empty())?;
+        let admitted = limits.into_iter().map(|it| it.record).filter(|it| {
+            let queue = JobQueue { tenant_id: &it.tenant_id, job_type: &it.job_type };
+            !self.state.is_job_queue_closed(queue) && !self.state.first_jobs(queue, 1).is_empty()
+        });
+        Some(admitted.map(|it| it.job_type).collect())
     }
 
     /// How many partitions there are, as this one knows.

@@ -12,6 +12,7 @@ use crate::state::State;
 pub(super) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
 pub(super) const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
 pub(super) const READ_CLUSTER_VARIABLE: Permission = permission!(ClusterVariable: Read);
+pub(super) const READ_JOB_LIMIT: Permission = permission!(System: ReadJobMetric);
 const READ_DEFINITION: Permission = permission!(ProcessDefinition: ReadProcessDefinition);
 const CREATE_INSTANCE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
 const READ_RESOURCE: Permission = permission!(Resource: Read);
@@ -23,7 +24,7 @@ pub struct Restricted {
     /// A query that has [`StateQuery::permissions`]; any other is forbidden.
     #[prost(
         oneof = "StateQuery",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 26"
     )]
     pub question: Option<StateQuery>,
     /// The caller's rights.
@@ -47,6 +48,7 @@ impl StateQuery {
             Self::StartForm(_) => Some(&[READ_DEFINITION]),
             Self::ClusterVariables(_) => Some(&[READ_CLUSTER_VARIABLE]),
             Self::GlobalListeners(_) => Some(&[READ_LISTENER]),
+            Self::JobLimits(_) => Some(&[READ_JOB_LIMIT]),
             Self::BatchOperations(_) | Self::Identity(_) | Self::Restricted(_) => None,
         }
     }
@@ -79,6 +81,7 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         | Progress::UserTasks(_)
         | Progress::WaitStates(_)
         | Progress::ClusterVariables(_)
+        | Progress::JobLimits(_)
         | Progress::Awaited(..) => None,
         Progress::Form(key) => {
             let form = state.forms.get(key)?;

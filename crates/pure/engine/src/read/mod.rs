@@ -14,6 +14,7 @@ mod evaluation;
 mod global_listeners;
 mod identity;
 mod incidents;
+mod job_limits;
 mod joins;
 mod lookup;
 mod page;
@@ -41,6 +42,7 @@ pub use evaluation::{Evaluated, Evaluation};
 pub use global_listeners::{GlobalListener, GlobalListenerField};
 pub use identity::{IdentityPage, IdentityQuery};
 pub use incidents::{Incident, IncidentField};
+pub use job_limits::{JobCounts, JobLimitQuery, JobLimitUsage, JobLimitUsages};
 pub use page::Page;
 pub use skep_search::{
     Alternative, Cell, Condition, Kind, Order, Row, Search, Test, Value, compare,
@@ -88,6 +90,9 @@ pub enum StateQuery {
     /// Some of the task listeners of all processes.
     #[prost(message, tag = "14")]
     GlobalListeners(Search),
+    /// Job limits, with the partition's jobs under them.
+    #[prost(message, tag = "26")]
+    JobLimits(JobLimitQuery),
     /// A page of identity data, for a gateway's copy.
     #[prost(message, tag = "30")]
     Identity(Box<IdentityQuery>),
@@ -138,6 +143,9 @@ pub enum StateResult {
     /// A page of listeners.
     #[prost(message, tag = "14")]
     GlobalListeners(Page<GlobalListener>),
+    /// The limits and their counts.
+    #[prost(message, tag = "26")]
+    JobLimits(JobLimitUsages),
     /// A page of identity data.
     #[prost(message, tag = "30")]
     Identity(IdentityPage),
@@ -157,13 +165,19 @@ pub enum StateResult {
 
 #[derive(Clone, PartialEq, Message)]
 struct QueryEnvelope {
-    #[prost(oneof = "StateQuery", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateQuery",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30"
+    )]
     question: Option<StateQuery>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct ResultEnvelope {
-    #[prost(oneof = "StateResult", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateResult",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30"
+    )]
     finding: Option<StateResult>,
 }
 
@@ -195,6 +209,7 @@ impl StateQuery {
             | Self::StartForm(_)
             | Self::Resource(_)
             | Self::WaitCounts(_)
+            | Self::JobLimits(_)
             | Self::Identity(_)
             | Self::Evaluation(_) => true,
         }
@@ -234,6 +249,7 @@ enum Progress {
     BatchOperations(Box<Searching<BatchOperation>>),
     GlobalListeners(Box<Listeners>),
     ClusterVariables(Box<cluster_variables::Scan>),
+    JobLimits(Box<job_limits::Scan>),
     Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
     WaitCounts(Key, Counting),
@@ -267,6 +283,9 @@ impl Reading {
             }
             StateQuery::ClusterVariables(search) => {
                 Progress::ClusterVariables(Box::new(cluster_variables::Scan::new(search)))
+            }
+            StateQuery::JobLimits(query) => {
+                Progress::JobLimits(Box::new(job_limits::Scan::new(query)))
             }
             StateQuery::Identity(query) => Progress::Identity(query),
             StateQuery::WaitStates(search) => {
@@ -328,6 +347,7 @@ impl Engine {
             Progress::ClusterVariables(scan) => {
                 scan.advance(lookup).map(StateResult::ClusterVariables)
             }
+            Progress::JobLimits(scan) => scan.advance(lookup).map(StateResult::JobLimits),
             Progress::Identity(query) => Some(StateResult::Identity(identity::page(state, query))),
             Progress::WaitStates(searching) => {
                 searching.advance(lookup).map(StateResult::WaitStates)

@@ -106,6 +106,8 @@ impl State {
             identity_index: name;
             cluster_variables: value;
             message_backlogs: record.message_key;
+            job_limits: record.revision, phase;
+            job_pools: held, admitted, active;
         }
         digest
     }

@@ -8,6 +8,7 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{JobRecord, Key, NO_KEY};
 
+use super::job_limits::JobStage;
 use super::{Name, State};
 use crate::limits::JOB_QUEUES_CACHED_MAX;
 
@@ -36,11 +37,16 @@ pub(super) fn position(job: &JobRecord, key: Key) -> Position {
 }
 
 impl State {
-    /// A job can be activated.
+    /// A job can be activated, once it has a permit if its type has a limit.
     pub(crate) fn insert_activatable(&mut self, job: &JobRecord, key: Key, is_new: bool) {
-        if self.is_suspended(job.process_instance_key) {
-            return;
+        if !self.is_suspended(job.process_instance_key)
+            && !self.enter_pool(job, key, JobStage::Held)
+        {
+            self.enqueue_job(job, key, is_new);
         }
+    }
+
+    pub(super) fn enqueue_job(&mut self, job: &JobRecord, key: Key, is_new: bool) {
         let (job_type, (rank, _)) = (job.job_type.as_str(), position(job, key));
         self.jobs_by_process.get_mut().insert(job, key);
         if rank == 0 {
@@ -60,7 +66,7 @@ impl State {
 
     /// A job cannot be activated any more.
     pub(crate) fn remove_activatable(&mut self, job: &JobRecord, key: Key) {
-        if self.is_suspended(job.process_instance_key) {
+        if self.is_suspended(job.process_instance_key) || self.leave_pool(key) {
             return;
         }
         let (job_type, (rank, _)) = (job.job_type.as_str(), position(job, key));

@@ -18,6 +18,8 @@ mod identity;
 mod identity_index;
 mod incident_counts;
 mod job_heads;
+pub(crate) mod job_limits;
+pub(crate) mod job_permits;
 mod job_queues;
 mod jobs_by_process;
 mod key;
@@ -402,6 +404,20 @@ tables! {
     68 jobs_by_priority: (String, i64, Key) => (),
     /// (tenant, job type, priority from high to low, job): activatable jobs outside the default tenant.
     91 tenant_jobs_activatable: (String, String, i64, Key) => (),
+    /// Job type to its limit.
+    116 job_limits: TenantName => job_limits::JobLimit,
+    /// Jobs that are in a pool of a limit.
+    117 limited_jobs: Key => job_limits::LimitedJob,
+    /// Activatable jobs that wait for a permit, in place of their queue.
+    118 jobs_held: job_limits::HeldKey => (),
+    /// The counts of each pool.
+    119 job_pools: job_limits::PoolKey => job_limits::JobPool,
+    /// Pools that have changed since their last report to partition 1.
+    120 job_pools_unreported: job_limits::PoolKey => (),
+    /// (job type, header value) to the permits of all partitions. Only partition 1 has rows.
+    121 job_permits: (TenantName, String) => job_permits::PermitLedger,
+    /// (due date, job type, header value): ledgers with permits to grant, and limits that are not enforced yet.
+    122 job_limits_due: (i64, TenantName, String) => (),
     /// (process instance, element): behind it the instance ends.
     69 ends_behind: (Key, String) => (),
     /// Operations on many process instances.

@@ -129,6 +129,8 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::MultiInstance(..)
         | Payload::ConditionalSubscription(..)
         | Payload::ConditionalEvaluation(..)
+        | Payload::JobLimit(..)
+        | Payload::JobPermit(..)
         | Payload::GlobalListener(..)
         | Payload::ClusterVariable(..)
         | skep_protocol::identity_payload!()

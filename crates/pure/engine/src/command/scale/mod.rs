@@ -13,6 +13,7 @@ use skep_protocol::{
 };
 
 use crate::command::identity::index;
+use crate::command::job_limit;
 use crate::context::Context;
 use crate::distribute;
 
@@ -74,11 +75,12 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     context.respond_accepted(key, payload);
     let others = context.others();
     distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
+    job_limit::send_to_new(context, &Vec::from_iter(current + 1..=desired));
     index::restart_backfill(context);
 }
 
-/// Sends the partition count and the definitions to all other partitions again. After a forced reconfiguration they may
-/// lack what they have acknowledged, and this one may not know of them.
+/// Sends the partition count, the job limits and the definitions to all other partitions again. After a forced
+/// reconfiguration they may lack what they have acknowledged, and this one may not know of them.
 fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     let count = context.partition_count();
     if value.desired_partition_count > count {
@@ -89,6 +91,7 @@ fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleReco
         distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
         index::restart_backfill(context);
     }
+    job_limit::resynchronize(context);
     bootstrap::restart(context);
 }
 
