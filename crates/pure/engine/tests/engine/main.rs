@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod authorization;
+mod job_limits;
 mod outcome_size;
 mod public_models;
 mod reads;

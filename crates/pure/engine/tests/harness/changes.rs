@@ -10,6 +10,7 @@
 //! | `suspend INSTANCE`, `resume INSTANCE` | nothing begins in it meanwhile |
 //! | `create-listener ID type= on=EVENT,EVENT [retries=] [priority=] [last]`, `update-listener`, `delete-listener` | task listeners of all processes |
 //! | `create-cluster-variable NAME [secret] {JSON}`, `update-cluster-variable`, `delete-cluster-variable` | a global cluster variable |
+//! | `limit TYPE [active=] [rate= period=MS] [header=]`, `pause-jobs TYPE`, `resume-jobs`, `delete-limit` | job limits |
 //! | `create-group ID [name=]`, `update-group`, `delete-group`, `create-tenant ID`, `delete-tenant` | identity data |
 //! | `assign-business-id INSTANCE ID` | a name for one that began without |
 //! | `forget INSTANCE` | what is kept of one that has ended |
@@ -71,6 +72,10 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "delete-cluster-variable" => {
             (NO_KEY, cluster_variable(ClusterVariableIntent::Delete, arguments))
         }
+        "limit" => (NO_KEY, job_limit(JobLimitIntent::Update, arguments)),
+        "pause-jobs" => (NO_KEY, job_limit(JobLimitIntent::Pause, arguments)),
+        "resume-jobs" => (NO_KEY, job_limit(JobLimitIntent::Resume, arguments)),
+        "delete-limit" => (NO_KEY, job_limit(JobLimitIntent::Delete, arguments)),
         "create-group" => identity(IdentityIntent::Create, EntityType::Group, arguments),
         "update-group" => identity(IdentityIntent::Update, EntityType::Group, arguments),
         "delete-group" => identity(IdentityIntent::Delete, EntityType::Group, arguments),
@@ -124,6 +129,30 @@ fn cluster_variable(intent: ClusterVariableIntent, arguments: &Arguments<'_>) ->
         ..Default::default()
     };
     Payload::ClusterVariable(intent, record)
+}
+
+fn job_limit(intent: JobLimitIntent, arguments: &Arguments<'_>) -> Payload {
+    let record = JobLimitRecord {
+        job_type: arguments.subject().to_owned(),
+        max_active: arguments.number("active", 0),
+        rate_count: arguments.number("rate", 0),
+        rate_period_ms: arguments.number("period", 0),
+        header: arguments.text("header"),
+        ..JobLimitRecord::default()
+    };
+    Payload::JobLimit(intent, record)
+}
+
+fn permits(names: &Names, value: &JobPermitRecord) -> String {
+    let reports = value.reports.iter().map(|it| {
+        format!(" {:?}: held={} admitted={} active={}", it.value, it.held, it.admitted, it.active)
+    });
+    let grants = value
+        .grants
+        .iter()
+        .map(|it| format!(" {:?}: {} to {}", it.value, it.permits, it.partition_id));
+    let jobs = value.job_keys.iter().map(|key| format!(" {}", names.name(*key)));
+    reports.chain(grants).chain(jobs).collect()
 }
 
 fn listener(intent: GlobalListenerIntent, arguments: &Arguments<'_>) -> Payload {
@@ -285,6 +314,10 @@ pub(super) fn describe(names: &Names, payload: &Payload) -> Option<(String, Stri
             (names.name(value.resource_key).to_owned(), String::new())
         }
         Payload::ClusterVariable(_, value) => (value.name.clone(), String::new()),
+        Payload::JobLimit(_, value) => {
+            (value.job_type.clone(), if value.is_paused { " paused" } else { "" }.to_owned())
+        }
+        Payload::JobPermit(_, value) => (value.job_type.clone(), permits(names, value)),
         Payload::Group(_, value) => (value.record.id.clone(), String::new()),
         Payload::Tenant(_, value) => (value.record.id.clone(), String::new()),
         Payload::IdentityIndex(_, value) => {

@@ -49,6 +49,22 @@ fn variable(name: &str, value: &'static [u8], scope_key: u64) -> Record {
 }
 
 #[test]
+fn distributions_of_job_permits_are_exported_only_with_them() {
+    use skep_protocol::{CommandDistributionIntent, CommandDistributionRecord};
+    let distribution = |value_type: ValueType| {
+        let value =
+            CommandDistributionRecord { value_type: value_type as u32, ..Default::default() };
+        record(
+            RecordType::Event,
+            Payload::CommandDistribution(CommandDistributionIntent::Started, value),
+        )
+    };
+    assert!(filter(&[]).lets(&distribution(ValueType::Deployment)));
+    assert!(!filter(&[]).lets(&distribution(ValueType::JobPermit)));
+    assert!(filter(&[("index.job-permit", "true")]).lets(&distribution(ValueType::JobPermit)));
+}
+
+#[test]
 fn there_is_an_example_of_each_value_type() {
     let names: Vec<_> = EXAMPLES.iter().map(|payload| payload.value_type().name()).collect();
     assert!(names.len() > 40 && names.contains(&"JOB") && names.contains(&"CHECKPOINT"));
