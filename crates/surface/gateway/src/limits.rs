@@ -161,6 +161,15 @@ pub const POLL_TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
 /// How often a waiting poll looks again although nobody announced jobs: heals a lost announcement.
 pub const POLL_PROBE: Duration = Duration::from_secs(10);
 
+/// Header values on a page of one job limit: a few hundred kilobytes from each partition at most.
+pub const JOB_LIMIT_VALUES_MAX: u32 = 1_000;
+
+/// Header values of each limit in the list of all job limits, which may have a thousand.
+pub const JOB_LIMIT_VALUES_LISTED: u32 = 10;
+
+/// How long a query of job limits waits for a partition. One without a leader must not outlast a client's timeout.
+pub const JOB_LIMIT_READ_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// How long a poll waits beyond its deadline for jobs whose activation is not committed yet. Later ones are handed back.
 pub(crate) const POLL_GRACE: Duration = Duration::from_secs(1);
 

@@ -69,6 +69,7 @@ pub mod global_listeners;
 pub mod identity;
 pub mod incidents;
 pub mod instances;
+pub mod job_limits;
 pub mod jobs;
 mod lenient;
 pub mod management;

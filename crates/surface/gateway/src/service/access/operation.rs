@@ -146,6 +146,14 @@ operations! {
     DeleteResource "delete_resource" PerResource(Resource: DeleteProcess, Resource: DeleteDrd, Resource: DeleteForm, Resource: DeleteResource),
     EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
 
+    // Job limits. Their resource id is the job type.
+    SetJobLimit "set_job_limit" PerResource(System: Update),
+    DeleteJobLimit "delete_job_limit" PerResource(System: Update),
+    PauseJobType "pause_job_type" PerResource(System: Update),
+    ResumeJobType "resume_job_type" PerResource(System: Update),
+    GetJobLimit "get_job_limit" PerResource(System: ReadJobMetric),
+    ListJobLimits "list_job_limits" PerResource(System: ReadJobMetric),
+
     // The state of connectors.
     ClaimWebhookPath "claim_webhook_path" PerResource(ProcessDefinition: ReadProcessDefinition),
     AssignWebhookPath "assign_webhook_path" Global(System: Update),

@@ -24,6 +24,7 @@ mod global_listeners;
 mod identity;
 mod incidents;
 mod instances;
+mod job_limits;
 mod job_result;
 mod jobs;
 mod messages;

@@ -23,6 +23,7 @@ use skep_rest_model::expression::ExpressionEvaluation;
 use skep_rest_model::global_listeners::GlobalTaskListener;
 use skep_rest_model::identity::Caller;
 use skep_rest_model::instances::{CallHierarchyEntry, CreatedProcessInstance, SequenceFlow};
+use skep_rest_model::job_limits::JobLimit;
 use skep_rest_model::jobs::ActivatedJobs;
 use skep_rest_model::messages::{BroadcastSignal, CorrelatedMessage, PublishedMessage};
 use skep_rest_model::resources::{
@@ -60,6 +61,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Process instances", process_instances()),
         ("Element instances and variables", elements()),
         ("Jobs", jobs()),
+        ("Job limits", job_limits()),
         ("User tasks", user_tasks()),
         ("Incidents", incidents()),
         ("Audit log", audit_log()),
@@ -320,6 +322,19 @@ fn jobs() -> Vec<Route> {
         route("POST /v2/jobs/statistics/time-series", "Count jobs over time", statistics::time_series)
             .searches(Searchable::Report(&reports::JOB_SERIES, RESOLUTION), Schema::Group(&reports::JOB_SERIES)),
     ]
+}
+
+#[rustfmt::skip]
+fn job_limits() -> Vec<Route> {
+    use super::job_limits::{delete, get, list, pause, resume, set};
+    [
+        route("GET /v2/job-limits", "List the limited and paused job types", list).returns::<Items<JobLimit>>(),
+        route("GET /v2/job-limits/{jobType}", "Get a limit, and why its jobs wait", get).returns::<JobLimit>(),
+        route("PUT /v2/job-limits/{jobType}", "Set or replace the limit of a job type", set).returns::<JobLimit>(),
+        route("DELETE /v2/job-limits/{jobType}", "Delete the limit and the pause of a job type", delete),
+        route("POST /v2/job-limits/{jobType}/pause", "Stop activating the jobs of a type", pause).returns::<JobLimit>(),
+        route("POST /v2/job-limits/{jobType}/resume", "Resume a paused job type", resume),
+    ].map(|it| it.note("A Skep extension.")).into()
 }
 
 #[rustfmt::skip]

@@ -25,6 +25,7 @@ mod inbox;
 mod incident_causes;
 mod incidents;
 mod instances;
+mod job_limits;
 mod limits;
 mod listeners;
 mod protected;

@@ -141,6 +141,35 @@ async fn an_entry_says_who_did_what_from_where_and_outlives_its_instance() {
 }
 
 #[tokio::test]
+async fn changes_of_job_limits_are_entries_of_their_tenant() {
+    let server = Server::start().await;
+    server.grant("ops", "red", &[(permission!(System: Update), "pay")]);
+    let limit = json!({"tenantId": "red", "maxActive": 2, "perHeader": "bank"});
+    assert_eq!(server.call("ops", "PUT /v2/job-limits/pay", limit).await.0, 200);
+    for (endpoint, status) in [
+        ("POST /v2/job-limits/pay/pause", 200),
+        ("POST /v2/job-limits/pay/resume", 204),
+        ("POST /v2/job-limits/mail/pause", 403),
+        ("DELETE /v2/job-limits/pay", 204),
+    ] {
+        assert_eq!(server.call("ops", endpoint, json!({"tenantId": "red"})).await.0, status);
+    }
+    let entries = server.entries("root", json!({"actorId": "ops"})).await;
+    let summary = |it: &Value| json!([it["action"], it["entityDescription"], it["result"]]);
+    assert_eq!(
+        entries.iter().map(summary).collect::<Value>(),
+        json!([
+            ["set_job_limit", "pay, 2 active, per header bank", "SUCCESS"],
+            ["pause_job_type", "pay", "SUCCESS"],
+            ["resume_job_type", "pay", "SUCCESS"],
+            ["pause_job_type", "mail", "FAIL"],
+            ["delete_job_limit", "pay", "SUCCESS"]
+        ])
+    );
+    entries.iter().for_each(|entry| has(entry, &json!({"tenantId": "red", "category": "ADMIN"})));
+}
+
+#[tokio::test]
 async fn denials_in_the_gateway_and_identity_changes_are_entries() {
     let server = Server::start().await;
     let ada = json!({"username": "ada", "password": "correct horse"});

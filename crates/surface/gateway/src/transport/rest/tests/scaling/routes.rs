@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Commands, cluster variables, documents, static pages, the endless stream of changes, and the audit log, which is
-/// empty without authentication.
+/// Commands, cluster variables, job limits, documents, static pages, the endless stream of changes, and the audit log,
+/// which is empty without authentication.
 const NOT_MEASURED: &str = "
     POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
@@ -32,6 +32,8 @@ const NOT_MEASURED: &str = "
     POST /v2/documents/{}/links, GET /v2/documents/{}/shared,
     PUT /v2/element-instances/{}/variables, POST /v2/element-instances/ad-hoc-activities/{}/activation,
     POST /v2/jobs/activation, PATCH /v2/jobs/{}, POST /v2/jobs/{}/completion, POST /v2/jobs/{}/failure,
+    GET /v2/job-limits, GET /v2/job-limits/{}, PUT /v2/job-limits/{}, DELETE /v2/job-limits/{},
+    POST /v2/job-limits/{}/pause, POST /v2/job-limits/{}/resume,
     POST /v2/jobs/{}/error, POST /v2/incidents/{}/resolution,
     POST /v2/messages/publication, POST /v2/messages/correlation, POST /v2/signals/broadcast,
     PATCH /v1/user-tasks/{}, POST /v1/user-tasks/{}/completion, POST /v1/user-tasks/{}/assignment,
