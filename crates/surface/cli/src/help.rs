@@ -37,7 +37,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ),
     (
         "Jobs and user tasks",
-        &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
+        &["worker", "activate", "complete", "fail", "throw", "update", "job-limits", "assign"],
     ),
     ("Operations", &["status", "health", "can", "exporters", "backup", "restore", "recover"]),
     ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),

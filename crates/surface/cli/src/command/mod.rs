@@ -25,6 +25,7 @@ mod exporters;
 mod fail;
 mod gateway;
 mod health;
+mod job_limits;
 mod lint;
 mod list;
 mod man;
@@ -138,6 +139,9 @@ pub(crate) enum Command {
     Delete(delete::DeleteCommand),
     /// Run a job worker that executes a command for each job
     Worker(worker::WorkerArgs),
+    /// Limit the concurrency and rate of a job type, or pause it
+    #[command(subcommand)]
+    JobLimits(job_limits::JobLimitsCommand),
     /// Benchmark a cluster's throughput and latency
     Bench(Box<bench::BenchArgs>),
     /// Run conformance tests against a Skep or Zeebe broker
@@ -217,6 +221,7 @@ impl Command {
             Self::Update(command) => command.run(connection, format).await,
             Self::Delete(command) => command.run(connection, format).await,
             Self::Worker(args) => args.run(connection, format).await,
+            Self::JobLimits(command) => command.run(connection, format),
             Self::Connectors(args) => args.run(connection).await,
             Self::Bench(args) => args.run(connection, format).await,
             Self::Compat(command) => command.run(connection, format).await,

@@ -14,6 +14,7 @@ mod exporters;
 mod health;
 mod identity;
 mod instances;
+mod job_limits;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod kubernetes;
 mod models;
