@@ -3,7 +3,7 @@
 
 use std::cell::Cell;
 
-use crate::check::Violation;
+use crate::check::{Violation, names};
 use crate::run::{Report, run};
 use crate::scenario::Scenario;
 use crate::truth;
@@ -50,6 +50,11 @@ pub const ALL: &[Mutation] = &[
         name: "completed job is handed out again",
         about: "a completed job stays where workers find it",
         seeds: 10,
+    },
+    Mutation {
+        name: "permits in flight are not counted",
+        about: "partition 1 grants the capacity of a job limit to several partitions",
+        seeds: 200,
     },
     Mutation {
         name: "creation is made again",
@@ -146,7 +151,8 @@ const OF_BACKUPS: [&str; 2] =
 const OF_MESSAGES: &str = "correlation is applied again";
 
 /// Mutations that test one invariant. A violation of another one does not count as finding them.
-const FOUND_BY: [(&str, &str); 5] = [
+const FOUND_BY: [(&str, &str); 6] = [
+    ("permits in flight are not counted", names::JOB_LIMITS),
     ("restore reuses keys", truth::KEYS),
     ("empty replicas found their partition again", truth::REPORTED),
     ("replica leaves before history is copied", truth::VIEWS),

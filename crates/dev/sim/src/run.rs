@@ -32,7 +32,7 @@ use crate::scenario::Scenario;
 use crate::seeds::Seeds;
 use crate::trace::Event;
 use crate::truth;
-use crate::workload::{Client, JOB_TYPES, Janitor, Manner, perform, work};
+use crate::workload::{Client, JOB_TYPES, Janitor, Manner, job_limits, perform, work};
 use crate::world::{Options, World, simulate};
 
 /// How long a cluster may take until every partition is led for the first time.
@@ -405,7 +405,9 @@ impl Run<'_> {
 
     /// Workers begin.
     pub(crate) fn employ(&self, tasks: &mut Tasks) {
-        for (number, job_type) in JOB_TYPES.iter().enumerate() {
+        let limited =
+            job_limits::is_deployed(&self.scenario.actions).then_some(&job_limits::LIMITED);
+        for (number, job_type) in JOB_TYPES.iter().chain(limited).enumerate() {
             let seeds = self.seeds.part("worker").number(number as u64);
             tasks.spawn(work(self.client.clone(), seeds, job_type, self.manner.clone()));
         }
@@ -454,20 +456,26 @@ impl Run<'_> {
                 left.push(format!("partition {partition} has no leader"));
             }
         }
-        {
-            let recorded = self.recorder.0.lock();
-            for (partition, log) in &recorded.logs {
-                left.extend(crate::workload::left(&log.reader.history, *partition));
-                if let Some(key) = log.pending_distribution() {
-                    left.push(format!("distribution {key} is not acknowledged everywhere"));
-                }
-            }
-        }
+        left.extend(self.left_in_logs());
         if left.is_empty() {
             left = self.replicas_behind(replication_factor).await;
+            // The end of a limited job is reported by a later command, which the logs have only now.
+            left.extend(self.left_in_logs());
         }
         if left.is_empty() && self.cluster.config().backups {
             left = self.backups.left(&self.cluster).await;
+        }
+        left
+    }
+
+    /// Instances and distributions that have not ended.
+    fn left_in_logs(&self) -> Vec<String> {
+        let (recorded, mut left) = (self.recorder.0.lock(), Vec::new());
+        for (partition, log) in &recorded.logs {
+            left.extend(crate::workload::left(&log.reader.history, *partition));
+            if let Some(key) = log.pending_distribution() {
+                left.push(format!("distribution {key} is not acknowledged everywhere"));
+            }
         }
         left
     }

@@ -8,6 +8,7 @@ mod distribution;
 mod duplicates;
 mod engine;
 pub(crate) mod folds;
+mod job_limits;
 mod jobs;
 mod keys;
 mod liveness;
@@ -46,7 +47,7 @@ pub trait Checker {
 
 /// All checkers, in the order in which reports show them: the first one that fails is usually
 /// nearest to the cause.
-pub const ALL: [&dyn Checker; 15] = [
+pub const ALL: [&dyn Checker; 16] = [
     &stream::StreamIsGapFree,
     &replicas::ReplicaStateIsReplay,
     &keys::EachKeyOnce,
@@ -54,6 +55,7 @@ pub const ALL: [&dyn Checker; 15] = [
     &refused::RefusedLeavesNoTrace,
     &duplicates::NoDuplicateInstance,
     &jobs::JobCompletesOnce,
+    &job_limits::JobLimitsHold,
     &tokens::TokensAreConserved,
     &correlation::MessageCorrelatesOnce,
     &timers::TimersAreOnTime,

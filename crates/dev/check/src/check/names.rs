@@ -21,6 +21,9 @@ pub const DUPLICATES: &str = "no duplicate instance";
 /// See `jobs`.
 pub const JOBS: &str = "job completes once";
 
+/// See `job_limits`.
+pub const JOB_LIMITS: &str = "job limits hold";
+
 /// See `tokens`.
 pub const TOKENS: &str = "tokens are conserved";
 

@@ -112,7 +112,10 @@ fn jobs_belong_to_elements(history: &History, rows: &Rows<'_>) {
         let jobs = history.jobs.iter();
         jobs.filter(move |(_, job)| job.life == life).map(|(key, _)| *key)
     };
-    let activatable = rows.last_keys(table::JOBS_ACTIVATABLE);
+    let mut activatable = rows.last_keys(table::JOBS_ACTIVATABLE);
+    for held in rows.last_keys(table::JOBS_HELD) {
+        assert!(activatable.insert(held), "job {held} is both held and in its queue");
+    }
     let is_free = |key: &Key| {
         let element = history.jobs.get(key).and_then(|job| history.elements.get(&job.element));
         element.is_none_or(|it| !history.suspended.contains(&it.record.process_instance_key))

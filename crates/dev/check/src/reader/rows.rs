@@ -19,6 +19,7 @@ pub(crate) mod table {
     pub(crate) const JOBS_ACTIVATABLE: u8 = 5;
     pub(crate) const JOB_DEADLINES: u8 = 6;
     pub(crate) const JOB_BACK_OFFS: u8 = 7;
+    pub(crate) const JOBS_HELD: u8 = 118;
     pub(crate) const TIMERS: u8 = 8;
     pub(crate) const TIMER_DUE_DATES: u8 = 9;
     pub(crate) const PROCESSES: u8 = 10;

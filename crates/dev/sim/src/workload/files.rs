@@ -6,6 +6,7 @@ use skep_random::Chance;
 use skep_random::Model;
 use skep_random::decisions;
 
+use super::job_limits::{self, LIMITED};
 use crate::scenario::Models;
 
 /// A file.
@@ -36,6 +37,8 @@ pub enum File {
     },
     /// The process of bursts, whose instances end at once.
     Instant,
+    /// The process whose job type gets a limit.
+    Limited,
 }
 
 /// Id of [`File::Instant`].
@@ -58,6 +61,7 @@ impl File {
             Self::Instant => {
                 (format!("{INSTANT}.bpmn"), process(INSTANT, 1, r#"<startEvent id="start"/>"#))
             }
+            Self::Limited => (format!("{LIMITED}.bpmn"), process(LIMITED, 1, job_limits::PROCESS)),
         };
         Some(ResourceRecord { name, content: content.into() })
     }

@@ -9,11 +9,12 @@ use skep_random::Chance;
 use super::client::Client;
 use super::files::{File, processes};
 use super::generate::variables;
+use super::job_limits::{self, LIMITED};
 use super::perform::{broadcast, cancel, change_user_task, perform, publish, resolve, set};
 use super::worker::finish;
 use super::{Action, TaskChange};
 use crate::scenario::Models;
-use skep_check::History;
+use skep_check::{Element, History, Job, JobLife};
 
 /// Pause between two rounds.
 const PAUSE: Duration = Duration::from_millis(200);
@@ -42,13 +43,21 @@ struct Wanted {
     jobs: Vec<Key>,
     user_tasks: Vec<Key>,
     instances: Vec<Key>,
+    has_limited_jobs: bool,
 }
 
 fn wanted(history: &History) -> Wanted {
     let incidents = history.incidents.iter();
     let subscriptions = history.subscriptions.iter().filter(|(_, waits)| !waits.closing);
+    // Limited jobs are neither completed before their activation nor cancelled, which would hide a lost permit.
+    let is_limited = |element: &Element| element.record.bpmn_process_id == LIMITED;
+    let is_held = |job: &Job| {
+        job.life == JobLife::Activatable
+            && history.elements.get(&job.element).is_some_and(is_limited)
+    };
     let elements = history.elements.iter().filter(|(_, element)| {
         element.record.flow_scope_key == NO_KEY
+            && !is_limited(element)
             && element.record.parent_element_instance_key == NO_KEY
     });
     let instances =
@@ -64,7 +73,8 @@ fn wanted(history: &History) -> Wanted {
             })
             .collect(),
         roots: elements.map(|(key, _)| *key).collect(),
-        jobs: history.jobs.keys().copied().collect(),
+        jobs: history.jobs.iter().filter(|(_, job)| !is_held(job)).map(|(key, _)| *key).collect(),
+        has_limited_jobs: history.jobs.values().any(is_held),
         user_tasks: history.user_tasks.keys().copied().collect(),
         instances: instances.map(|(key, _)| *key).collect(),
     }
@@ -86,6 +96,9 @@ impl Janitor {
             };
             if wanted.iter().any(|partition| !partition.instances.is_empty()) {
                 broadcast(&self.client, &mut self.chance, "").await;
+            }
+            if wanted.iter().any(|partition| partition.has_limited_jobs) {
+                job_limits::resume(&self.client, &mut self.chance).await;
             }
             let mut once = Once::of(&wanted);
             for partition in &wanted {

@@ -6,6 +6,7 @@ mod files;
 mod generate;
 pub(crate) mod identity;
 mod janitor;
+pub(crate) mod job_limits;
 mod perform;
 mod worker;
 
@@ -115,6 +116,8 @@ pub enum Action {
     },
     /// Creates, updates and deletes users, groups, roles, tenants, memberships and authorizations.
     ChangeIdentity,
+    /// Sets, deletes, pauses or resumes the limit of the job type `limited`.
+    ChangeJobLimit,
     /// Evaluates a decision.
     Evaluate {
         /// Decision id.
