@@ -31,6 +31,7 @@ const DecisionPage = lazy(async () => (await import("./decisions/page.tsx")).Dec
 const DecisionsPage = lazy(async () => (await import("./decisions/list.tsx")).DecisionsPage);
 const EditorPage = lazy(async () => (await import("./editor/page.tsx")).EditorPage);
 const InstancePage = lazy(async () => (await import("./instance/page.tsx")).InstancePage);
+const JobLimitsPage = lazy(async () => (await import("./job-limits/page.tsx")).JobLimitsPage);
 const OperationList = lazy(async () => (await import("./operations/list.tsx")).OperationList);
 const OperationPage = lazy(async () => (await import("./operations/page.tsx")).OperationPage);
 const ProcessesPage = lazy(async () => (await import("./processes/page.tsx")).ProcessesPage);
@@ -43,6 +44,7 @@ const PLACES = [
   { path: "processes", title: "Processes", keys: "g p" },
   { path: "decisions", title: "Decisions", keys: "g d" },
   { path: "operations", title: "Operations", keys: "g o" },
+  { path: "job-limits", title: "Job limits", keys: "g l" },
   { path: "analytics", title: "Analytics", keys: "g s" },
   { path: "cluster", title: "Cluster", keys: "g c" },
   { path: "admin", title: "Admin", keys: "g a" },
@@ -78,6 +80,7 @@ const PAGES: Record<
     list: () => <OperationList />,
     one: (key) => <OperationPage operation={key} />,
   },
+  "job-limits": { title: "Job limits", list: () => <JobLimitsPage /> },
   editor: { title: "Editor", list: () => <EditorPage /> },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
   analytics: { title: "Analytics", list: () => <AnalyticsPage /> },

@@ -56,6 +56,7 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g p", "go to processes"],
   ["g d", "go to decisions"],
   ["g o", "go to batch operations"],
+  ["g l", "go to job limits"],
   ["g c", "go to the cluster"],
   ["g s", "go to analytics"],
   ["g a", "go to admin"],

@@ -68,6 +68,7 @@ it("logs in, returns to the requested page, and logs out", async () => {
     "Processes",
     "Decisions",
     "Operations",
+    "Job limits",
     "Analytics",
     "Cluster",
     "Admin",

@@ -38,6 +38,7 @@ const REQUIREMENTS = {
   ],
   editor: [OPERATE, [["RESOURCE:CREATE", "*"]]],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
+  "job-limits": [OPERATE, [["SYSTEM:READ_JOB_METRIC"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
   analytics: [OPERATE, [INSTANCES], [["PROCESS_DEFINITION:READ_PROCESS_DEFINITION"]]],
   admin: [

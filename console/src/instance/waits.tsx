@@ -5,6 +5,7 @@ import { PageLink } from "../access/link.tsx";
 import type { Query } from "../address.ts";
 import type { InstancePage, WaitState } from "../api/types.ts";
 import { duration, many, moment } from "../format.ts";
+import { LimitNotice } from "../job-limits/notice.tsx";
 import type { Model } from "../model/model.ts";
 import { USER_TASK_JOB } from "../tasks/job-type.ts";
 import { isBlocked } from "./jobs.ts";
@@ -51,7 +52,7 @@ export function Waits({ page, model }: { page: InstancePage; model: Model | unde
 export function awaited(
   { details }: WaitState,
   name: string,
-  { workers }: InstancePage,
+  { instance, workers }: InstancePage,
 ): ComponentChildren {
   switch (details.waitStateType) {
     case "JOB": {
@@ -68,6 +69,7 @@ export function awaited(
               {known.waiting > 0 && `, ${many(known.waiting, "job waits", "jobs wait")}`})
             </span>
           )}
+          <LimitNotice of={{ jobType: type, tenantId: instance.tenantId }} />
         </>
       );
     }
