@@ -4,13 +4,14 @@
 //! reaches no partition, such as logins, with AUDIT_LOG RECORD.
 
 mod batch_item;
+mod waits;
 
 use skep_protocol::fields::Field;
 use skep_protocol::{
     AuditIntent, AuditRecord, BatchOperationLifecycleIntent, ClusterVariableIntent, Command,
     EntityType, Feature, GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent,
-    JobIntent, Key, NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType,
-    UserTaskIntent, tenant_or_default,
+    JobIntent, Key, MessageIntent, NO_KEY, Payload, ProcessInstanceIntent, RecordType,
+    RejectionType, TimerIntent, UserTaskIntent, tenant_or_default,
 };
 
 pub(crate) use self::batch_item::ItemEntry;
@@ -100,6 +101,7 @@ fn begin(context: &Context<'_>, command: &Command) -> Begun {
     entry.entity_key = if key == NO_KEY { String::new() } else { key.to_string() };
     locate(&mut entry, &context.state, command);
     describe(&mut entry, payload);
+    waits::describe(&mut entry, &context.state, command);
     let is_foreign = entry.process_instance_key != NO_KEY
         && command.caller.rights().is_some_and(|it| !it.has_tenant(&entry.tenant_id));
     let is_veto = describe_veto(&mut entry, &context.state, payload);
@@ -202,6 +204,9 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
         Payload::UserTask(_, task) if task.assignee.is_empty() => ("unassign_user_task", "USER_TASK", "UNASSIGN"),
         Payload::UserTask(..) => ("assign_user_task", "USER_TASK", "ASSIGN"),
         Payload::DecisionEvaluation(..) => ("evaluate_decision", "DECISION", "EVALUATE"),
+        Payload::Timer(TimerIntent::Update, _) => ("update_timer", "RESOURCE", "UPDATE"),
+        Payload::Timer(TimerIntent::Fire, _) => ("fire_timer", "RESOURCE", "UPDATE"),
+        Payload::Message(MessageIntent::Delete, _) => ("delete_message", "RESOURCE", "DELETE"),
         Payload::Message(..) => ("publish_message", "RESOURCE", "UNKNOWN"),
         Payload::MessageCorrelation(..) => ("correlate_message", "RESOURCE", "UNKNOWN"),
         Payload::Signal(..) => ("broadcast_signal", "RESOURCE", "UNKNOWN"),

@@ -426,7 +426,7 @@ impl<'a> Context<'a> {
             Payload::BatchOperationExecution(..) => {
                 batch_operation::turn_failed(self, command.key, &problem.message);
             }
-            Payload::Timer(_, value) => {
+            Payload::Timer(TimerIntent::Trigger, value) => {
                 if let Some(record) =
                     self.state.timers.get(&(value.element_instance_key, command.key))
                 {

@@ -2,7 +2,9 @@
 //!
 //! The command's tenant, its authorization and its audit log entry all come from this lookup, so they cannot disagree.
 
-use skep_protocol::{AgentInstanceIntent, Command, Key, NO_KEY, Payload};
+use skep_protocol::{
+    AgentInstanceIntent, Command, Key, MessageIntent, NO_KEY, Payload, TimerIntent,
+};
 
 use crate::state::State;
 
@@ -10,8 +12,8 @@ use crate::state::State;
 #[derive(Clone, Copy)]
 pub(crate) struct Target<'a> {
     pub(crate) tenant_id: &'a str,
-    /// The process id that authorizations on it name; empty if it has none.
-    pub(crate) bpmn_process_id: &'a str,
+    /// The process id or message name that authorizations on it name; empty if it has none.
+    pub(crate) resource_id: &'a str,
     /// The element instance that it is or belongs to, or `NO_KEY`.
     pub(crate) element_instance_key: Key,
 }
@@ -37,8 +39,8 @@ pub(crate) fn read<T>(
     read: impl Fn(Target<'_>) -> T,
 ) -> Option<T> {
     let key = key(command);
-    let of_process = |tenant_id: &str, bpmn_process_id: &str, element_instance_key| {
-        read(Target { tenant_id, bpmn_process_id, element_instance_key })
+    let of_process = |tenant_id: &str, resource_id: &str, element_instance_key| {
+        read(Target { tenant_id, resource_id, element_instance_key })
     };
     let of_tenant = |tenant_id: &str| of_process(tenant_id, "", NO_KEY);
     match &command.payload {
@@ -81,8 +83,23 @@ pub(crate) fn read<T>(
         Payload::ProcessInstanceBatch(..) => {
             state.batches.read(&key, |it| of_tenant(&it.tenant_id))
         }
-        Payload::Timer(_, value) => {
+        Payload::Timer(TimerIntent::Trigger, value) => {
             state.timers.read(&(value.element_instance_key, key), |it| of_tenant(&it.tenant_id))
+        }
+        Payload::Timer(_, value) => {
+            let element = value.element_instance_key;
+            let timer = state.timers.get(&(element, key))?;
+            let of_timer = |id: &str| of_process(&timer.tenant_id, id, element);
+            if element == NO_KEY {
+                state
+                    .processes
+                    .read(&timer.process_definition_key, |it| of_timer(&it.bpmn_process_id))
+            } else {
+                state.element_instances.read(&element, |it| of_timer(&it.record.bpmn_process_id))
+            }
+        }
+        Payload::Message(MessageIntent::Delete, _) => {
+            state.messages.read(&key, |it| of_process(&it.tenant_id, &it.name, NO_KEY))
         }
         Payload::ResourceDeletion(..) => state
             .processes

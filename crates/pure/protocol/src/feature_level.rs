@@ -9,7 +9,7 @@ use crate::{
     BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, HistoryDeletionIntent,
     IdentityIntent, MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
     Payload, ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection,
-    RejectionType, identity_payload, tenant_or_default,
+    RejectionType, TimerIntent, identity_payload, tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -99,6 +99,10 @@ impl Feature {
     pub const AUDITED_MCP_TOOL: Self = Self::v3("the MCP tool of an audit log entry");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
+    /// TIMER UPDATE and FIRE, and the original due date of a timer.
+    pub const TIMER_CHANGE: Self = Self::v3("changing or firing a timer");
+    /// MESSAGE DELETE.
+    pub const MESSAGE_DELETION: Self = Self::v3("deleting a buffered message");
     /// Below it, one event releases all steps that a suspension has held.
     pub const STEP_BACKLOG: Self = Self::v3("a backlog of held steps");
     /// Below it, a distribution that fails blocks all later ones.
@@ -200,6 +204,12 @@ impl Payload {
                 MessageSubscriptionIntent::Backlogged | MessageSubscriptionIntent::Drained,
                 _,
             ) => Some(Feature::MESSAGE_BACKLOG),
+            Self::Timer(TimerIntent::Update | TimerIntent::Updated | TimerIntent::Fire, _) => {
+                Some(Feature::TIMER_CHANGE)
+            }
+            Self::Message(MessageIntent::Delete | MessageIntent::Deleted, _) => {
+                Some(Feature::MESSAGE_DELETION)
+            }
             Self::ProcessInstanceBatch(
                 ProcessInstanceBatchIntent::Backlogged
                 | ProcessInstanceBatchIntent::Released

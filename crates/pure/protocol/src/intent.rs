@@ -89,15 +89,16 @@ intents! {
     IncidentIntent {
         Created = 0 "CREATED", Resolve = 1 "RESOLVE", Resolved = 2 "RESOLVED", Migrated = 3 "MIGRATED",
     }
-    /// Intents of TIMER.
+    /// Intents of TIMER. TRIGGER is for a timer that is due; a client sends FIRE, whatever the due date.
     TimerIntent {
         Created = 0 "CREATED", Trigger = 1 "TRIGGER", Triggered = 2 "TRIGGERED",
         Cancel = 3 "CANCEL", Canceled = 4 "CANCELED", Migrated = 5 "MIGRATED",
+        Update = 20 "UPDATE", Updated = 21 "UPDATED", Fire = 22 "FIRE",
     }
     /// Intents of MESSAGE.
     MessageIntent {
         Publish = 0 "PUBLISH", Published = 1 "PUBLISHED", Expire = 2 "EXPIRE", Expired = 3 "EXPIRED",
-        ExpiryPostponed = 20 "EXPIRY_POSTPONED",
+        ExpiryPostponed = 20 "EXPIRY_POSTPONED", Delete = 21 "DELETE", Deleted = 22 "DELETED",
     }
     /// Intents of MESSAGE_BATCH.
     MessageBatchIntent { Expire = 0 "EXPIRE", }

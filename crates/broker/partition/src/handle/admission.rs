@@ -1,8 +1,8 @@
 //! Admission levels: which commands a partition accepts while disk space is low.
 
 use skep_protocol::{
-    BatchOperationType, IncidentIntent, JobBatchIntent, JobIntent, MessageBatchIntent, NO_KEY,
-    Payload, ProcessInstanceIntent, ResourceDeletionIntent, TimerIntent,
+    BatchOperationType, IncidentIntent, JobBatchIntent, JobIntent, MessageBatchIntent,
+    MessageIntent, NO_KEY, Payload, ProcessInstanceIntent, ResourceDeletionIntent, TimerIntent,
 };
 
 /// The commands that a partition accepts. Each level includes the ones before it.
@@ -27,6 +27,7 @@ impl AdmissionLevel {
             | Payload::ResourceDeletion(ResourceDeletionIntent::Delete, _)
             | Payload::ProcessInstanceBatch(..)
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
+            | Payload::Message(MessageIntent::Delete, _)
             | Payload::HistoryDeletion(..)
             | Payload::Purge(..)
             // Access must be revocable at any time.
@@ -63,7 +64,9 @@ impl AdmissionLevel {
             | Payload::Checkpoint(..)
             | Payload::Scale(..) => Self::Finishing,
             // This excludes start event timers, which have no element instance.
-            Payload::Timer(TimerIntent::Trigger, timer) if timer.element_instance_key != NO_KEY => {
+            Payload::Timer(TimerIntent::Trigger | TimerIntent::Fire | TimerIntent::Update, timer)
+                if timer.element_instance_key != NO_KEY =>
+            {
                 Self::Finishing
             }
             _ => Self::Everything,

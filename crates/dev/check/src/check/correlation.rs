@@ -52,7 +52,9 @@ impl Fold for Correlations {
         }
         match &record.payload {
             Payload::Message(MessageIntent::Published, _) => _ = self.messages.insert(record.key),
-            Payload::Message(MessageIntent::Expired, _) => _ = self.messages.remove(&record.key),
+            Payload::Message(MessageIntent::Expired | MessageIntent::Deleted, _) => {
+                self.messages.remove(&record.key);
+            }
             _ => {}
         }
         let Some((message, process)) = correlation(record) else { return Ok(()) };

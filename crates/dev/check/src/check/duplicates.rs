@@ -58,8 +58,11 @@ impl Fold for Unique {
                     None => Ok(()),
                 }
             }
-            // An id is known until its message's deadline.
-            Payload::Message(MessageIntent::Expired | MessageIntent::ExpiryPostponed, message) => {
+            // An id is known until its message's deadline or deletion.
+            Payload::Message(
+                MessageIntent::Expired | MessageIntent::ExpiryPostponed | MessageIntent::Deleted,
+                message,
+            ) => {
                 self.messages.remove(&id(message));
                 Ok(())
             }

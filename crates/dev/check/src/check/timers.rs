@@ -47,7 +47,7 @@ impl Fold for Timers {
             return Ok(());
         }
         match intent {
-            TimerIntent::Created => {
+            TimerIntent::Created | TimerIntent::Updated => {
                 self.0.insert(record.key, (partition, value.due_date_ms));
             }
             TimerIntent::Triggered => {
@@ -97,6 +97,18 @@ mod tests {
         let mut made = Made::new(1);
         made.entry(1, vec![timer(TimerIntent::Created, 0), timer(TimerIntent::Triggered, 999)]);
         assert!(TimersAreOnTime.check(&made.evidence).unwrap_err().contains("1 ms early"));
+    }
+
+    #[test]
+    fn a_changed_due_date_counts() {
+        let mut made = Made::new(1);
+        let value = TimerRecord { due_date_ms: 2_000, ..TimerRecord::default() };
+        let postponed = event(5, Payload::Timer(TimerIntent::Updated, value));
+        made.entry(
+            1,
+            vec![timer(TimerIntent::Created, 0), postponed, timer(TimerIntent::Triggered, 1_000)],
+        );
+        assert!(TimersAreOnTime.check(&made.evidence).unwrap_err().contains("1000 ms early"));
     }
 
     #[test]

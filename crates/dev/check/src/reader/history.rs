@@ -166,7 +166,7 @@ impl History {
                     self.timers.insert(key, value.element_instance_key);
                     self.expect_alive(value.element_instance_key, "timer");
                 }
-                TimerIntent::Migrated => {
+                TimerIntent::Migrated | TimerIntent::Updated => {
                     assert!(self.timers.contains_key(&key), "timer {key} is not there");
                 }
                 _ => {

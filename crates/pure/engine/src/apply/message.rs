@@ -22,7 +22,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &
                 state.message_ids.insert(id_of(value), key);
             }
         }
-        MessageIntent::Expired => {
+        MessageIntent::Expired | MessageIntent::Deleted => {
             let message = state.messages.take(&key, MessageRecord::clone);
             if message.business_id.is_empty() {
                 state.messages_by_name.remove(&name_of(key, &message));
@@ -42,7 +42,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &
             state.messages_postponed.insert(key, value.deadline_ms);
             state.message_deadlines.insert((value.deadline_ms, key), ());
         }
-        MessageIntent::Publish | MessageIntent::Expire => {}
+        MessageIntent::Publish | MessageIntent::Expire | MessageIntent::Delete => {}
     }
 }
 

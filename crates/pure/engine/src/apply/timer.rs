@@ -24,6 +24,12 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: TimerIntent, value: &Ti
         TimerIntent::Migrated => {
             state.timers.update(&id, |timer| *timer = value.clone());
         }
-        TimerIntent::Trigger | TimerIntent::Cancel => {}
+        TimerIntent::Updated => {
+            let before_ms = state.timers.expect(&id).due_date_ms;
+            state.timer_due_dates.remove(&(before_ms, key));
+            state.timer_due_dates.insert((value.due_date_ms, key), value.element_instance_key);
+            state.timers.update(&id, |timer| *timer = value.clone());
+        }
+        TimerIntent::Trigger | TimerIntent::Cancel | TimerIntent::Update | TimerIntent::Fire => {}
     }
 }

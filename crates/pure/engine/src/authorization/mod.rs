@@ -18,7 +18,8 @@ use skep_protocol::{
     MessageCorrelationIntent, MessageIntent, NO_KEY, Payload, ProcessInstanceBusinessIdIntent,
     ProcessInstanceCreationIntent, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
     ProcessInstanceModificationIntent, Rejection, RejectionType, ResourceDeletionIntent,
-    SignalIntent, UserTaskIntent, VariableDocumentIntent, permission, tenant_or_default,
+    SignalIntent, TimerIntent, UserTaskIntent, VariableDocumentIntent, permission,
+    tenant_or_default,
 };
 
 use self::owner::Owner;
@@ -114,6 +115,8 @@ impl Check<'_, '_> {
                 self.member_of(&value.tenant_id)?;
                 self.on_named(permission!(Message: Create), &value.name)
             }
+            Payload::Message(MessageIntent::Delete, _) => self.delete_message(),
+            Payload::Timer(intent @ (TimerIntent::Update | TimerIntent::Fire), value) => self.on_timer(*intent, value),
             Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => self.correlate(value),
             Payload::Signal(SignalIntent::Broadcast, value) if key == NO_KEY => self.broadcast(value),
             // Without a definition, `authorize_starts` follows once the conditions are evaluated.

@@ -2,10 +2,12 @@
 
 use skep_protocol::access::{Permission, PermissionType, ResourceType};
 use skep_protocol::{
-    HistoryType, Key, Rejection, RejectionType, ResourceDeletionRecord, UserTaskIntent, permission,
+    HistoryType, Key, NO_KEY, Rejection, RejectionType, ResourceDeletionRecord, TimerIntent,
+    TimerRecord, UserTaskIntent, permission,
 };
 
-use super::{Check, UPDATE, Verdict, require};
+use super::{CREATE, Check, UPDATE, Verdict, require};
+use crate::command::{message, timer};
 use crate::state::UserTask;
 use crate::target;
 
@@ -37,11 +39,11 @@ impl Check<'_, '_> {
 
     pub(super) fn target(&self) -> Option<Owner> {
         target::read(&self.context.state, self.command, |it| {
-            Owner::new(it.tenant_id, it.bpmn_process_id)
+            Owner::new(it.tenant_id, it.resource_id)
         })
     }
 
-    /// Requires the permission on the process of the command's target.
+    /// Requires the permission on the process or the message name of the command's target.
     pub(super) fn on_target(
         &self,
         permission: Permission,
@@ -66,6 +68,20 @@ impl Check<'_, '_> {
         self.on_target(UPDATE, || {
             format!("Expected to {action} with key '{key}', but no such job was found")
         })
+    }
+
+    /// Changing the timer of a start event can start an instance, so that needs both permissions.
+    pub(super) fn on_timer(&self, intent: TimerIntent, value: &TimerRecord) -> Verdict {
+        let not_found = || timer::not_found(intent, self.command.key);
+        self.on_target(UPDATE, not_found)?;
+        if value.element_instance_key == NO_KEY {
+            self.on_target(CREATE, not_found)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn delete_message(&self) -> Verdict {
+        self.on_target(permission!(Message: Delete), || message::not_found(self.command.key))
     }
 
     /// The permission may come from the process or from a property of the task. UPDATE includes the others.

@@ -1,4 +1,4 @@
-//! MESSAGE PUBLISH and expiry.
+//! MESSAGE PUBLISH, MESSAGE DELETE and expiry.
 
 use std::ops::ControlFlow;
 
@@ -9,7 +9,42 @@ use crate::document;
 use crate::limits::{MESSAGE_EXPIRY_BATCH_MAX, MESSAGE_POSTPONEMENT_MS};
 use crate::state::TenantName;
 
-pub(super) fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {
+pub(super) fn process(
+    context: &mut Context<'_>,
+    command: &Command,
+    intent: MessageIntent,
+    value: &MessageRecord,
+) {
+    match intent {
+        MessageIntent::Publish => publish(context, command, value),
+        MessageIntent::Delete => delete(context, command),
+        _ => super::unknown(context, command, &command.payload),
+    }
+}
+
+/// The reason of a deletion whose key is unknown.
+pub(crate) fn not_found(key: Key) -> String {
+    format!(
+        "Expected to delete message with key '{key}', but no such message is buffered. It may have expired already."
+    )
+}
+
+/// Like an early expiry, except that no backlog keeps the message. A correlation in flight has its own copy, and completes.
+fn delete(context: &mut Context<'_>, command: &Command) {
+    let key = command.key;
+    let Some(mut record) = context.state.messages.get(&key) else {
+        return context.reject(command, RejectionType::NotFound, not_found(key));
+    };
+    record.variables = bytes::Bytes::new();
+    if !context.state.is_correlated(key) {
+        context.answer_no_correlation(key, &record.name, &record.correlation_key);
+    }
+    let payload = Payload::Message(MessageIntent::Deleted, record);
+    context.event(key, payload.clone());
+    context.respond_accepted(key, payload);
+}
+
+fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {
     if document::entries(&value.variables).is_none() {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);

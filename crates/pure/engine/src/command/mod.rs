@@ -19,7 +19,7 @@ mod incident;
 mod job;
 mod job_batch;
 mod job_selection;
-mod message;
+pub(crate) mod message;
 mod message_correlation;
 mod message_subscription;
 mod migration;
@@ -32,7 +32,7 @@ mod resource_deletion;
 pub(crate) mod scale;
 mod signal;
 mod suspension;
-mod timer;
+pub(crate) mod timer;
 mod user_task;
 mod variable_document;
 
@@ -41,10 +41,10 @@ use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, CheckpointIntent, Command,
     CommandDistributionIntent, ConditionalEvaluationIntent, DecisionEvaluationIntent,
     DeploymentIntent, HistoryDeletionIntent as Deletion, IncidentIntent, MessageBatchIntent,
-    MessageCorrelationIntent, MessageIntent, Payload, ProcessInstanceBatchIntent,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
-    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, ReaderIntent, Rejection,
-    RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent, VariableDocumentIntent,
+    MessageCorrelationIntent, Payload, ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent,
+    ProcessInstanceCreationIntent, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
+    ProcessInstanceModificationIntent, ReaderIntent, Rejection, RejectionType,
+    ResourceDeletionIntent, SignalIntent, VariableDocumentIntent,
 };
 
 use crate::audit;
@@ -119,9 +119,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
             variable_document::update(context, command, value);
         }
-        Payload::Message(MessageIntent::Publish, value) => {
-            message::publish(context, command, value)
-        }
+        Payload::Message(intent, value) => message::process(context, command, *intent, value),
         Payload::MessageBatch(MessageBatchIntent::Expire, _) => message::expire(context),
         Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => {
             message_correlation::correlate(context, command, value);
@@ -132,7 +130,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::ProcessMessageSubscription(intent, value) => {
             process_message_subscription::process(context, command, *intent, value);
         }
-        Payload::Timer(TimerIntent::Trigger, value) => timer::trigger(context, command, value),
+        Payload::Timer(intent, value) => timer::process(context, command, *intent, value),
         Payload::Signal(SignalIntent::Broadcast, value) => {
             signal::broadcast(context, command, value)
         }

@@ -21,6 +21,7 @@ impl Context<'_> {
             due_date_ms: self.now_ms.saturating_add(START_TIMER_RETRY_MS),
             counted_from_ms: timer.counted_from_ms.or(Some(timer.due_date_ms)),
             incident_key,
+            original_due_date_ms: None,
             ..timer.clone()
         });
     }

@@ -74,6 +74,7 @@ impl Context<'_> {
                 counted_from_ms: firing.counted_from_ms,
                 incident_key: NO_KEY,
                 root_process_instance_key: current.instance.record.root_process_instance_key,
+                original_due_date_ms: None,
             });
         }
     }
@@ -137,8 +138,9 @@ impl Context<'_> {
         if event.kind != TimerKind::Cycle || !(timer.repetitions == -1 || timer.repetitions > 1) {
             return Ok(None);
         }
-        let cycle = self.cycle_at(event, site, self.now_ms)?;
         let mut fired = fired(timer);
+        // A client may have fired it early.
+        let cycle = self.cycle_at(event, site, self.now_ms.max(fired.due_ms))?;
         if self.is_interval_of_now(event, site, &cycle, fired.due_ms) {
             fired = Fired { due_ms: self.now_ms, counted_from_ms: self.now_ms };
         }
@@ -165,7 +167,7 @@ impl Context<'_> {
         due_ms: i64,
     ) -> bool {
         let Schedule::Every { start: None, interval } = &cycle.schedule else { return false };
-        if matches!(event.value, ModelValue::Static(_)) || due_ms == self.now_ms {
+        if matches!(event.value, ModelValue::Static(_)) || due_ms >= self.now_ms {
             return false;
         }
         match self.cycle_at(event, site, due_ms).map(|cycle| cycle.schedule) {

@@ -100,7 +100,7 @@ impl ResourceType {
             Self::GlobalListener => &[CreateTaskListener, ReadTaskListener, UpdateTaskListener, DeleteTaskListener],
             Self::Group => &[Create, Read, Update, Delete],
             Self::MappingRule => &[Create, Read, Update, Delete],
-            Self::Message => &[Create, Read],
+            Self::Message => &[Create, Read, Delete],
             Self::ProcessDefinition => &[ReadProcessDefinition, CreateProcessInstance, ReadProcessInstance,
                 UpdateProcessInstance, ModifyProcessInstance, CancelProcessInstance, DeleteProcessInstance,
                 SuspendProcessInstance, ReadUserTask, UpdateUserTask, ClaimUserTask, CompleteUserTask],

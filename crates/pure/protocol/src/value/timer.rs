@@ -37,6 +37,9 @@ pub struct TimerRecord {
     /// Process instance at the top of the calls that led to that one; 0 when nobody called it.
     #[prost(uint64, tag = "10")]
     pub root_process_instance_key: Key,
+    /// The due date that the model gave it, if a client has changed that. A cycle continues from it.
+    #[prost(int64, optional, tag = "11")]
+    pub original_due_date_ms: Option<i64>,
 }
 
 crate::fields::fields! {
@@ -53,5 +56,6 @@ crate::fields::fields! {
     } {
         counted_from_ms "countedFrom",
         incident_key "incidentKey",
+        original_due_date_ms "originalDueDate",
     }
 }
