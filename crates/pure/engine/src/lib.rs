@@ -17,7 +17,7 @@
 //! | `audit` | the audit log's entry for a command |
 //! | `apply` | event appliers, one file per value type: the only writers of state |
 //! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
-//! | [`read`] | state queries (wait states, incidents, variables), run in slices and never logged |
+//! | [`read`] | state queries (wait states, timers, buffered messages, incidents, variables), run in slices and never logged |
 //! | `definitions`, `decision_graphs` | processes and decision graphs, parsed from the resources in state |
 //! | `parsed` | the bounded cache of both, which is not part of the state |
 //! | `distribute` | command distribution to all partitions: origin, receiver, in-flight and pending commands |

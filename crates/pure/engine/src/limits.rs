@@ -326,6 +326,10 @@ pub const FOUND_ROWS_MAX: usize = 1_000;
 /// that carries it do not wait for long.
 pub const FOUND_BYTES_MAX: usize = 1024 * 1024;
 
+/// Subscriptions that one reason in the explanation of a message names; the others are only counted. Thousands of
+/// instances may wait for the same name.
+pub const REASON_EXAMPLES_MAX: usize = 5;
+
 /// Rows of identity data: entities, memberships and authorizations together. Every gateway holds them in memory.
 pub const IDENTITY_ROWS_MAX: u64 = 500_000;
 

@@ -233,10 +233,7 @@ impl Context<'_> {
             )
         };
         state.message_backlogs.scan(&bound(NO_KEY), Some(&bound(Key::MAX)), &mut |_, backlog| {
-            found = backlog.record.message_key < message_key
-                && (message.business_id.is_empty()
-                    || message.business_id == backlog.record.business_id)
-                && backlog.since_ms <= message.deadline_ms
+            found = backlog.covers(message_key, message)
                 && !state
                     .message_correlations
                     .contains(&(message_key, backlog.record.bpmn_process_id.clone()));

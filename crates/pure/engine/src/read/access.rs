@@ -12,6 +12,7 @@ use crate::state::State;
 pub(super) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
 pub(super) const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
 pub(super) const READ_CLUSTER_VARIABLE: Permission = permission!(ClusterVariable: Read);
+pub(super) const READ_MESSAGE: Permission = permission!(Message: Read);
 const READ_DEFINITION: Permission = permission!(ProcessDefinition: ReadProcessDefinition);
 const CREATE_INSTANCE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
 const READ_RESOURCE: Permission = permission!(Resource: Read);
@@ -23,7 +24,7 @@ pub struct Restricted {
     /// A query that has [`StateQuery::permissions`]; any other is forbidden.
     #[prost(
         oneof = "StateQuery",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 50, 51, 52, 53"
     )]
     pub question: Option<StateQuery>,
     /// The caller's rights.
@@ -40,7 +41,11 @@ impl StateQuery {
             | Self::Elements(_)
             | Self::WaitStates(_)
             | Self::WaitCounts(_)
+            | Self::Timers(_)
+            | Self::MessageSubscribers(_)
             | Self::Evaluation(_) => Some(&[READ_INSTANCE]),
+            Self::BufferedMessages(_) => Some(&[READ_MESSAGE]),
+            Self::MessageDiagnosis(_) => Some(&[READ_MESSAGE, READ_INSTANCE]),
             Self::UserTasks(_) => Some(&[READ_TASK, permission!(UserTask: Read)]),
             Self::Awaited(_) => Some(&[CREATE_INSTANCE, READ_INSTANCE]),
             Self::Form(_) | Self::Resource(_) => Some(&[READ_RESOURCE]),
@@ -79,6 +84,10 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         | Progress::UserTasks(_)
         | Progress::WaitStates(_)
         | Progress::ClusterVariables(_)
+        | Progress::Timers(_)
+        | Progress::BufferedMessages(_)
+        | Progress::MessageDiagnosis(_)
+        | Progress::MessageSubscribers(_)
         | Progress::Awaited(..) => None,
         Progress::Form(key) => {
             let form = state.forms.get(key)?;

@@ -7,8 +7,10 @@
 mod access;
 mod awaited;
 mod batch_operations;
+mod buffered_messages;
 mod cluster_variables;
 mod deployed;
+mod diagnosis;
 mod elements;
 mod evaluation;
 mod global_listeners;
@@ -17,7 +19,9 @@ mod incidents;
 mod joins;
 mod lookup;
 mod page;
+mod spelling;
 mod table;
+mod timers;
 mod user_tasks;
 mod wait_states;
 mod waits;
@@ -34,8 +38,10 @@ pub use crate::state::IdentityVersion;
 pub use access::Restricted;
 pub use awaited::Awaited;
 pub use batch_operations::{BatchOperation, BatchOperationField};
+pub use buffered_messages::{BufferedMessage, BufferedMessageField};
 pub use cluster_variables::{ClusterVariable, ClusterVariableField};
 pub use deployed::StartForm;
+pub use diagnosis::{Deliveries, Diagnosis, Reason, ReasonCode, Reasons, Recipient};
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
 pub use global_listeners::{GlobalListener, GlobalListenerField};
@@ -45,6 +51,7 @@ pub use page::Page;
 pub use skep_search::{
     Alternative, Cell, Condition, Kind, Order, Row, Search, Test, Value, compare,
 };
+pub use timers::{Timer, TimerEvent, TimerField};
 pub use user_tasks::{UserTask, UserTaskField};
 pub use wait_states::{WaitCount, WaitCounts, WaitState, WaitStateField};
 pub use waits::{Wait, WaitKind};
@@ -103,6 +110,18 @@ pub enum StateQuery {
     /// A search of cluster variables.
     #[prost(message, tag = "18")]
     ClusterVariables(Search),
+    /// A search of pending timers.
+    #[prost(message, tag = "50")]
+    Timers(Search),
+    /// A search of buffered messages.
+    #[prost(message, tag = "51")]
+    BufferedMessages(Search),
+    /// The buffered message with this key, and what has become of it.
+    #[prost(uint64, tag = "52")]
+    MessageDiagnosis(Key),
+    /// Why the subscriptions of its instances have not taken a message.
+    #[prost(message, tag = "53")]
+    MessageSubscribers(Box<Deliveries>),
 }
 
 /// The answer to a [`StateQuery`], of the same name.
@@ -153,17 +172,35 @@ pub enum StateResult {
     /// A page of cluster variables.
     #[prost(message, tag = "18")]
     ClusterVariables(Page<ClusterVariable>),
+    /// A page of timers.
+    #[prost(message, tag = "50")]
+    Timers(Page<Timer>),
+    /// A page of buffered messages.
+    #[prost(message, tag = "51")]
+    BufferedMessages(Page<BufferedMessage>),
+    /// The message, its deliveries and the start events.
+    #[prost(message, tag = "52")]
+    MessageDiagnosis(Box<Diagnosis>),
+    /// The reasons of this partition's subscriptions.
+    #[prost(message, tag = "53")]
+    MessageSubscribers(Reasons),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct QueryEnvelope {
-    #[prost(oneof = "StateQuery", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateQuery",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30, 50, 51, 52, 53"
+    )]
     question: Option<StateQuery>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct ResultEnvelope {
-    #[prost(oneof = "StateResult", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateResult",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30, 50, 51, 52, 53"
+    )]
     finding: Option<StateResult>,
 }
 
@@ -190,7 +227,11 @@ impl StateQuery {
             Self::GlobalListeners(search) => search.is_known::<GlobalListenerField>(),
             Self::ClusterVariables(search) => search.is_known::<ClusterVariableField>(),
             Self::WaitStates(search) => search.is_known::<WaitStateField>(),
+            Self::Timers(search) => search.is_known::<TimerField>(),
+            Self::BufferedMessages(search) => search.is_known::<BufferedMessageField>(),
             Self::Awaited(_)
+            | Self::MessageDiagnosis(_)
+            | Self::MessageSubscribers(_)
             | Self::Form(_)
             | Self::StartForm(_)
             | Self::Resource(_)
@@ -237,6 +278,10 @@ enum Progress {
     Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
     WaitCounts(Key, Counting),
+    Timers(Box<timers::Scan>),
+    BufferedMessages(Box<Searching<BufferedMessage>>),
+    MessageDiagnosis(Box<diagnosis::MessageScan>),
+    MessageSubscribers(Box<diagnosis::SubscriberScan>),
     Forbidden,
 }
 
@@ -273,6 +318,16 @@ impl Reading {
                 Progress::WaitStates(Box::new(Searching::new(search)))
             }
             StateQuery::WaitCounts(key) => Progress::WaitCounts(key, Counting::new(key)),
+            StateQuery::Timers(search) => Progress::Timers(Box::new(timers::Scan::new(search))),
+            StateQuery::BufferedMessages(search) => {
+                Progress::BufferedMessages(Box::new(buffered_messages::searching(search)))
+            }
+            StateQuery::MessageDiagnosis(key) => {
+                Progress::MessageDiagnosis(Box::new(diagnosis::MessageScan::new(key)))
+            }
+            StateQuery::MessageSubscribers(deliveries) => {
+                Progress::MessageSubscribers(Box::new(diagnosis::SubscriberScan::new(*deliveries)))
+            }
         };
         Self { progress, rights: None }
     }
@@ -334,6 +389,14 @@ impl Engine {
             }
             Progress::WaitCounts(_, counting) => {
                 counting.advance(lookup).map(StateResult::WaitCounts)
+            }
+            Progress::Timers(scan) => scan.advance(lookup).map(StateResult::Timers),
+            Progress::BufferedMessages(searching) => {
+                searching.advance(lookup).map(StateResult::BufferedMessages)
+            }
+            Progress::MessageDiagnosis(scan) => scan.advance(lookup),
+            Progress::MessageSubscribers(scan) => {
+                scan.advance(lookup).map(StateResult::MessageSubscribers)
             }
         };
         match state.take_failure() {

@@ -34,6 +34,11 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     /// What a row holds in a field that is not [`IndexHint::Added`].
     fn stored_cell(key: Key, stored: &Self::Stored, field: i32) -> Cell<'_>;
 
+    /// The size of the parts of a stored row that can be large.
+    fn payload_bytes(_: &Self::Stored) -> usize {
+        0
+    }
+
     /// The row, without what is added.
     fn new(key: Key, stored: &Self::Stored) -> Self;
 
@@ -208,6 +213,7 @@ impl<T: Entity> Searching<T> {
         let row = Seen::<T>(key, stored);
         let search = &self.draft.search;
         lookup.spend(COMPLETED_ROWS + work(search, &row));
+        lookup.spend(T::payload_bytes(stored) / LIKE_BYTES_PER_ROW);
         if lookup.rights.is_some_and(|rights| !T::is_readable(stored, rights)) {
             return;
         }
@@ -234,7 +240,7 @@ impl<T: Entity> Searching<T> {
 }
 
 /// Looks at a row that take as long as completing one.
-const COMPLETED_ROWS: usize = 4;
+pub(super) const COMPLETED_ROWS: usize = 4;
 
 /// Whether a complete row, or a variable of its scope, fulfils a condition.
 fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> bool {
@@ -255,7 +261,7 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
 }
 
 /// How many rows the comparisons with this one count for: long texts take long to compare with patterns.
-fn work(search: &Search, row: &impl Row) -> usize {
+pub(super) fn work(search: &Search, row: &impl Row) -> usize {
     let conditions = search.conditions.iter();
     let compared = conditions.map(|condition| condition.bytes_compared(row.cell(condition.field)));
     compared.sum::<usize>() / LIKE_BYTES_PER_ROW

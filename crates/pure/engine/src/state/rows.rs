@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 use skep_protocol::{
-    BatchOperationRecord, GlobalListenerRecord, JobRecord, Key, MessageSubscriptionRecord,
-    ProcessInstanceRecord, ProcessMessageSubscriptionRecord, UserTaskRecord,
-    VariableDocumentRecord,
+    BatchOperationRecord, GlobalListenerRecord, JobRecord, Key, MessageRecord,
+    MessageSubscriptionRecord, ProcessInstanceRecord, ProcessMessageSubscriptionRecord,
+    UserTaskRecord, VariableDocumentRecord,
 };
 
 use super::{Shared, TenantName};
@@ -321,6 +321,15 @@ pub(crate) struct MessageBacklog {
     /// When the backlog arose, epoch milliseconds. Messages with an earlier deadline are not part of it.
     #[prost(int64, tag = "2")]
     pub(crate) since_ms: i64,
+}
+
+impl MessageBacklog {
+    /// Whether it has a message with its name and correlation key, unless its process has taken that.
+    pub(crate) fn covers(&self, key: Key, message: &MessageRecord) -> bool {
+        self.record.message_key < key
+            && (message.business_id.is_empty() || message.business_id == self.record.business_id)
+            && self.since_ms <= message.deadline_ms
+    }
 }
 
 /// A message on its way to a subscription; it may expire meanwhile, so its variables are kept.

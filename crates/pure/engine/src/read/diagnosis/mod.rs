@@ -1,0 +1,190 @@
+//! Why a buffered message has not correlated.
+//!
+//! It takes two queries. The message's partition reports its deliveries and the start events (`message.rs`). Then every
+//! partition compares the message with the subscriptions of its instances (`subscribers.rs`), because another
+//! correlation key hashes to another partition. Nothing that the caller may not read is named or counted.
+
+mod message;
+mod subscribers;
+
+use bytes::Bytes;
+use prost::Message;
+use skep_protocol::Key;
+
+pub(super) use self::message::MessageScan;
+pub(super) use self::subscribers::SubscriberScan;
+use super::access::READ_INSTANCE;
+use super::buffered_messages::BufferedMessage;
+use super::lookup::Lookup;
+use crate::limits::REASON_EXAMPLES_MAX;
+
+/// How a subscription or a start event relates to a message. An explanation lists its reasons in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
+#[repr(i32)]
+pub enum ReasonCode {
+    /// A code of a later release.
+    Unknown = 0,
+    /// It was correlated to a suspended instance. The gateway finds this in the history.
+    InstanceSuspended = 1,
+    /// A process has taken it. The gateway adds this.
+    Correlated = 2,
+    /// It is in flight to an instance.
+    Delivering = 3,
+    /// It is in the backlog of a subscription.
+    Queued = 4,
+    /// A subscription matches, but has not reached the message's partition yet.
+    SubscriptionOpening = 5,
+    /// A subscription matches, and was not offered the message.
+    NotDelivered = 6,
+    /// A subscription matches, but its process has taken the message before.
+    AlreadyCorrelated = 7,
+    /// A subscription has another business id.
+    BusinessIdMismatch = 8,
+    /// A start event waits for the end of the instance that has the correlation key.
+    StartBlockedByCorrelationKey = 9,
+    /// A start event waits for the end of the instance that has the business id.
+    StartBlockedByBusinessId = 10,
+    /// A start event did not take the message when it was published.
+    StartEventMissed = 11,
+    /// A subscription has another spelling of the correlation key.
+    SimilarCorrelationKey = 12,
+    /// A subscription or start event has another spelling of the name.
+    SimilarName = 13,
+    /// A subscription or start event matches in another tenant.
+    OtherTenant = 14,
+    /// A matching subscription was closed earlier. The gateway finds this in the history.
+    SubscriptionClosed = 15,
+    /// A subscription has the correlation key and another name.
+    OtherName = 16,
+    /// A subscription has the name and another correlation key.
+    OtherCorrelationKey = 17,
+    /// Nothing has the name. The gateway adds this.
+    NoSubscription = 18,
+}
+
+/// A subscription or start event that a reason is about. Fields that do not apply are empty.
+#[derive(Clone, PartialEq, Message)]
+pub struct Recipient {
+    /// The process id.
+    #[prost(string, tag = "1")]
+    pub bpmn_process_id: String,
+    /// The instance that waits, or that blocks a start event.
+    #[prost(uint64, tag = "2")]
+    pub process_instance_key: Key,
+    /// Whether that instance is suspended.
+    #[prost(bool, tag = "3")]
+    pub is_suspended: bool,
+    /// The event.
+    #[prost(string, tag = "4")]
+    pub element_id: String,
+    /// The message name that it waits for.
+    #[prost(string, tag = "5")]
+    pub message_name: String,
+    /// The correlation key that it waits for.
+    #[prost(string, tag = "6")]
+    pub correlation_key: String,
+    /// The business id of the subscription.
+    #[prost(string, tag = "7")]
+    pub business_id: String,
+    /// Its tenant; empty for the default one.
+    #[prost(string, tag = "8")]
+    pub tenant_id: String,
+    /// How a similar name or correlation key differs, such as `CASE`.
+    #[prost(string, repeated, tag = "9")]
+    pub differences: Vec<String>,
+}
+
+/// The recipients with one code.
+#[derive(Clone, PartialEq, Message)]
+pub struct Reason {
+    /// The code.
+    #[prost(enumeration = "ReasonCode", tag = "1")]
+    pub code: i32,
+    /// How many recipients it applies to.
+    #[prost(uint64, tag = "2")]
+    pub count: u64,
+    /// The first of them.
+    #[prost(message, repeated, tag = "3")]
+    pub examples: Vec<Recipient>,
+}
+
+/// At most one reason for each code.
+#[derive(Clone, PartialEq, Message)]
+pub struct Reasons {
+    /// Ascending by code.
+    #[prost(message, repeated, tag = "1")]
+    pub items: Vec<Reason>,
+}
+
+impl Reasons {
+    /// Counts one recipient. `example` is called only if it is kept.
+    pub fn add(&mut self, code: ReasonCode, example: impl FnOnce() -> Recipient) {
+        self.extend(code.into(), 1, std::iter::once_with(example));
+    }
+
+    /// Adds the reasons of another partition.
+    pub fn append(&mut self, other: Self) {
+        for reason in other.items {
+            self.extend(reason.code, reason.count, reason.examples.into_iter());
+        }
+    }
+
+    /// The reason with this code.
+    #[must_use]
+    pub fn get(&self, code: ReasonCode) -> Option<&Reason> {
+        self.items.iter().find(|it| it.code() == code)
+    }
+
+    fn extend(&mut self, code: i32, count: u64, examples: impl Iterator<Item = Recipient>) {
+        let at = self.items.partition_point(|it| it.code < code);
+        if self.items.get(at).is_none_or(|it| it.code != code) {
+            self.items.insert(at, Reason { code, ..Reason::default() });
+        }
+        let Some(reason) = self.items.get_mut(at) else { return };
+        reason.count += count;
+        let room = REASON_EXAMPLES_MAX.saturating_sub(reason.examples.len());
+        reason.examples.extend(examples.take(room));
+    }
+}
+
+/// A message, and where it has gone.
+#[derive(Clone, PartialEq, Message)]
+pub struct Deliveries {
+    /// The message; without a key if there is none.
+    #[prost(message, required, tag = "1")]
+    pub message: BufferedMessage,
+    /// The ids of the processes that have taken it, or to which it is in flight.
+    #[prost(string, repeated, tag = "2")]
+    pub correlated: Vec<String>,
+    /// The ids of the processes that have it in a backlog.
+    #[prost(string, repeated, tag = "3")]
+    pub queued: Vec<String>,
+    /// The element instances that it was sent to. Their subscriptions may still be open.
+    #[prost(uint64, repeated, tag = "4")]
+    pub receivers: Vec<Key>,
+}
+
+/// What the partition of a message knows about it.
+#[derive(Clone, PartialEq, Message)]
+pub struct Diagnosis {
+    /// The query for all partitions.
+    #[prost(message, required, tag = "1")]
+    pub deliveries: Deliveries,
+    /// The variables of the message.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub variables: Bytes,
+    /// Deliveries in flight, and start events.
+    #[prost(message, required, tag = "3")]
+    pub reasons: Reasons,
+}
+
+fn may_read_process(lookup: &Lookup<'_>, tenant_id: &str, bpmn_process_id: &str) -> bool {
+    lookup
+        .rights
+        .is_none_or(|it| it.has_tenant(tenant_id) && it.allows(READ_INSTANCE, bpmn_process_id))
+}
+
+/// The cost of comparing spellings, in rows.
+fn comparison_cost(name: &str, correlation_key: &str) -> usize {
+    4 + (name.len() + correlation_key.len()) / 16
+}
