@@ -53,6 +53,7 @@ pub mod agents;
 pub mod analytics;
 pub mod backups;
 pub mod batch_operations;
+pub mod buffered_messages;
 pub mod cluster;
 pub mod cluster_admin;
 pub mod cluster_variables;
@@ -79,6 +80,7 @@ pub mod restore;
 pub mod search;
 pub mod secrets;
 pub mod statistics;
+pub mod timers;
 pub mod user_tasks;
 
 pub use common::{

@@ -163,6 +163,16 @@ operations! {
     GetAgentDefinition "get_agent_definition" PerResource(ProcessDefinition: ReadProcessDefinition),
     SearchAgentDefinitions "search_agent_definitions" PerResource(ProcessDefinition: ReadProcessDefinition),
 
+    // Timers and buffered messages.
+    SearchTimers "search_timers" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetTimer "get_timer" PerResource(ProcessDefinition: ReadProcessInstance),
+    UpdateTimer "update_timer" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance),
+    FireTimer "fire_timer" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance),
+    SearchBufferedMessages "search_buffered_messages" PerResource(Message: Read),
+    GetBufferedMessage "get_buffered_message" PerResource(Message: Read),
+    ExplainMessage "explain_message" PerResource(Message: Read),
+    DeleteMessage "delete_message" PerResource(Message: Delete),
+
     // Documents.
     CreateDocument "create_document" Global(Document: Create),
     CreateDocumentLink "create_document_link" Global(Document: Create),

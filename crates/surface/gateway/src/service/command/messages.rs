@@ -43,6 +43,12 @@ impl Scope {
         }
     }
 
+    /// Removes a message from the buffer.
+    pub(crate) async fn delete_message(&self, key: i64) -> Result<(), GatewayError> {
+        let payload = |_| Payload::Message(MessageIntent::Delete, MessageRecord::default());
+        self.execute_by_key(key, 0, payload).await.map(drop)
+    }
+
     fn partition_of_message(&self, correlation_key: &str) -> Result<PartitionId, GatewayError> {
         Ok(key::partition_of_correlation_key(correlation_key, self.gateway().hash_partitions()?))
     }

@@ -15,6 +15,7 @@ pub(super) mod outcome;
 mod resources;
 mod result_timeout;
 mod span;
+mod timers;
 mod user_tasks;
 
 use std::future::ready;

@@ -12,6 +12,7 @@ mod hierarchy;
 pub(crate) mod identity;
 mod job_types;
 mod merge;
+mod message_explanation;
 mod request;
 pub(crate) mod state;
 pub(crate) mod statistics;

@@ -1,7 +1,7 @@
 //! The gRPC search service: the searches of the REST API, plus searches of the engine's state.
 
 use serde_json::Value;
-use skep_broker_api::read::{Element, Incident, UserTask, WaitState};
+use skep_broker_api::read::{BufferedMessage, Element, Incident, Timer, UserTask, WaitState};
 use skep_view::{Entity, Values};
 use tonic::{Request, Response, Status, async_trait};
 
@@ -29,6 +29,8 @@ impl SearchService {
 fn operation(entity: &str) -> Option<Operation> {
     Some(match entity {
         "wait-states" => Operation::SearchWaitStates,
+        "timers" => Operation::SearchTimers,
+        "buffered-messages" => Operation::SearchBufferedMessages,
         "process-instances" => Operation::SearchProcessInstances,
         "element-instances" => Operation::SearchElementInstances,
         "variables" => Operation::SearchVariables,
@@ -72,9 +74,11 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
         "user-tasks" => scope.search_state::<UserTask>(&query?).await,
         "incidents" => scope.search_state::<Incident>(&query?).await,
         "wait-states" => scope.search_state::<WaitState>(&query?).await,
+        "timers" => scope.search_state::<Timer>(&query?).await,
+        "buffered-messages" => scope.search_state::<BufferedMessage>(&query?).await,
         entity => Err(GatewayError::invalid(format!(
-            "Expected the entity 'incidents', 'element-instances', 'user-tasks' or \
-             'wait-states', but found '{entity}'"
+            "Expected the entity 'incidents', 'element-instances', 'user-tasks', 'wait-states', \
+             'timers' or 'buffered-messages', but found '{entity}'"
         ))),
     }
 }

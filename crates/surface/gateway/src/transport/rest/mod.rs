@@ -8,6 +8,7 @@ mod admin;
 mod agents;
 mod analytics;
 mod batch_operations;
+mod buffered_messages;
 mod cluster;
 mod cluster_variables;
 mod conditionals;
@@ -34,6 +35,7 @@ mod search;
 mod secrets;
 mod statistics;
 mod steps;
+mod timers;
 mod user_tasks;
 
 use axum::Router;

@@ -6,6 +6,7 @@ use skep_rest_model::Items;
 use skep_rest_model::analytics::ProcessAnalytics;
 use skep_rest_model::backups as backup;
 use skep_rest_model::batch_operations::{BatchOperation, CreatedBatchOperation};
+use skep_rest_model::buffered_messages::{BufferedMessage, MessageExplanation};
 use skep_rest_model::cluster::{ClockTime, Configuration, License, Topology};
 use skep_rest_model::cluster_admin::{
     ClusterBalance, ClusterHealth, ClusterTopology, ExportingStatus, RebalanceCancellation,
@@ -31,6 +32,7 @@ use skep_rest_model::resources::{
 use skep_rest_model::restore::PlannedChange;
 use skep_rest_model::search::WaitState;
 use skep_rest_model::statistics::{ElementCount, JobTotals, UsageMetrics, WaitCount};
+use skep_rest_model::timers::{FiredTimer, Timer, UpdatedTimer};
 use skep_view::entity;
 
 use super::admin::{backups, exporting, history_backups, rebalance, restore, status};
@@ -42,6 +44,7 @@ use super::{
     global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
     resources, search, statistics, steps, user_tasks,
 };
+use super::{buffered_messages, timers};
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
 use crate::service::query::batch_operations;
@@ -64,6 +67,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Incidents", incidents()),
         ("Audit log", audit_log()),
         ("Messages and signals", messages()),
+        ("Timers and buffered messages", waits()),
         ("Decisions and expressions", decisions()),
         ("Batch operations", batches()),
         ("Global task listeners", listeners()),
@@ -375,6 +379,30 @@ fn messages() -> Vec<Route> {
             Op::SearchMessageSubscriptions, &entity::MESSAGE_SUBSCRIPTIONS),
         search("POST /v2/correlated-message-subscriptions/search", "Search message correlations",
             Op::SearchMessageSubscriptions, &entity::MESSAGE_CORRELATIONS),
+    ]
+}
+
+#[rustfmt::skip]
+fn waits() -> Vec<Route> {
+    const EXTENSION: &str = "A Skep extension.";
+    vec![
+        route("POST /v2/timers/search", "Search pending timers", timers::search)
+            .searches(Searchable::Fields(read::Timer::fields), Schema::of::<Timer>())
+            .note("A Skep extension. The default order is by due date."),
+        route("GET /v2/timers/{timerKey}", "Get a pending timer", timers::get).returns::<Timer>().note(EXTENSION),
+        route("PATCH /v2/timers/{timerKey}", "Change a timer's due date", timers::update).returns::<UpdatedTimer>()
+            .note("A Skep extension. Later repetitions of a cycle keep their schedule."),
+        route("POST /v2/timers/{timerKey}/firing", "Fire a timer now", timers::fire).returns::<FiredTimer>()
+            .note("A Skep extension. It uses up one repetition of a cycle. Responds with 409 if the instance is suspended."),
+        route("POST /v2/buffered-messages/search", "Search buffered messages", buffered_messages::search)
+            .searches(Searchable::Fields(read::BufferedMessage::fields), Schema::of::<BufferedMessage>())
+            .note("A Skep extension. `similarCorrelationKey` ignores case, whitespace, quotes, separators and number formats."),
+        route("GET /v2/buffered-messages/{messageKey}", "Get a buffered message with its variables", buffered_messages::get)
+            .returns::<BufferedMessage>().note(EXTENSION),
+        route("GET /v2/buffered-messages/{messageKey}/explanation", "Explain why a message has not correlated",
+            buffered_messages::explain).returns::<MessageExplanation>().note(EXTENSION),
+        route("DELETE /v2/buffered-messages/{messageKey}", "Delete a buffered message", buffered_messages::delete)
+            .note("A Skep extension. It frees the message id, and undoes no correlation."),
     ]
 }
 

@@ -1,9 +1,11 @@
 //! Queries of the engine's state. It needs no view, but has only what is still active.
 
+pub(super) mod buffered_messages;
 pub(crate) mod deployed;
 mod elements;
 mod expression;
 mod incidents;
+mod timers;
 mod user_tasks;
 mod wait_states;
 
