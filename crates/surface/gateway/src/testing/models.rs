@@ -30,6 +30,12 @@ pub(crate) const AGENT: &str = r#"<process id="helper" isExecutable="true"><star
     <sequenceFlow id="f" sourceRef="start" targetRef="ask"/><serviceTask id="ask"><extensionElements>
     <zeebe:taskDefinition type="ask"/><zeebe:agentDefinition agentType="external"/></extensionElements></serviceTask></process>"#;
 
+/// The process `waiting`, with a timer start event and a timer catch event.
+pub(crate) const TIMERS: &str = r#"<process id="waiting" isExecutable="true"><startEvent id="start"/>
+    <startEvent id="rarely"><timerEventDefinition><timeCycle>R/P1000D</timeCycle></timerEventDefinition></startEvent>
+    <sequenceFlow id="f" sourceRef="start" targetRef="pause"/><intermediateCatchEvent id="pause">
+    <timerEventDefinition><timeDuration>P1000D</timeDuration></timerEventDefinition></intermediateCatchEvent></process>"#;
+
 const DECISION: &str = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="fees" name="Fees"
     namespace="test"><decision id="fee" name="Fee"><variable name="fee"/>
     <literalExpression><text>1</text></literalExpression></decision></definitions>"#;

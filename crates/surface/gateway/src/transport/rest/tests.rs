@@ -5,6 +5,7 @@ mod audit_log;
 mod authorized_commands;
 mod authorized_workers;
 mod batches;
+mod buffered_messages;
 mod business_ids;
 mod changes;
 mod cluster_variables;
@@ -40,6 +41,7 @@ mod steps;
 mod suspension;
 mod task_conflicts;
 mod tenants;
+mod timers;
 mod user_tasks;
 mod wait_states;
 

@@ -62,7 +62,8 @@ fn multipart(words: &str) -> String {
     let part = |name: &str, content: &str| {
         format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{content}\r\n")
     };
-    let files = models::files().into_iter().chain([("agent.bpmn", models::model(models::AGENT))]);
+    let extra = [("agent.bpmn", models::AGENT), ("timers.bpmn", models::TIMERS)];
+    let files = models::files().into_iter().chain(extra.map(|it| (it.0, models::model(it.1))));
     let files = files.filter(|it| names.split(' ').any(|name| name == it.0));
     let padding = " ".repeat(revision.parse().unwrap());
     let files = files.map(|(name, content)| {

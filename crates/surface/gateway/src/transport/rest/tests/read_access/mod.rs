@@ -4,6 +4,7 @@ mod batches;
 mod console;
 mod parts;
 mod routes;
+mod waits;
 
 use axum::body::Body;
 use skep_protocol::access::{Ids, Permission, Rights};

@@ -8,8 +8,8 @@ use skep_protocol::access::ResourceType;
 use super::*;
 use crate::testing::real;
 
-/// The ids of all processes, decisions, forms and files in the history.
-const IDS: &[&str] = &["p", "q", "fee", "prices", "ask", "robot"];
+/// The ids of all processes, decisions, forms, files and published messages in the history.
+const IDS: &[&str] = &["p", "q", "fee", "prices", "ask", "robot", "m"];
 
 /// Reads without process data, a command, and the cluster page, which `console.rs` tests.
 const SKIPPED: &[&str] = &[
@@ -30,6 +30,8 @@ async fn run(client: &Client, read: &Read) -> (u16, Value) {
         // They depend on the log's length and on the time.
         page.remove("position");
         page.remove("workers");
+        // It describes the caller.
+        page.remove("isRestricted");
     }
     (status, body)
 }

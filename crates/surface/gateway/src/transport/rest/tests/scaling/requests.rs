@@ -44,6 +44,9 @@ const CONSTANT: &[&str] = &[
     "GET /v2/element-instances/{elementInstanceKey}",
     "POST /v2/element-instances/{elementInstanceKey}/incidents/search",
     "POST /v2/element-instances/wait-states/search",
+    "POST /v2/buffered-messages/search",
+    "GET /v2/buffered-messages/{messageKey}",
+    "GET /v2/buffered-messages/{messageKey}/explanation",
     "GET /v2/variables/{variableKey}",
     "GET /v2/incidents/{incidentKey}",
     "GET /v2/user-tasks/{userTaskKey}",
@@ -131,6 +134,7 @@ pub(super) async fn all(engine: &Engine, subject: &Subject) -> Vec<Read> {
     }
     let of_subject = json!({"filter": {"processInstanceKey": subject.instance}});
     requests.agents(&succeed(engine, "/v2/agent-instances/search", of_subject).await["items"][0]);
+    requests.search("timers", json!({}), Constant).finds = false;
     requests.statistics();
     requests.analytics(engine.gateway.node().now_ms());
     requests.lists(subject);

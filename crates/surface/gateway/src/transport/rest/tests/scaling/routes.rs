@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Commands, cluster variables, documents, static pages, the endless stream of changes, and the audit log, which is
+/// Commands, cluster variables, timers, documents, static pages, the endless stream of changes, and the audit log, which is
 /// empty without authentication.
 const NOT_MEASURED: &str = "
     POST /v2/deployments, POST /v2/resources/{}/deletion,
@@ -33,6 +33,7 @@ const NOT_MEASURED: &str = "
     PUT /v2/element-instances/{}/variables, POST /v2/element-instances/ad-hoc-activities/{}/activation,
     POST /v2/jobs/activation, PATCH /v2/jobs/{}, POST /v2/jobs/{}/completion, POST /v2/jobs/{}/failure,
     POST /v2/jobs/{}/error, POST /v2/incidents/{}/resolution,
+    GET /v2/timers/{}, PATCH /v2/timers/{}, POST /v2/timers/{}/firing, DELETE /v2/buffered-messages/{},
     POST /v2/messages/publication, POST /v2/messages/correlation, POST /v2/signals/broadcast,
     PATCH /v1/user-tasks/{}, POST /v1/user-tasks/{}/completion, POST /v1/user-tasks/{}/assignment,
     DELETE /v1/user-tasks/{}/assignee,
