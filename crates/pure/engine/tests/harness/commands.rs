@@ -30,6 +30,7 @@
 //! | `once` | the script is long: it runs plainly only |
 //!
 //! Commands that change running instances are in `changes.rs`, and those of agents in `agents.rs`.
+//! `waits.rs` has those on timers and buffered messages.
 //!
 //! `tenant=ID` sends a command for a tenant. Its records are shown behind `[ID]`, its definitions are `ID/order v1`.
 //!
@@ -42,7 +43,7 @@ use skep_protocol::*;
 use super::print::Kind;
 use super::text::{Word, words};
 use super::world::{Fate, World};
-use super::{agents, changes, dmn, exported, model};
+use super::{agents, changes, dmn, exported, model, waits};
 
 /// A command with the indented lines below it.
 pub(crate) struct Request {
@@ -102,7 +103,7 @@ impl Arguments<'_> {
         })
     }
 
-    fn duration(&self, name: &str, default: i64) -> i64 {
+    pub(super) fn duration(&self, name: &str, default: i64) -> i64 {
         self.get(name).map_or(default, |text| duration(text, 0))
     }
 
@@ -147,6 +148,7 @@ pub(crate) fn run(world: &mut World, request: &Request) {
         && !run_user_task(world, &arguments)
         && !changes::run(world, &arguments)
         && !agents::run(world, &arguments)
+        && !waits::run(world, &arguments)
     {
         run_request(world, &arguments);
     }

@@ -15,4 +15,5 @@ mod summary;
 mod tenants;
 pub(crate) mod text;
 mod trace;
+mod waits;
 pub(crate) mod world;

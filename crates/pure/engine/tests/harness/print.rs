@@ -324,7 +324,7 @@ fn describe(names: &Names, record: &Record) -> (String, String) {
             (named(), format!(" {kind} at {at} \"{}\"", names.replace(&value.error_message)))
         }
         Payload::Incident(..) => (named(), String::new()),
-        Payload::Timer(TimerIntent::Created, value) => {
+        Payload::Timer(TimerIntent::Created | TimerIntent::Updated, value) => {
             let repetitions = if value.repetitions == 1 {
                 String::new()
             } else {

@@ -1,6 +1,7 @@
 //! Questions about the state: complete answers, however small the slices are in which they are worked out.
 
 mod tasks;
+mod waits;
 
 use std::sync::Arc;
 
