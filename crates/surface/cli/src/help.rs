@@ -27,6 +27,8 @@ const GROUPS: [(&str, &[&str]); 7] = [
             "set",
             "publish",
             "broadcast",
+            "explain",
+            "fire",
             "resolve",
             "suspend",
             "resume",

@@ -1,9 +1,10 @@
-//! `skep delete resource KEY`.
+//! `skep delete resource|message KEY`.
 
 use clap::{Args, Subcommand};
 use serde_json::json;
 use skep_client::proto::DeleteResourceRequest;
 
+use super::buffered_message::DeleteMessageArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -12,6 +13,8 @@ use crate::output::Format;
 pub(crate) enum DeleteCommand {
     /// Delete a process definition, decision requirements graph or form
     Resource(ResourceArgs),
+    /// Delete buffered messages
+    Message(DeleteMessageArgs),
 }
 
 #[derive(Debug, Args)]
@@ -36,7 +39,10 @@ impl DeleteCommand {
         connection: &ConnectionArgs,
         format: Format,
     ) -> Result<(), Failure> {
-        let Self::Resource(args) = self;
+        let args = match self {
+            Self::Resource(args) => args,
+            Self::Message(args) => return args.run(connection, format),
+        };
         let key = args.resource_key;
         let request = DeleteResourceRequest {
             resource_key: key,

@@ -9,6 +9,7 @@ mod backup_store;
 mod backup_verify;
 mod bench;
 mod broadcast;
+mod buffered_message;
 mod can;
 mod cancel;
 mod compat;
@@ -41,6 +42,7 @@ mod status;
 mod suspend;
 mod tenants;
 mod throw;
+mod timer;
 mod update;
 mod worker;
 
@@ -101,6 +103,12 @@ pub(crate) enum Command {
     /// Broadcast a signal
     #[command(subcommand)]
     Broadcast(broadcast::BroadcastCommand),
+    /// Explain why a buffered message has not correlated
+    #[command(subcommand)]
+    Explain(buffered_message::ExplainCommand),
+    /// Fire a timer now
+    #[command(subcommand)]
+    Fire(timer::FireCommand),
     /// Activate jobs, to complete them manually
     #[command(subcommand)]
     Activate(activate::ActivateCommand),
@@ -130,10 +138,10 @@ pub(crate) enum Command {
     /// Evaluate a deployed decision, a DMN file or a FEEL expression
     #[command(subcommand)]
     Evaluate(evaluate::EvaluateCommand),
-    /// Update the retries or the timeout of a job
+    /// Update the retries or the timeout of a job, or the due date of a timer
     #[command(subcommand)]
     Update(update::UpdateCommand),
-    /// Delete a deployed resource
+    /// Delete a deployed resource or a buffered message
     #[command(subcommand)]
     Delete(delete::DeleteCommand),
     /// Run a job worker that executes a command for each job
@@ -204,6 +212,8 @@ impl Command {
             Self::Migrate(command) => command.run(connection, format).await,
             Self::Publish(command) => command.run(connection, format).await,
             Self::Broadcast(command) => command.run(connection, format).await,
+            Self::Explain(command) => command.run(connection, format),
+            Self::Fire(command) => command.run(connection, format),
             Self::Activate(command) => command.run(connection, format).await,
             Self::Complete(command) => command.run(connection, format).await,
             Self::Fail(command) => command.run(connection, format).await,

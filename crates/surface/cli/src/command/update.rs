@@ -1,4 +1,4 @@
-//! `skep update retries|timeout KEY`.
+//! `skep update retries|timeout|timer KEY`.
 
 use std::time::Duration;
 
@@ -6,6 +6,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use skep_client::proto::{UpdateJobRetriesRequest, UpdateJobTimeoutRequest};
 
+use super::timer::UpdateTimerArgs;
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
@@ -17,6 +18,8 @@ pub(crate) enum UpdateCommand {
     Retries(RetriesArgs),
     /// Set the timeout of an activated job, counted from now
     Timeout(TimeoutArgs),
+    /// Change the due date of a pending timer
+    Timer(UpdateTimerArgs),
 }
 
 #[derive(Debug, Args)]
@@ -57,15 +60,15 @@ impl UpdateCommand {
         connection: &ConnectionArgs,
         format: Format,
     ) -> Result<(), Failure> {
-        let client = connection.connect().await?;
         match self {
+            Self::Timer(args) => args.run(connection, format),
             Self::Retries(args) => {
                 let (key, retries) = (args.job_key, args.retries);
                 let request = UpdateJobRetriesRequest {
                     operation_reference: args.operation_reference,
                     ..UpdateJobRetriesRequest::new(key, retries)
                 };
-                client.update_job_retries(request).await?;
+                connection.connect().await?.update_job_retries(request).await?;
                 format.done(
                     &format!("job {key} has {retries} retries"),
                     &json!({"jobKey": key.to_string(), "retries": retries}),
@@ -78,7 +81,7 @@ impl UpdateCommand {
                     ..UpdateJobTimeoutRequest::new(key, args.timeout)
                 };
                 let timeout_ms = request.timeout;
-                client.update_job_timeout(request).await?;
+                connection.connect().await?.update_job_timeout(request).await?;
                 format.done(
                     &format!("job {key} times out in {:?}", args.timeout),
                     &json!({"jobKey": key.to_string(), "timeoutMs": timeout_ms}),

@@ -24,4 +24,5 @@ mod server;
 mod testbench;
 mod traces;
 mod upgrade;
+mod waits;
 mod zbctl;

@@ -54,7 +54,7 @@ impl HistoryArgs {
         loop {
             let found = self.find(&client, kind, filter.clone()).await?;
             self.print(kind, format, &found)?;
-            if !self.narrow.again().await {
+            if !self.narrow.display.again().await {
                 return found.unless_missing(kind.plural);
             }
         }
@@ -146,7 +146,7 @@ impl HistoryArgs {
                 .map(|(heading, field)| ((*heading).to_owned(), shown(field, &item[*field])));
             Value::Object(cells.collect())
         };
-        self.narrow.print(format, found, &headings, row, |headings, rows| {
+        self.narrow.display.print(format, found, &headings, row, |headings, rows| {
             if rows.is_empty() {
                 return if found.missing.is_empty() {
                     print_line(&format!("no {}", kind.plural))

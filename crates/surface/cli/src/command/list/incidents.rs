@@ -55,7 +55,7 @@ impl IncidentsArgs {
         loop {
             let found = self.find(&client).await?;
             self.print(format, &found)?;
-            if !self.narrow.again().await {
+            if !self.narrow.display.again().await {
                 return found.unless_missing("incidents");
             }
         }
@@ -86,6 +86,7 @@ impl IncidentsArgs {
     fn print(&self, format: Format, found: &Found) -> Result<(), Failure> {
         let columns = if self.narrow.state.is_some() { COLUMNS_WITH_STATE } else { COLUMNS };
         self.narrow
+            .display
             .print(format, found, columns, row, |columns, rows| print_table(found, columns, rows))
     }
 }

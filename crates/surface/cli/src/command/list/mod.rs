@@ -1,13 +1,16 @@
 //! `skep list ...`: what needs attention, and what happened.
 
+mod buffered_messages;
 mod condition;
 mod csv;
+mod display;
 mod history;
 mod incidents;
 mod kind;
 mod narrow;
 mod place;
 mod processes;
+mod timers;
 mod user_tasks;
 
 use clap::Subcommand;
@@ -34,8 +37,12 @@ pub(crate) enum ListCommand {
     Definitions(history::HistoryArgs),
     /// List evaluated decisions with their results
     Decisions(history::HistoryArgs),
-    /// List message subscriptions, open and correlated
+    /// List message subscriptions, open and correlated; buffered-messages lists published messages
     Messages(history::HistoryArgs),
+    /// List published messages whose time to live has not ended
+    BufferedMessages(buffered_messages::BufferedMessagesArgs),
+    /// List pending timers, the next one first
+    Timers(timers::TimersArgs),
 }
 
 impl ListCommand {
@@ -48,6 +55,8 @@ impl ListCommand {
             Self::Processes(args) => args.run(connection, format).await,
             Self::Incidents(args) => args.run(connection, format).await,
             Self::UserTasks(args) => args.run(connection, format).await,
+            Self::BufferedMessages(args) => args.run(connection, format).await,
+            Self::Timers(args) => args.run(connection, format).await,
             Self::Instances(args) => args.run(&kind::INSTANCES, connection, format).await,
             Self::Jobs(args) => args.run(&kind::JOBS, connection, format).await,
             Self::Variables(args) => args.run(&kind::VARIABLES, connection, format).await,

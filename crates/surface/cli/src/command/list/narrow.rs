@@ -1,25 +1,14 @@
 //! What all lists take beside the place: a state, variables of the instance, and how the list is shown.
 
-use std::time::Duration;
-
 use clap::Args;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use skep_client::Client;
 
 use super::condition;
-use super::csv::print_csv;
+use super::display::DisplayArgs;
 use super::place::PlaceArgs;
 use crate::failure::Failure;
-use crate::output::{Format, note, print_line, with_tenant_column};
-use crate::rest::typed;
 use crate::search::{Found, search_history};
-
-/// Pause between two looks of `--watch`.
-const WATCH_PAUSE: Duration = Duration::from_secs(2);
-
-/// Clears the screen and goes to its beginning.
-const CLEAR: &str = "\u{1b}[2J\u{1b}[H";
 
 /// Process instances that `--where` may find for what has no variables itself: their keys are the next filter.
 const INSTANCES_MAX: usize = 10_000;
@@ -40,13 +29,8 @@ pub(super) struct NarrowArgs {
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 
-    /// Refresh every two seconds until Ctrl-C
-    #[arg(long)]
-    watch: bool,
-
-    /// Print CSV
-    #[arg(long, conflicts_with = "watch")]
-    pub(super) csv: bool,
+    #[command(flatten)]
+    pub(super) display: DisplayArgs,
 }
 
 impl NarrowArgs {
@@ -94,48 +78,6 @@ impl NarrowArgs {
             )));
         }
         Ok(Some(found))
-    }
-
-    /// Whether to go on after a look.
-    pub(super) async fn again(&self) -> bool {
-        if self.watch {
-            tokio::time::sleep(WATCH_PAUSE).await;
-        }
-        self.watch
-    }
-
-    /// Prints what was found: CSV or JSON as asked for, else as `table` does. `row` has what the headings name.
-    pub(super) fn print<T: DeserializeOwned>(
-        &self,
-        format: Format,
-        found: &Found,
-        headings: &[&str],
-        row: impl Fn(&T) -> Value,
-        table: impl FnOnce(&[&str], &[Value]) -> Result<(), Failure>,
-    ) -> Result<(), Failure> {
-        let headings = &with_tenant_column(headings, &found.items, "tenant");
-        let with_tenant = |item: &Value| {
-            let mut row = row(&typed(item)?);
-            row["tenant"] = item["tenantId"].clone();
-            Ok(row)
-        };
-        let rows = || found.items.iter().map(with_tenant).collect::<Result<Vec<_>, Failure>>();
-        if self.csv || format == Format::Json {
-            if self.csv {
-                print_csv(headings, &rows()?)?;
-            } else {
-                format.list(&[], &found.items)?;
-            }
-            // On stderr, so that stdout stays machine-readable.
-            if let Some(rest) = found.rest() {
-                note!("{}", rest.trim_start());
-            }
-            return Ok(());
-        }
-        if self.watch {
-            print_line(CLEAR)?;
-        }
-        table(headings, &rows()?)
     }
 }
 

@@ -53,10 +53,10 @@ impl UserTasksArgs {
         let client = connection.connect().await?;
         loop {
             let found = self.find(&client).await?;
-            self.narrow.print(format, &found, COLUMNS, row, |columns, rows| {
+            self.narrow.display.print(format, &found, COLUMNS, row, |columns, rows| {
                 print_table(&found, columns, rows)
             })?;
-            if !self.narrow.again().await {
+            if !self.narrow.display.again().await {
                 return found.unless_missing("user tasks");
             }
         }

@@ -14,7 +14,7 @@ use crate::hints::quoted;
 use crate::limits::SHOW_ROWS_DEFAULT;
 use crate::output::{Format, note, print_line, rows_as_table};
 use crate::rest::typed;
-use crate::search::{Found, most, search_history};
+use crate::search::{Found, most, search, search_history};
 use instance::Instance;
 
 /// Entities that have a key: search name, key field and display name.
@@ -27,6 +27,10 @@ const KINDS: [(&str, &str, &str); 7] = [
     ("variables", "variableKey", "variable"),
     ("process-definitions", "processDefinitionKey", "process definition"),
 ];
+
+/// The same for those that only the state has.
+const PENDING_KINDS: [(&str, &str, &str); 2] =
+    [("buffered-messages", "messageKey", "buffered message"), ("timers", "timerKey", "timer")];
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -45,8 +49,8 @@ Examples:
   skep show --business-id 4711 --all
   skep --output json show A-17 | jq -r .state")]
 pub(crate) struct ShowArgs {
-    /// Key of a process instance, element instance, incident, job, user task, variable or process definition, or the
-    /// business ID of a process instance
+    /// Key of a process instance, element instance, incident, job, user task, variable, process definition, timer or
+    /// buffered message, or the business ID of a process instance
     #[arg(value_name = "KEY|BUSINESS_ID", required_unless_present = "business_id")]
     target: Option<String>,
 
@@ -137,6 +141,18 @@ async fn by_key(client: &Client, key: i64) -> Result<Option<(&'static str, Value
     for (entity, field, name) in KINDS {
         let filter = json!({field: key.to_string()});
         let mut found = search_history(client, entity, &filter, json!([]), 1).await?;
+        if let Some(item) = found.items.pop() {
+            return Ok(Some((name, item)));
+        }
+        searched = searched.also_missing(found.missing);
+    }
+    for (entity, field, name) in PENDING_KINDS {
+        let mut found =
+            match search(client, entity, &json!({field: key.to_string()}), field, 1).await {
+                // An earlier release rejects the entity as invalid.
+                Err(failure) if failure.kind() == "invalid" => break,
+                found => found?,
+            };
         if let Some(item) = found.items.pop() {
             return Ok(Some((name, item)));
         }
