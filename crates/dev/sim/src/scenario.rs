@@ -151,6 +151,7 @@ impl Scenario {
         let burst = chance.percent(BURST_PERCENT).then(|| Burst::random(&mut chance, commit_ms));
         let mut actions = workload::generate(seeds.part("actions").value(), models, duration_ms);
         actions.extend(workload::identity::actions(seeds.part("identity").value(), duration_ms));
+        actions.extend(workload::waits::actions(seeds.part("waits").value(), duration_ms));
         actions.sort_by_key(|timed| timed.at_ms);
         if burst.is_some() {
             let action = Action::Deploy { files: vec![File::Instant] };

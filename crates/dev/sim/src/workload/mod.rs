@@ -7,6 +7,7 @@ mod generate;
 pub(crate) mod identity;
 mod janitor;
 mod perform;
+pub(crate) mod waits;
 mod worker;
 
 use serde::{Deserialize, Serialize};
@@ -115,6 +116,8 @@ pub enum Action {
     },
     /// Creates, updates and deletes users, groups, roles, tenants, memberships and authorizations.
     ChangeIdentity,
+    /// Changes or fires a pending timer, and deletes a buffered message.
+    ChangeWaits,
     /// Evaluates a decision.
     Evaluate {
         /// Decision id.

@@ -90,6 +90,7 @@ pub(crate) async fn perform(client: &Client, models: Models, chance: &mut Chance
             }
         }
         Action::ChangeIdentity => super::identity::change(client, chance).await,
+        Action::ChangeWaits => super::waits::change(client, chance).await,
         Action::Evaluate { decision, variables } => {
             let record = DecisionEvaluationRecord {
                 decision_id: decision.clone(),
