@@ -30,6 +30,7 @@ const ClusterPage = lazy(async () => (await import("./cluster/page.tsx")).Cluste
 const DecisionPage = lazy(async () => (await import("./decisions/page.tsx")).DecisionPage);
 const DecisionsPage = lazy(async () => (await import("./decisions/list.tsx")).DecisionsPage);
 const EditorPage = lazy(async () => (await import("./editor/page.tsx")).EditorPage);
+const EventsPage = lazy(async () => (await import("./events/page.tsx")).EventsPage);
 const InstancePage = lazy(async () => (await import("./instance/page.tsx")).InstancePage);
 const OperationList = lazy(async () => (await import("./operations/list.tsx")).OperationList);
 const OperationPage = lazy(async () => (await import("./operations/page.tsx")).OperationPage);
@@ -39,6 +40,7 @@ const TasksPage = lazy(async () => (await import("./tasks/page.tsx")).TasksPage)
 const PLACES = [
   { path: "instances", title: "Instances", keys: "g i" },
   { path: "incidents", title: "Incidents", keys: "g n" },
+  { path: "events", title: "Events", keys: "g e" },
   { path: "tasks", title: "Tasks", keys: "g t" },
   { path: "processes", title: "Processes", keys: "g p" },
   { path: "decisions", title: "Decisions", keys: "g d" },
@@ -65,6 +67,11 @@ const PAGES: Record<
     one: (key) => <InstancePage key={key} instance={key} />,
   },
   incidents: { title: "Incidents", list: () => <IncidentsPage /> },
+  events: {
+    title: "Events",
+    list: () => <EventsPage />,
+    one: (section) => <EventsPage section={section} />,
+  },
   tasks: { title: "Tasks", list: () => <TasksPage />, one: (key) => <TasksPage task={key} /> },
   processes: { title: "Processes", list: () => <ProcessesPage /> },
   versions: { title: "Versions", list: () => <VersionsPage /> },

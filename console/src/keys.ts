@@ -52,6 +52,7 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g h", "go to the home page"],
   ["g i", "go to instances"],
   ["g n", "go to incidents"],
+  ["g e", "go to timers and buffered messages"],
   ["g t", "go to tasks"],
   ["g p", "go to processes"],
   ["g d", "go to decisions"],

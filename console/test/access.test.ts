@@ -64,6 +64,7 @@ it("logs in, returns to the requested page, and logs out", async () => {
   expect(await places(me)).toEqual([
     "Instances",
     "Incidents",
+    "Events",
     "Tasks",
     "Processes",
     "Decisions",

@@ -15,6 +15,7 @@ const INSTANCES: Grant = ["PROCESS_DEFINITION:READ_PROCESS_INSTANCE"];
 const REQUIREMENTS = {
   instances: [OPERATE, [INSTANCES]],
   incidents: [OPERATE, [INSTANCES]],
+  events: [OPERATE, [INSTANCES, ["MESSAGE:READ"]]],
   // The role `task-worker` has only USER_TASK permissions, and they are of no use without this page.
   tasks: [
     [["COMPONENT:ACCESS", "tasklist"], ["USER_TASK:READ"]],

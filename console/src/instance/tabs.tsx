@@ -28,6 +28,10 @@ import { NO_SELECTION, type Selection } from "./selection.ts";
 import { Variables } from "./variables.tsx";
 
 const Agents = lazy(async () => (await import("../agents/agents.tsx")).Agents);
+const InstanceMessages = lazy(
+  async () => (await import("../events/instance.tsx")).InstanceMessages,
+);
+const InstanceTimers = lazy(async () => (await import("../events/instance.tsx")).InstanceTimers);
 
 /** A user who may not read the model sees the tab if a job belongs to the agent connector. */
 const hasAgents = (page: InstancePage, model: Model | undefined): boolean =>
@@ -52,6 +56,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
     );
   const jobs = at(page.jobs.items);
   const messages = at(page.messageSubscriptions.items);
+  const timers = page.waitStates.items.filter((it) => it.details.waitStateType === "TIMER");
   const access = useAccess();
   const isReadable: Partial<Record<string, boolean>> = {
     agents: hasAgents(page, model),
@@ -63,6 +68,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
     { id: "agents", title: "Agents" },
     { id: "jobs", title: "Jobs", count: jobs.length },
     { id: "messages", title: "Messages", count: messages.length },
+    { id: "timers", title: "Timers", count: timers.length },
     { id: "decisions", title: "Decisions", count: page.decisions.items.length },
     { id: "called", title: "Called instances", count: page.called.items.length },
     { id: "model", title: element ? "Element" : "Model" },
@@ -74,6 +80,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
     agents: undefined,
     jobs: page.jobs,
     messages: page.messageSubscriptions,
+    timers: undefined,
     decisions: page.decisions,
     called: page.called,
     model: undefined,
@@ -89,14 +96,20 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
       <List label="Jobs" rows={jobs} columns={JOBS} keyOf={(it) => it.jobKey} what="jobs" />
     ),
     messages: () => (
-      <List
-        label="Messages"
-        rows={messages}
-        columns={MESSAGES}
-        keyOf={(it) => it.messageSubscriptionKey}
-        what="message subscriptions"
-      />
+      <>
+        <List
+          label="Messages"
+          rows={messages}
+          columns={MESSAGES}
+          keyOf={(it) => it.messageSubscriptionKey}
+          what="message subscriptions"
+        />
+        {access.canAny("MESSAGE:READ") && (
+          <InstanceMessages instance={page.instance} subscriptions={messages} />
+        )}
+      </>
     ),
+    timers: () => <InstanceTimers instance={page.instance} />,
     decisions: () => (
       <List
         label="Decisions"
