@@ -153,6 +153,7 @@ impl Scenario {
         actions.extend(workload::identity::actions(seeds.part("identity").value(), duration_ms));
         let limits_seed = seeds.part("job limits").value();
         actions.extend(workload::job_limits::actions(limits_seed, duration_ms));
+        actions.extend(workload::waits::actions(seeds.part("waits").value(), duration_ms));
         actions.sort_by_key(|timed| timed.at_ms);
         if burst.is_some() {
             let action = Action::Deploy { files: vec![File::Instant] };

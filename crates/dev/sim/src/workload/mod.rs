@@ -8,6 +8,7 @@ pub(crate) mod identity;
 mod janitor;
 pub(crate) mod job_limits;
 mod perform;
+pub(crate) mod waits;
 mod worker;
 
 use serde::{Deserialize, Serialize};
@@ -118,6 +119,8 @@ pub enum Action {
     ChangeIdentity,
     /// Sets, deletes, pauses or resumes the limit of the job type `limited`.
     ChangeJobLimit,
+    /// Changes or fires a pending timer, and deletes a buffered message.
+    ChangeWaits,
     /// Evaluates a decision.
     Evaluate {
         /// Decision id.

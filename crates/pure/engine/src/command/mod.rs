@@ -22,7 +22,7 @@ mod job_batch;
 mod job_limit;
 mod job_permit;
 mod job_selection;
-mod message;
+pub(crate) mod message;
 mod message_correlation;
 mod message_subscription;
 mod migration;
@@ -35,7 +35,7 @@ mod resource_deletion;
 pub(crate) mod scale;
 mod signal;
 mod suspension;
-mod timer;
+pub(crate) mod timer;
 mod user_task;
 mod variable_document;
 
@@ -44,10 +44,10 @@ use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, CheckpointIntent, Command,
     CommandDistributionIntent, ConditionalEvaluationIntent, DecisionEvaluationIntent,
     DeploymentIntent, HistoryDeletionIntent as Deletion, IncidentIntent, MessageBatchIntent,
-    MessageCorrelationIntent, MessageIntent, Payload, ProcessInstanceBatchIntent,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
-    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, ReaderIntent, Rejection,
-    RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent, VariableDocumentIntent,
+    MessageCorrelationIntent, Payload, ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent,
+    ProcessInstanceCreationIntent, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
+    ProcessInstanceModificationIntent, ReaderIntent, Rejection, RejectionType,
+    ResourceDeletionIntent, SignalIntent, VariableDocumentIntent,
 };
 
 use crate::audit;
@@ -122,9 +122,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
             variable_document::update(context, command, value);
         }
-        Payload::Message(MessageIntent::Publish, value) => {
-            message::publish(context, command, value)
-        }
+        Payload::Message(intent, value) => message::process(context, command, *intent, value),
         Payload::MessageBatch(MessageBatchIntent::Expire, _) => message::expire(context),
         Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => {
             message_correlation::correlate(context, command, value);
@@ -136,7 +134,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::ProcessMessageSubscription(intent, value) => {
             process_message_subscription::process(context, command, *intent, value);
         }
-        Payload::Timer(TimerIntent::Trigger, value) => timer::trigger(context, command, value),
+        Payload::Timer(intent, value) => timer::process(context, command, *intent, value),
         Payload::Signal(SignalIntent::Broadcast, value) => {
             signal::broadcast(context, command, value)
         }

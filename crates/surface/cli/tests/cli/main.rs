@@ -26,4 +26,5 @@ mod server;
 mod testbench;
 mod traces;
 mod upgrade;
+mod waits;
 mod zbctl;
