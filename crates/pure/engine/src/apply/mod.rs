@@ -90,26 +90,8 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::SignalSubscription(intent, value) => {
             signal_subscription::apply(state, *intent, value);
         }
-        Payload::Message(intent, value) => message::apply(state, key, *intent, value),
-        Payload::MessageSubscription(intent, value) => {
-            message_subscription::apply(state, key, *intent, value, record.timestamp_ms);
-        }
-        Payload::ProcessMessageSubscription(intent, value) => {
-            process_message_subscription::apply(state, *intent, value);
-        }
-        Payload::MessageStartEventSubscription(intent, value) => {
-            message_start::apply(state, *intent, value);
-        }
         Payload::ProcessEvent(intent, value) => {
             process_instance::apply_trigger(state, key, *intent, value)
-        }
-        Payload::Process(intent, value) => deployment::apply(state, key, *intent, value),
-        Payload::Decision(intent, value) => decision::apply(state, key, *intent, value),
-        Payload::DecisionRequirements(intent, value) => {
-            decision::apply_requirements(state, key, *intent, value);
-        }
-        Payload::CommandDistribution(intent, value) => {
-            distribution::apply(state, key, *intent, value, record.timestamp_ms)
         }
         Payload::ProcessInstanceBatch(intent, value) => apply_steps(state, key, *intent, value),
         Payload::AdHocSubProcessInstruction(intent, value) => {
@@ -125,27 +107,12 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::VariableDocument(intent, value) => {
             user_task::apply_document(state, key, *intent, value);
         }
-        Payload::Form(intent, value) => form::apply(state, key, *intent, value),
-        Payload::Resource(intent, value) => form::apply_resource(state, key, *intent, value),
         Payload::CompensationSubscription(intent, value) => {
             event_subscription::apply_compensation(state, key, *intent, value);
         }
         Payload::ConditionalSubscription(intent, value) => {
             event_subscription::apply_conditional(state, key, *intent, value);
         }
-        Payload::BatchOperationCreation(intent, value) => {
-            batch_operation::apply_creation(state, *intent, value, record.timestamp_ms);
-        }
-        Payload::BatchOperationExecution(intent, value) => {
-            batch_operation::apply_execution(state, *intent, value, record.timestamp_ms);
-        }
-        Payload::BatchOperationLifecycle(intent, value) => {
-            batch_operation::apply_lifecycle(state, *intent, value, record.timestamp_ms);
-        }
-        Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
-        Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
-        Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
-        Payload::BusinessIdClaim(intent, value) => claim::apply(state, *intent, value, record),
         Payload::SecretReference(_, value) if value.fields.is_empty() => {
             state.secret_references.remove(&key);
         }
@@ -155,8 +122,25 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         }
         Payload::AgentHistory(intent, value) => agent::apply_history(state, key, *intent, value),
         Payload::Audit(..) => {}
-        Payload::Reader(intent, value) => reader::apply(state, *intent, value),
-        Payload::Checkpoint(intent, value) => checkpoint::apply(state, *intent, value),
+        Payload::Message(..)
+        | Payload::MessageSubscription(..)
+        | Payload::ProcessMessageSubscription(..)
+        | Payload::MessageStartEventSubscription(..)
+        | Payload::BusinessIdClaim(..) => apply_messaging(state, record),
+        Payload::Process(..)
+        | Payload::Decision(..)
+        | Payload::DecisionRequirements(..)
+        | Payload::Form(..)
+        | Payload::Resource(..) => apply_definition(state, record),
+        Payload::CommandDistribution(..)
+        | Payload::BatchOperationCreation(..)
+        | Payload::BatchOperationExecution(..)
+        | Payload::BatchOperationLifecycle(..)
+        | Payload::HistoryDeletion(..)
+        | Payload::Scale(..)
+        | Payload::Purge(..)
+        | Payload::Reader(..)
+        | Payload::Checkpoint(..) => apply_administration(state, record),
         // These state facts for exporters; what they change is in the events around them.
         Payload::Deployment(..)
         | Payload::AgentDefinition(..)
@@ -171,6 +155,65 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::Escalation(..)
         | Payload::ResourceDeletion(..)
         | Payload::Error(..) => {}
+    }
+}
+
+/// Messages, their subscriptions, and the claims of their business ids.
+fn apply_messaging(state: &mut State, record: &Record) {
+    let key = record.key;
+    match &record.payload {
+        Payload::Message(intent, value) => message::apply(state, key, *intent, value),
+        Payload::MessageSubscription(intent, value) => {
+            message_subscription::apply(state, key, *intent, value, record.timestamp_ms);
+        }
+        Payload::ProcessMessageSubscription(intent, value) => {
+            process_message_subscription::apply(state, *intent, value);
+        }
+        Payload::MessageStartEventSubscription(intent, value) => {
+            message_start::apply(state, *intent, value);
+        }
+        Payload::BusinessIdClaim(intent, value) => claim::apply(state, *intent, value, record),
+        other => unreachable!("{} has another applier", other.value_type().name()),
+    }
+}
+
+/// Deployed resources.
+fn apply_definition(state: &mut State, record: &Record) {
+    let key = record.key;
+    match &record.payload {
+        Payload::Process(intent, value) => deployment::apply(state, key, *intent, value),
+        Payload::Decision(intent, value) => decision::apply(state, key, *intent, value),
+        Payload::DecisionRequirements(intent, value) => {
+            decision::apply_requirements(state, key, *intent, value);
+        }
+        Payload::Form(intent, value) => form::apply(state, key, *intent, value),
+        Payload::Resource(intent, value) => form::apply_resource(state, key, *intent, value),
+        other => unreachable!("{} has another applier", other.value_type().name()),
+    }
+}
+
+/// Distributions, batch operations, and the operation of the cluster.
+fn apply_administration(state: &mut State, record: &Record) {
+    let key = record.key;
+    match &record.payload {
+        Payload::CommandDistribution(intent, value) => {
+            distribution::apply(state, key, *intent, value, record.timestamp_ms)
+        }
+        Payload::BatchOperationCreation(intent, value) => {
+            batch_operation::apply_creation(state, *intent, value, record.timestamp_ms);
+        }
+        Payload::BatchOperationExecution(intent, value) => {
+            batch_operation::apply_execution(state, *intent, value, record.timestamp_ms);
+        }
+        Payload::BatchOperationLifecycle(intent, value) => {
+            batch_operation::apply_lifecycle(state, *intent, value, record.timestamp_ms);
+        }
+        Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
+        Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
+        Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
+        Payload::Reader(intent, value) => reader::apply(state, *intent, value),
+        Payload::Checkpoint(intent, value) => checkpoint::apply(state, *intent, value),
+        other => unreachable!("{} has another applier", other.value_type().name()),
     }
 }
 

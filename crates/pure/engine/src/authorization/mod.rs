@@ -13,10 +13,11 @@ use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, AgentInstanceIntent, BatchOperationCreationIntent,
     BatchOperationLifecycleIntent, ClusterVariableIntent, ClusterVariableRecord, Command,
-    ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent, GlobalListenerIntent,
-    HistoryDeletionIntent, IdentitySetupIntent, IncidentIntent, JobBatchIntent, JobIntent,
-    JobLimitIntent, JobLimitRecord, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ConditionalEvaluationIntent, ConditionalEvaluationRecord, DecisionEvaluationIntent,
+    DecisionEvaluationRecord, DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent,
+    IdentitySetupIntent, IncidentIntent, JobBatchIntent, JobIntent, JobLimitIntent, JobLimitRecord,
+    MessageCorrelationIntent, MessageIntent, NO_KEY, Payload, ProcessInstanceBusinessIdIntent,
+    ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ProcessInstanceIntent,
     ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
     ResourceDeletionIntent, SignalIntent, TimerIntent, UserTaskIntent, VariableDocumentIntent,
     permission, tenant_or_default,
@@ -67,15 +68,7 @@ impl Check<'_, '_> {
             Payload::ProcessInstanceCreation(
                 ProcessInstanceCreationIntent::Create | ProcessInstanceCreationIntent::CreateWithAwaitingResult,
                 value,
-            ) => {
-                match (&*value.bpmn_process_id, value.process_definition_key) {
-                    ("", NO_KEY) => self.on_any(CREATE),
-                    ("", key) => self.on_definition(CREATE, key, || {
-                        format!("Expected to find process definition with key '{key}', but none found")
-                    }),
-                    (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
-                }
-            }
+            ) => self.create_instance(value),
             Payload::HistoryDeletion(_, value) if value.is_of_definition() => self.internal(),
             // Only the view knows the decisions of an evaluation, so the gateway checks them.
             Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) if value.is_of_decision() => {
@@ -100,18 +93,7 @@ impl Check<'_, '_> {
                     | UserTaskIntent::Update),
                 value,
             ) => self.on_user_task(*intent, &value.assignee),
-            Payload::DecisionEvaluation(DecisionEvaluationIntent::Evaluate, value) => {
-                const EVALUATE: Permission = permission!(DecisionDefinition: CreateDecisionInstance);
-                let key = value.decision_key;
-                if key == NO_KEY {
-                    self.member_of(&value.tenant_id)?;
-                    return self.on_named(EVALUATE, &value.decision_id);
-                }
-                let owner = self.context.state.decisions.read(&key, |it| Owner::new(&it.tenant_id, &it.decision_id));
-                self.on_owner(EVALUATE, owner, || {
-                    format!("Expected to evaluate decision '{key}', but no decision found for key '{key}'")
-                })
-            }
+            Payload::DecisionEvaluation(DecisionEvaluationIntent::Evaluate, value) => self.evaluate_decision(value),
             Payload::Message(MessageIntent::Publish, value) => {
                 self.member_of(&value.tenant_id)?;
                 self.on_named(permission!(Message: Create), &value.name)
@@ -120,25 +102,8 @@ impl Check<'_, '_> {
             Payload::Timer(intent @ (TimerIntent::Update | TimerIntent::Fire), value) => self.on_timer(*intent, value),
             Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => self.correlate(value),
             Payload::Signal(SignalIntent::Broadcast, value) if key == NO_KEY => self.broadcast(value),
-            // Without a definition, `authorize_starts` follows once the conditions are evaluated.
-            Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, value) => {
-                match value.process_definition_key {
-                    NO_KEY => self.member_of(&value.tenant_id).and_then(|()| self.on_any(CREATE)),
-                    key => self.on_definition(CREATE, key, || format!(
-                        "Expected to evaluate conditional start events of process definition '{key}', but no such \
-                         process definition was found"
-                    )),
-                }
-            }
-            Payload::GlobalListener(GlobalListenerIntent::Create, _) => {
-                self.on_all(permission!(GlobalListener: CreateTaskListener))
-            }
-            Payload::GlobalListener(GlobalListenerIntent::Update, _) => {
-                self.on_all(permission!(GlobalListener: UpdateTaskListener))
-            }
-            Payload::GlobalListener(GlobalListenerIntent::Delete, _) => {
-                self.on_all(permission!(GlobalListener: DeleteTaskListener))
-            }
+            Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, value) => self.evaluate_conditions(value),
+            Payload::GlobalListener(intent, _) => self.on_global_listener(*intent),
             Payload::ClusterVariable(intent, value) => self.on_cluster_variable(*intent, value),
             // The gateway checks the kind of a batch, and selects its items with the caller's rights.
             Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, _) => Ok(()),
@@ -157,7 +122,7 @@ impl Check<'_, '_> {
             | Payload::CompensationSubscription(..) | Payload::ConditionalEvaluation(..) | Payload::BusinessIdClaim(..)
             | Payload::ConditionalSubscription(..) | Payload::Decision(..) | Payload::DecisionEvaluation(..)
             | Payload::DecisionRequirements(..) | Payload::Deployment(..) | Payload::Error(..)
-            | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..) | Payload::IdentitySetup(..)
+            | Payload::Escalation(..) | Payload::Form(..) | Payload::IdentitySetup(..)
             | Payload::IdentityIndex(..) | Payload::AgentDefinition(..) | Payload::AgentHistory(..) | Payload::SecretReference(..)
             | Payload::Job(..) | Payload::JobBatch(..) | Payload::Message(..) | Payload::MessageBatch(..)
             | Payload::MessageCorrelation(..) | Payload::MessageStartEventSubscription(..)
@@ -237,6 +202,52 @@ impl Check<'_, '_> {
             }
             _ => self.internal(),
         }
+    }
+
+    fn create_instance(&mut self, value: &ProcessInstanceCreationRecord) -> Verdict {
+        match (&*value.bpmn_process_id, value.process_definition_key) {
+            ("", NO_KEY) => self.on_any(CREATE),
+            ("", key) => self.on_definition(CREATE, key, || {
+                format!("Expected to find process definition with key '{key}', but none found")
+            }),
+            (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
+        }
+    }
+
+    fn evaluate_decision(&self, value: &DecisionEvaluationRecord) -> Verdict {
+        const EVALUATE: Permission = permission!(DecisionDefinition: CreateDecisionInstance);
+        let key = value.decision_key;
+        if key == NO_KEY {
+            self.member_of(&value.tenant_id)?;
+            return self.on_named(EVALUATE, &value.decision_id);
+        }
+        let decisions = &self.context.state.decisions;
+        let owner = decisions.read(&key, |it| Owner::new(&it.tenant_id, &it.decision_id));
+        self.on_owner(EVALUATE, owner, || {
+            format!("Expected to evaluate decision '{key}', but no decision found for key '{key}'")
+        })
+    }
+
+    /// Without a definition, `authorize_starts` follows once the conditions are evaluated.
+    fn evaluate_conditions(&mut self, value: &ConditionalEvaluationRecord) -> Verdict {
+        match value.process_definition_key {
+            NO_KEY => self.member_of(&value.tenant_id).and_then(|()| self.on_any(CREATE)),
+            key => self.on_definition(CREATE, key, || {
+                format!(
+                    "Expected to evaluate conditional start events of process definition '{key}', but no such \
+                     process definition was found"
+                )
+            }),
+        }
+    }
+
+    fn on_global_listener(&self, intent: GlobalListenerIntent) -> Verdict {
+        self.on_all(match intent {
+            GlobalListenerIntent::Create => permission!(GlobalListener: CreateTaskListener),
+            GlobalListenerIntent::Update => permission!(GlobalListener: UpdateTaskListener),
+            GlobalListenerIntent::Delete => permission!(GlobalListener: DeleteTaskListener),
+            _ => return self.internal(),
+        })
     }
 
     fn on_cluster_variable(

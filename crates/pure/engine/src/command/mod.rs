@@ -65,6 +65,7 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
     }
 }
 
+/// The commands that deploy and run processes.
 fn dispatch(context: &mut Context<'_>, command: &Command) {
     match &command.payload {
         Payload::Deployment(DeploymentIntent::Create, value) => {
@@ -91,27 +92,10 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
             business_id::assign(context, command, value);
         }
-        Payload::HistoryDeletion(intent @ (Deletion::Delete | Deletion::Confirm), value) => {
-            history_deletion::process(context, command, *intent, value);
-        }
-        Payload::ClusterVariable(intent, value) => {
-            cluster_variable::change(context, command, *intent, value);
-        }
-        Payload::GlobalListener(intent, value) => {
-            global_listener::change(context, command, *intent, value);
-        }
-        skep_protocol::identity_payload!() | Payload::IdentitySetup(..) => {
-            identity::process(context, command)
-        }
-        Payload::IdentityIndex(intent, value) => {
-            identity::index::process(context, command, *intent, value)
-        }
         Payload::AgentInstance(intent @ (Agent::Create | Agent::Update), value) => {
             agent::report(context, command, *intent, value);
         }
         Payload::Job(intent, value) => job::process(context, command, *intent, value),
-        Payload::JobLimit(intent, value) => job_limit::process(context, command, *intent, value),
-        Payload::JobPermit(intent, value) => job_permit::process(context, command, *intent, value),
         Payload::UserTask(intent, value) => user_task::process(context, command, *intent, value),
         Payload::JobBatch(skep_protocol::JobBatchIntent::Activate, value) => {
             job_batch::activate(context, command, value);
@@ -150,6 +134,33 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, value) => {
             conditional::evaluate(context, command, value);
         }
+        Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continue, _) => {
+            batch::go_on(context, command)
+        }
+        _ => dispatch_administration(context, command),
+    }
+}
+
+/// Settings, identity data, deletions, batch operations, distributions, and the operation of the cluster.
+fn dispatch_administration(context: &mut Context<'_>, command: &Command) {
+    match &command.payload {
+        Payload::HistoryDeletion(intent @ (Deletion::Delete | Deletion::Confirm), value) => {
+            history_deletion::process(context, command, *intent, value);
+        }
+        Payload::ClusterVariable(intent, value) => {
+            cluster_variable::change(context, command, *intent, value);
+        }
+        Payload::GlobalListener(intent, value) => {
+            global_listener::change(context, command, *intent, value);
+        }
+        skep_protocol::identity_payload!() | Payload::IdentitySetup(..) => {
+            identity::process(context, command)
+        }
+        Payload::IdentityIndex(intent, value) => {
+            identity::index::process(context, command, *intent, value)
+        }
+        Payload::JobLimit(intent, value) => job_limit::process(context, command, *intent, value),
+        Payload::JobPermit(intent, value) => job_permit::process(context, command, *intent, value),
         Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value) => {
             batch_operation::create(context, command, value);
         }
@@ -164,9 +175,6 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         }
         Payload::CommandDistribution(CommandDistributionIntent::Acknowledge, value) => {
             distribute::acknowledge(context, command, value);
-        }
-        Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continue, _) => {
-            batch::go_on(context, command)
         }
         Payload::Scale(intent, value) => scale::process(context, command, *intent, value),
         Payload::Purge(intent, value) => purge::process(context, command, *intent, value),
