@@ -160,6 +160,16 @@ impl Context<'_> {
         }
     }
 
+    /// A message was deleted. It starts nothing, even if no response has come yet.
+    pub(super) fn withdraw_claims(&mut self, message_key: Key) {
+        for claim in self.state.claims_of(message_key) {
+            self.abandon_claim(&claim.record, None);
+            if let Some(lock) = claim.lock() {
+                self.start_next_by_message(&lock);
+            }
+        }
+    }
+
     /// The claim of an instance follows it to another process. A migration does not wait for the id there.
     pub(crate) fn move_claim(&mut self, left: &ProcessInstanceRecord, process_id: &str) {
         let key = left.process_instance_key;

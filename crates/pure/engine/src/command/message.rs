@@ -42,6 +42,7 @@ fn delete(context: &mut Context<'_>, command: &Command) {
     let payload = Payload::Message(MessageIntent::Deleted, record);
     context.event(key, payload.clone());
     context.respond_accepted(key, payload);
+    context.withdraw_claims(key);
 }
 
 fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {

@@ -1,5 +1,6 @@
 //! Messages and creations compete for a few business ids over a network that loses, duplicates and reorders, while
-//! engines restart. No id has two active instances, and every buffered message starts its instance in the end.
+//! engines restart. No id has two active instances, and every buffered message starts its instance in the end,
+//! unless it is deleted.
 
 use std::collections::BTreeSet;
 
@@ -80,9 +81,20 @@ fn request(chance: &mut Chance) -> (&'static str, Payload) {
     }
 }
 
+/// Deletes the last message of a partition that was buffered.
+fn delete_message(network: &mut Network, chance: &mut Chance, partition: PartitionId) {
+    let last = network.node(partition).log.iter().rfind(|record| {
+        matches!(&record.payload, Payload::Message(MessageIntent::Published, it) if it.time_to_live_ms > 0)
+    });
+    if let Some(key) = last.map(|record| record.key) {
+        let payload = Payload::Message(MessageIntent::Delete, MessageRecord::default());
+        network.request(chance, partition, Command::new(key, payload));
+    }
+}
+
 fn step(network: &mut Network, chance: &mut Chance) {
     let partition = chance.pick(&[1, 2, 3]);
-    match chance.below(16) {
+    match chance.below(17) {
         0..3 => {
             let (text, payload) = request(chance);
             let partition = key::partition_of_correlation_key(text, PARTITIONS);
@@ -98,6 +110,7 @@ fn step(network: &mut Network, chance: &mut Chance) {
             network.now_ms += chance.pick(&[50, 300, 1_000]);
             network.run_due(chance, partition);
         }
+        9 => delete_message(network, chance, partition),
         _ => {
             network.deliver(chance);
         }
@@ -134,16 +147,21 @@ pub(crate) fn run(seed: u64) -> u64 {
         network.settle(chance);
     }
 
-    let mut waiting = BTreeSet::new();
+    let (mut waiting, mut deleted) = (BTreeSet::new(), BTreeSet::new());
     for record in network.nodes.iter().flat_map(|node| &node.log) {
         match &record.payload {
             Payload::Message(MessageIntent::Published, it) if it.time_to_live_ms == YEAR_MS => {
                 waiting.insert(record.key);
             }
+            Payload::Message(MessageIntent::Deleted, _) => {
+                waiting.remove(&record.key);
+                deleted.insert(record.key);
+            }
             Payload::MessageStartEventSubscription(
                 MessageStartEventSubscriptionIntent::Correlated,
                 it,
             ) => {
+                assert!(!deleted.contains(&it.message_key), "seed {seed}: it was deleted");
                 waiting.remove(&it.message_key);
             }
             _ => {}

@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use skep_protocol::{Key, MessageStartEventSubscriptionRecord, NO_KEY};
+use skep_protocol::{BusinessIdClaimIntent, Key, MessageStartEventSubscriptionRecord, NO_KEY};
 
 use super::{Diagnosis, ReasonCode, Recipient, comparison_cost, may_read_process};
 use crate::read::StateResult;
@@ -176,7 +176,7 @@ impl MessageScan {
     }
 }
 
-/// Why a start event with the message's name has not taken it, and the instance that is in the way.
+/// Why a start event with the message's name has not taken it, and the instance that is in the way, if it is known here.
 ///
 /// The conditions are those of `start_next_by_message` and `start_blocked_message`.
 fn obstacle(
@@ -184,19 +184,35 @@ fn obstacle(
     BufferedMessage { key, record, .. }: &BufferedMessage,
     start: &MessageStartEventSubscriptionRecord,
 ) -> (ReasonCode, Key) {
+    let claims = state.claims_of(*key);
+    if let Some(claim) = claims.iter().find(|it| it.record.bpmn_process_id == start.bpmn_process_id)
+    {
+        let is_deferred = claim.is(BusinessIdClaimIntent::Answered);
+        let code = if is_deferred {
+            ReasonCode::StartBlockedByBusinessId
+        } else {
+            ReasonCode::StartPending
+        };
+        return (code, NO_KEY);
+    }
     let process = TenantName::new(&start.tenant_id, &start.bpmn_process_id);
     let business_id = TenantName::new(&record.tenant_id, &record.business_id);
     let is_blocked =
         state.messages_blocked.contains(&(business_id, *key, start.bpmn_process_id.clone()));
+    // Another message's claim may hold the lock or the id for an instance that has not started yet.
+    let instance = |holder: Key| if state.claims.contains(&holder) { NO_KEY } else { holder };
+    let message_of = |holder: Key| {
+        let claimant = state.claims.read(&holder, |it| it.record.message_key);
+        claimant.or_else(|| state.message_locks_held.read(&holder, |it| it.message_key))
+    };
     if let Some(holder) =
         state.message_locks.get(&(process.clone(), record.correlation_key.clone()))
-        && (is_blocked
-            || state.message_locks_held.read(&holder, |it| it.message_key < *key) == Some(true))
+        && (is_blocked || message_of(holder).is_some_and(|other| other < *key))
     {
-        return (ReasonCode::StartBlockedByCorrelationKey, holder);
+        return (ReasonCode::StartBlockedByCorrelationKey, instance(holder));
     }
     match state.business_ids.get(&(process, record.business_id.clone())) {
-        Some(holder) if is_blocked => (ReasonCode::StartBlockedByBusinessId, holder),
+        Some(holder) if is_blocked => (ReasonCode::StartBlockedByBusinessId, instance(holder)),
         _ => (ReasonCode::StartEventMissed, NO_KEY),
     }
 }

@@ -44,22 +44,24 @@ pub enum ReasonCode {
     StartBlockedByCorrelationKey = 9,
     /// A start event waits for the end of the instance that has the business id.
     StartBlockedByBusinessId = 10,
+    /// A start event waits for the response of the partition that decides about the business id.
+    StartPending = 11,
     /// A start event did not take the message when it was published.
-    StartEventMissed = 11,
+    StartEventMissed = 12,
     /// A subscription has another spelling of the correlation key.
-    SimilarCorrelationKey = 12,
+    SimilarCorrelationKey = 13,
     /// A subscription or start event has another spelling of the name.
-    SimilarName = 13,
+    SimilarName = 14,
     /// A subscription or start event matches in another tenant.
-    OtherTenant = 14,
+    OtherTenant = 15,
     /// A matching subscription was closed earlier. The gateway finds this in the history.
-    SubscriptionClosed = 15,
+    SubscriptionClosed = 16,
     /// A subscription has the correlation key and another name.
-    OtherName = 16,
+    OtherName = 17,
     /// A subscription has the name and another correlation key.
-    OtherCorrelationKey = 17,
+    OtherCorrelationKey = 18,
     /// Nothing has the name. The gateway adds this.
-    NoSubscription = 18,
+    NoSubscription = 19,
 }
 
 /// A subscription or start event that a reason is about. Fields that do not apply are empty.

@@ -41,7 +41,11 @@ impl Run {
     }
 
     fn with(model: &str) -> Self {
-        let engine = Engine::new(SETTINGS, Arc::new(NoBacking)).unwrap();
+        Self::on(SETTINGS, model)
+    }
+
+    fn on(settings: Settings, model: &str) -> Self {
+        let engine = Engine::new(settings, Arc::new(NoBacking)).unwrap();
         let mut run = Self { engine, log: Vec::new(), now_ms: 1_000 };
         assert!(run.engine.count_incidents(1));
         let resource = ResourceRecord { name: "a.bpmn".into(), content: model.to_owned().into() };

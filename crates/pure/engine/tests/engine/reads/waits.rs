@@ -137,6 +137,15 @@ impl Run {
         (reason.code(), reason.examples[0].process_instance_key)
     }
 
+    /// The events of claims with one intent.
+    fn claims(&self, event: BusinessIdClaimIntent) -> Vec<BusinessIdClaimRecord> {
+        let records = self.log.iter().filter_map(|record| match &record.payload {
+            Payload::BusinessIdClaim(intent, claim) if *intent == event => Some(claim.clone()),
+            _ => None,
+        });
+        records.collect()
+    }
+
     fn instances_of(&self, process_id: &str) -> Vec<Key> {
         let started = self.log.iter().filter(|record| {
             matches!(&record.payload, Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, it)
@@ -291,6 +300,33 @@ fn a_start_event_names_the_instance_that_blocks_it() {
         assert_eq!(run.try_process(*holder, cancel), None);
     }
     assert_eq!(run.instances_of("order"), holders, "a deleted message starts nothing");
+}
+
+#[test]
+fn a_message_that_claims_a_business_id_is_explained_and_withdrawn() {
+    use BusinessIdClaimIntent as Claim;
+    // Partition 2 decides about the id.
+    let mut run = Run::on(Settings { partitions: 2, ..SETTINGS }, PROCESSES);
+    let claiming =
+        |key: &str| MessageRecord { business_id: "a".to_owned(), ..message("placed", key) };
+    let (first, second) = (run.publish(claiming("b")), run.publish(message("placed", "b")));
+    assert_eq!(run.only_reason(first), (ReasonCode::StartPending, NO_KEY));
+    assert_eq!(run.only_reason(second), (ReasonCode::StartBlockedByCorrelationKey, NO_KEY));
+    assert_eq!(run.delete_message(first), None);
+    assert_eq!(run.diagnose(second).deliveries.correlated, ["order"]);
+
+    let deferred = run.publish(claiming("d"));
+    let claims = run.claims(Claim::Requested);
+    run.process(NO_KEY, Payload::BusinessIdClaim(Claim::Defer, claims[1].clone()));
+    assert_eq!(run.only_reason(deferred), (ReasonCode::StartBlockedByBusinessId, NO_KEY));
+    assert_eq!(run.delete_message(deferred), None);
+    let released = run.claims(Claim::Releasing).into_iter().map(|it| it.message_key);
+    assert_eq!(Vec::from_iter(released), [first, deferred]);
+
+    for claim in claims {
+        run.process(NO_KEY, Payload::BusinessIdClaim(Claim::Grant, claim));
+    }
+    assert_eq!(run.instances_of("order").len(), 1, "a late grant starts nothing");
 }
 
 #[test]

@@ -18,6 +18,7 @@ pub(super) fn name(code: Code) -> &'static str {
         Code::BusinessIdMismatch => "BUSINESS_ID_MISMATCH",
         Code::StartBlockedByCorrelationKey => "START_BLOCKED_BY_CORRELATION_KEY",
         Code::StartBlockedByBusinessId => "START_BLOCKED_BY_BUSINESS_ID",
+        Code::StartPending => "START_PENDING",
         Code::StartEventMissed => "START_EVENT_MISSED",
         Code::SimilarCorrelationKey => "SIMILAR_CORRELATION_KEY",
         Code::SimilarName => "SIMILAR_NAME",
@@ -53,6 +54,15 @@ fn subject(recipient: &Recipient) -> String {
             format!("suspended instance {key} of process {process}")
         }
         (key, _) => format!("instance {key} of process {process}"),
+    }
+}
+
+/// The instance that blocks a start event. It has no key while it starts, or if another partition knows it.
+fn blocker(recipient: &Recipient) -> String {
+    if recipient.process_instance_key == NO_KEY {
+        format!("another instance of process {}", quoted(&recipient.bpmn_process_id))
+    } else {
+        subject(recipient)
     }
 }
 
@@ -119,10 +129,17 @@ fn of_recipient(code: Code, recipient: &Recipient, message: &MessageRecord) -> S
             optional("business id", &recipient.business_id)
         ),
         Code::StartBlockedByCorrelationKey => format!(
-            "The message starts an instance only after {who} has ended, which was started with {own_key}."
+            "The message starts an instance only after {} has ended, which was started with {own_key}.",
+            blocker(recipient)
         ),
         Code::StartBlockedByBusinessId => format!(
-            "The message starts an instance only after {who} has ended, which has {}.",
+            "The message starts an instance only after {} has ended, which has {}.",
+            blocker(recipient),
+            optional("business id", &message.business_id)
+        ),
+        Code::StartPending => format!(
+            "The {who} takes the message once another partition has confirmed that {} is free. The request is sent \
+             again until then.",
             optional("business id", &message.business_id)
         ),
         Code::StartEventMissed => format!(
