@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use skep_protocol::access::{Ids, Rights};
 use skep_protocol::{
     Command, DEFAULT_TENANT, Feature, JobBatchRecord, JobLimitRecord, JobPermitGrant,
-    JobPermitIntent as Intent, JobPermitRecord, Key, NO_KEY, PartitionId, Payload, RejectionType,
+    JobPermitIntent as Intent, JobPermitRecord, JobPoolReport, Key, NO_KEY, PartitionId, Payload,
+    RejectionType,
 };
 
 use crate::authorization::UPDATE;
@@ -170,11 +171,24 @@ fn report(context: &mut Context<'_>, name: &TenantName) {
     }
 }
 
-/// Enters a report into the ledger. One of an earlier revision is obsolete: its sender reports everything again.
+/// Enters a report into the ledger. One of an earlier revision counts only towards the rate: its sender reports its
+/// jobs again, but not its activations.
 fn record(context: &mut Context<'_>, name: &TenantName, value: &JobPermitRecord) {
-    if context.state.job_limit(name).is_some_and(|it| it.record.revision == value.revision) {
+    let Some(JobLimit { record: limit, .. }) = context.state.job_limit(name) else { return };
+    if limit.revision == value.revision {
         context.event(NO_KEY, Payload::JobPermit(Intent::Recorded, value.clone()));
-        allocate(context, name, value.reports.iter().map(|it| &it.value));
+        return allocate(context, name, value.reports.iter().map(|it| &it.value));
+    }
+    let activations = value.reports.iter().filter(|it| it.started > 0).map(|it| JobPoolReport {
+        value: it.value.clone(),
+        started: it.started,
+        ..JobPoolReport::default()
+    });
+    let reports = Vec::from_iter(activations);
+    if limit.rate_count > 0 && !reports.is_empty() {
+        let event =
+            JobPermitRecord { reports, partition_id: value.partition_id, ..about(context, &limit) };
+        context.event(NO_KEY, Payload::JobPermit(Intent::Recorded, event));
     }
 }
 

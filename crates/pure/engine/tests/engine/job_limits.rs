@@ -428,6 +428,21 @@ fn a_rate_holds_in_every_window_and_idle_time_earns_no_burst() {
 }
 
 #[test]
+fn activations_count_although_a_change_overtakes_their_report() {
+    let mut cluster = Cluster::new(2);
+    cluster.set(JobLimitRecord { rate_count: 2, rate_period_ms: 1_000, ..at_most(0) });
+    cluster.create(2, "a", 4);
+    assert_eq!(cluster.activate(2, &Caller::default(), activation(9)).len(), 2);
+    cluster.run_due(2);
+    assert!(!cluster.network.is_empty(), "the report is in flight");
+    cluster.limit(JobLimitIntent::Pause, at_most(0));
+    cluster.limit(JobLimitIntent::Resume, at_most(0));
+    assert!(cluster.take().is_empty());
+    cluster.advance(1_000);
+    assert_eq!(cluster.take().len(), 2);
+}
+
+#[test]
 fn a_backlog_is_reindexed_in_slices_for_a_limit_another_header_and_a_deletion() {
     let (mut cluster, count) = (Cluster::new(1), JOB_PERMIT_SLICE + 50);
     cluster.create(1, "a", count);
