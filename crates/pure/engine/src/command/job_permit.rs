@@ -19,7 +19,7 @@ use crate::limits::{
     JOB_PERMIT_RETRY_MS, JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS, JOB_PERMITS_REVOKED_MAX,
 };
 use crate::outcome::Effect;
-use crate::state::job_limits::{JobLimit, LimitPhase, LimitedJob, first_pool, keys_in, name_after};
+use crate::state::job_limits::{JobLimit, LimitPhase, first_pool, keys_in, name_after};
 use crate::state::job_permits::DUE_AT_ONCE;
 use crate::state::{Job, JobQueue, TenantName};
 
@@ -273,10 +273,14 @@ fn admit(context: &mut Context<'_>, name: &TenantName, revision: Key, grants: Ve
 /// workers are down would block all others.
 fn revoke_unused(context: &mut Context<'_>, limit: &JobLimitRecord, processes: &Ids) {
     let until_ms = context.now_ms.saturating_sub(JOB_PERMIT_UNUSED_MS);
-    let is_unused =
-        |it: &LimitedJob| it.admitted_ms <= until_ms && !processes.contains(&it.process_id);
-    let mut job_keys = context.state.first_jobs(queue_of(limit), JOB_PERMITS_REVOKED_MAX);
-    job_keys.retain(|key| context.state.limited_jobs.read(key, is_unused) == Some(true));
+    let state = &context.state;
+    let mut job_keys = state.first_jobs(queue_of(limit), JOB_PERMITS_REVOKED_MAX);
+    // The job has the process id that counts: it may have migrated since it was admitted.
+    job_keys.retain(|key| {
+        state.limited_jobs.read(key, |it| it.admitted_ms <= until_ms) == Some(true)
+            && state.jobs.read(key, |it| processes.contains(&it.record.bpmn_process_id))
+                == Some(false)
+    });
     if !job_keys.is_empty() {
         let value = JobPermitRecord { job_keys, ..about(context, limit) };
         context.event(NO_KEY, Payload::JobPermit(Intent::Revoked, value));

@@ -131,9 +131,6 @@ pub(crate) fn acknowledge(
 
 /// The value type of a distribution of job permits, by which exporters leave out its acknowledgement.
 fn permit_type(state: &State, key: Key) -> Option<u32> {
-    if state.job_limits.is_unused() {
-        return None;
-    }
     let value_type = state.distributions.read(&key, |it| it.value_type);
     value_type.filter(|it| *it == ValueType::JobPermit as u32)
 }
