@@ -145,6 +145,7 @@ fn is_exempt(payload: &Payload) -> bool {
         ) | Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
             | Payload::Deployment(DeploymentIntent::Create | DeploymentIntent::Distribute, _)
             | Payload::CommandDistribution(..)
+            | Payload::JobLimit(..)
             | Payload::Purge(..)
             | skep_protocol::identity_payload!()
     )
