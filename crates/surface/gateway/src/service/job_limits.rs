@@ -6,7 +6,8 @@ use futures::future::join_all;
 use skep_broker_api::read::{JobCounts, JobLimitQuery, JobLimitUsage, StateQuery, StateResult};
 use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{
-    JobLimitIntent, JobLimitRecord, PartitionId, Payload, permission, tenant_or_default,
+    Feature, FeatureLevel, JobLimitIntent, JobLimitRecord, PartitionId, Payload, permission,
+    tenant_or_default,
 };
 use skep_rest_model::job_limits::{JobLimit, JobLimitValue, JobRate};
 
@@ -78,7 +79,11 @@ impl Scope {
         let partitions = FIRST_PARTITION..=self.gateway().partitions()?;
         let reads = partitions.map(|partition| self.job_limits_on(partition, query.clone()));
         let mut results = join_all(reads).await.into_iter();
-        let first = results.next().unwrap_or_else(|| Ok(BTreeMap::new()))?;
+        let first = match results.next().unwrap_or_else(|| Ok(BTreeMap::new())) {
+            // A leader of an earlier release does not know the query.
+            Err(_) if self.predates_job_limits() => BTreeMap::new(),
+            first => first?,
+        };
         let mut sums = Vec::from_iter(first.into_iter().map(|(name, it)| (name, Sum::new(it))));
         for (result, partition) in results.zip(FIRST_PARTITION + 1..) {
             let mut usages = result.unwrap_or_default();
@@ -87,6 +92,12 @@ impl Scope {
             }
         }
         Ok(sums.into_iter().map(|(_, sum)| sum.finish(values_max)).collect())
+    }
+
+    /// Whether the feature level allows no limits yet.
+    fn predates_job_limits(&self) -> bool {
+        FeatureLevel::from_number(self.gateway().node().upgrade_status().feature_level)
+            .is_some_and(|level| level < Feature::JOB_LIMITS.level)
     }
 
     /// The limits of one partition, by tenant and job type.
