@@ -97,6 +97,8 @@ impl Feature {
     pub const ENDED_ITEM_AUDIT: Self = Self::v3("auditing a batch item that has ended");
     /// The view of an earlier release would drop the tool, so replicas would return different entries.
     pub const AUDITED_MCP_TOOL: Self = Self::v3("the MCP tool of an audit log entry");
+    /// PROCESS_INSTANCE_IMPORT and IMPORTED_KEY records. A leader at level 2 would number imported versions anew.
+    pub const IMPORT: Self = Self::v3("an import");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
@@ -173,6 +175,10 @@ impl Payload {
                 MessageStartEventSubscriptionIntent::Blocked,
                 _,
             ) => Some(Feature::MESSAGE_BUSINESS_ID),
+            Self::ProcessInstanceImport(..)
+            | Self::ImportedKey(..)
+            | Self::MultiInstance(crate::MultiInstanceIntent::Imported, _) => Some(Feature::IMPORT),
+            Self::Deployment(_, it) if it.import.is_some() => Some(Feature::IMPORT),
             Self::Purge(..) => Some(Feature::PURGE),
             Self::ResourceDeletion(_, it) if it.delete_history => {
                 Some(Feature::DEFINITION_HISTORY_DELETION)

@@ -206,6 +206,7 @@ intents! {
     MultiInstanceIntent {
         InputCollectionEvaluated = 0 "INPUT_COLLECTION_EVALUATED",
         OutputCollected = 20 "OUTPUT_COLLECTED", ConditionFulfilled = 21 "CONDITION_FULFILLED",
+        Imported = 22 "IMPORTED",
     }
     /// Intents of ESCALATION.
     EscalationIntent { Escalated = 0 "ESCALATED", NotEscalated = 1 "NOT_ESCALATED", }
@@ -231,6 +232,12 @@ intents! {
     }
     /// Intents of AGENT_HISTORY.
     AgentHistoryIntent { Created = 20 "CREATED", Committed = 21 "COMMITTED", Discarded = 22 "DISCARDED", }
+    /// Intents of PROCESS_INSTANCE_IMPORT.
+    ProcessInstanceImportIntent {
+        Import = 20 "IMPORT", Imported = 21 "IMPORTED", Resume = 22 "RESUME", Resumed = 23 "RESUMED",
+    }
+    /// Intents of IMPORTED_KEY.
+    ImportedKeyIntent { Mapped = 20 "MAPPED", }
     /// Intents of SCALE: more partitions.
     ScaleIntent {
         ScaleUp = 0 "SCALE_UP", ScalingUp = 1 "SCALING_UP", ScaledUp = 2 "SCALED_UP",

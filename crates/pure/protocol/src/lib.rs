@@ -28,6 +28,7 @@ mod entry_id;
 mod feature_level;
 pub mod fields;
 pub mod fnv;
+pub mod hierarchy;
 pub mod intent;
 pub mod key;
 pub mod limits;

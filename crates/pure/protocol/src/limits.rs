@@ -36,3 +36,9 @@ pub const VALUE_PREVIEW_CHARS_MAX: u32 = 8_191;
 
 /// Longest business id, in characters: the limit of Camunda's API.
 pub const BUSINESS_ID_CHARS_MAX: usize = 256;
+
+/// Bytes of the name of an import's source, and of a key there: a URL or a UUID fits, and each imported entity has both.
+pub const SOURCE_KEY_BYTES_MAX: usize = 256;
+
+/// Bytes of an encoded call hierarchy. It is imported atomically, so its records have to fit one log entry.
+pub const HIERARCHY_BYTES_MAX: usize = 14 * 1024 * 1024;

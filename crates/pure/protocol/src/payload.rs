@@ -153,6 +153,8 @@ payloads! {
     241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
     242 AgentInstance "AGENT_INSTANCE" AgentInstanceIntent Box<AgentInstanceRecord>,
     243 AgentHistory "AGENT_HISTORY" AgentHistoryIntent Box<AgentHistoryRecord>,
+    244 ProcessInstanceImport "PROCESS_INSTANCE_IMPORT" ProcessInstanceImportIntent Box<ProcessInstanceImportRecord>,
+    245 ImportedKey "IMPORTED_KEY" ImportedKeyIntent ImportedKeyRecord,
     247 IdentityIndex "IDENTITY_INDEX" IdentityIndexIntent IdentityIndexRecord,
     249 Audit "AUDIT_LOG" AuditIntent Box<AuditRecord>,
     251 Purge "PURGE" PurgeIntent PurgeRecord,
@@ -274,6 +276,8 @@ impl Payload {
                 value.error_message.len() + value.retry_step.len() + value.variables.len() + path
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
+            Self::ProcessInstanceImport(_, value) => value.encoded_len(),
+            Self::ImportedKey(_, value) => value.source.len() + value.source_key.len(),
             identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
             Self::ClusterVariable(_, value) => value.encoded_len(),
             Self::IdentityIndex(_, value) => value.encoded_len(),

@@ -30,6 +30,7 @@ tenants! {
         Deployment Process Decision DecisionRequirements Form Resource ResourceDeletion
         ProcessInstance ProcessInstanceCreation ProcessInstanceResult ProcessInstanceBatch
         ProcessInstanceModification ProcessInstanceMigration ProcessInstanceBusinessId HistoryDeletion
+        ProcessInstanceImport ImportedKey
         ProcessEvent Escalation MultiInstance AdHocSubProcessInstruction CompensationSubscription
         Job UserTask Incident Timer Variable VariableDocument DecisionEvaluation
         Message MessageCorrelation MessageSubscription ProcessMessageSubscription MessageStartEventSubscription

@@ -103,7 +103,7 @@ impl ResourceType {
             Self::Message => &[Create, Read],
             Self::ProcessDefinition => &[ReadProcessDefinition, CreateProcessInstance, ReadProcessInstance,
                 UpdateProcessInstance, ModifyProcessInstance, CancelProcessInstance, DeleteProcessInstance,
-                SuspendProcessInstance, ReadUserTask, UpdateUserTask, ClaimUserTask, CompleteUserTask],
+                SuspendProcessInstance, ReadUserTask, UpdateUserTask, ClaimUserTask, CompleteUserTask, Restore],
             Self::Resource => &[Create, Read, DeleteProcess, DeleteDrd, DeleteForm, DeleteResource],
             Self::Role => &[Create, Read, Update, Delete],
             Self::Secret => &[Read, Reveal],

@@ -82,6 +82,9 @@ pub struct DeploymentRecord {
     /// CREATED: what is odd about the files and did not stop their deployment.
     #[prost(string, repeated, tag = "10")]
     pub warnings: Vec<String>,
+    /// The version numbers of another cluster, if it is an import.
+    #[prost(message, optional, boxed, tag = "11")]
+    pub import: Option<Box<crate::DeploymentImport>>,
 }
 
 /// Value of PROCESS.
@@ -208,6 +211,7 @@ crate::fields::fields! {
     } {
         awaits_all_partitions "awaitsAllPartitions",
         warnings "warnings",
+        import "import",
     }
     ProcessRecord {
         bpmn_process_id "bpmnProcessId",

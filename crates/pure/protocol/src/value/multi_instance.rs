@@ -22,12 +22,18 @@ pub struct MultiInstanceRecord {
     /// OUTPUT_COLLECTED: the instance that gave it, from 1.
     #[prost(uint32, tag = "5")]
     pub loop_counter: u32,
-    /// OUTPUT_COLLECTED: what it gave.
+    /// OUTPUT_COLLECTED: what it gave. IMPORTED: the output collection so far, if there is one.
     #[prost(bytes = "bytes", tag = "6")]
     pub output: Bytes,
     /// Tenant; empty for the default one.
     #[prost(string, tag = "7")]
     pub tenant_id: String,
+    /// IMPORTED: the instances that have ended.
+    #[prost(uint32, tag = "8")]
+    pub ended: u32,
+    /// IMPORTED: those of them that have completed.
+    #[prost(uint32, tag = "9")]
+    pub completed: u32,
 }
 
 crate::fields::fields! {
@@ -40,5 +46,7 @@ crate::fields::fields! {
         instances "instances",
         loop_counter "loopCounter",
         output "output": Value,
+        ended "ended",
+        completed "completed",
     }
 }
