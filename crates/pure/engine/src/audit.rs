@@ -175,11 +175,14 @@ impl Draft {
 #[rustfmt::skip]
 fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
     use BatchOperationLifecycleIntent as Batch;
+    use skep_protocol::ProcessInstanceImportIntent as Import;
     const INSTANCE: &str = "PROCESS_INSTANCE";
     match payload {
         Payload::Deployment(..) => ("deploy", "RESOURCE", "CREATE"),
         Payload::ResourceDeletion(..) => ("delete_resource", "RESOURCE", "DELETE"),
         Payload::ProcessInstanceCreation(..) => ("create_instance", INSTANCE, "CREATE"),
+        Payload::ProcessInstanceImport(Import::Resume, _) => ("resume_import", INSTANCE, "RESUME"),
+        Payload::ProcessInstanceImport(..) => ("import_instance", INSTANCE, "CREATE"),
         Payload::ProcessInstance(ProcessInstanceIntent::Suspend, _) => ("suspend_instance", INSTANCE, "SUSPEND"),
         Payload::ProcessInstance(ProcessInstanceIntent::Resume, _) => ("resume_instance", INSTANCE, "RESUME"),
         Payload::ProcessInstance(..) => ("cancel_instance", INSTANCE, "CANCEL"),
@@ -246,6 +249,9 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         }
         Payload::ResourceDeletion(_, value) if value.delete_history => "with history".to_owned(),
         Payload::ProcessInstanceCreation(_, value) => value.bpmn_process_id.clone(),
+        Payload::ProcessInstanceImport(_, value) => {
+            format!("{} from {}", value.source_key, value.source).trim_start().to_owned()
+        }
         Payload::ProcessInstanceMigration(_, value) => {
             format!("to process definition {}", value.target_process_definition_key)
         }

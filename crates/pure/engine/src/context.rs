@@ -90,6 +90,15 @@ impl std::ops::Deref for ReadOnly<'_> {
 /// Records that most commands stay below; growing step by step would copy them again and again.
 const RECORDS_USUAL: usize = 40;
 
+/// The payload that the log has of a command. The events of an import repeat its hierarchy, and both would not fit an entry.
+fn logged(command: &Command) -> Payload {
+    let mut payload = command.payload.clone();
+    if let Payload::ProcessInstanceImport(_, value) = &mut payload {
+        value.hierarchy = bytes::Bytes::new();
+    }
+    payload
+}
+
 /// Processing of one command.
 pub(crate) struct Context<'a> {
     pub(crate) state: ReadOnly<'a>,
@@ -185,7 +194,7 @@ impl<'a> Context<'a> {
         self.source_position = 0;
         self.intent = command.payload.intent_name();
         self.outcome.records.reserve(RECORDS_USUAL);
-        let mut payload = command.payload.clone();
+        let mut payload = logged(command);
         if let Payload::ProcessMessageSubscription(_, value) = &mut payload {
             value.variables = self.budget.optional_copy(&value.variables);
         }
@@ -213,6 +222,20 @@ impl<'a> Context<'a> {
             self.source_position = 0;
             apply::take_back_command(self.state.0);
         }
+    }
+
+    /// Undoes a command that has deployed and distributed nothing, with its own record. `effects` is their number before it.
+    pub(crate) fn take_back(&mut self, effects: usize) {
+        // A rollback drops the read caches, which one record does not need.
+        self.forget_command();
+        if !self.outcome.records.is_empty() {
+            self.state.0.rollback();
+            self.outcome.records.clear();
+        }
+        self.outcome.effects.truncate(effects);
+        self.steps.clear();
+        self.local_commands.clear();
+        (self.source_position, self.key_counter) = (0, self.state.meta.key_counter);
     }
 
     /// A new key of this partition. It must become the key of the next event.
@@ -278,12 +301,7 @@ impl<'a> Context<'a> {
         reason: impl Into<String>,
     ) {
         let rejection = Rejection::new(kind, reason);
-        self.push(
-            command.key,
-            RecordType::Rejection,
-            Some(rejection.clone()),
-            command.payload.clone(),
-        );
+        self.push(command.key, RecordType::Rejection, Some(rejection.clone()), logged(command));
         self.respond_rejected(rejection);
     }
 

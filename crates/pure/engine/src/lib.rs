@@ -14,6 +14,7 @@
 //! | `element` | the lifecycle that all elements share, and one file per element type |
 //! | `trigger` | event triggers, one file each: opening and closing subscriptions, and firing |
 //! | `behavior` | shared logic: variables, mappings, expressions, sequence flows, jobs, incidents |
+//! | `import` | installs call hierarchies of other engines: validation against the model, and derivation of omitted values |
 //! | `audit` | the audit log's entry for a command |
 //! | `apply` | event appliers, one file per value type: the only writers of state |
 //! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
@@ -106,6 +107,7 @@ mod distribute;
 mod document;
 mod element;
 mod engine;
+mod import;
 mod json_length;
 pub mod limits;
 #[cfg(feature = "mutation")]

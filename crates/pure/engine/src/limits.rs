@@ -420,3 +420,15 @@ pub const AGENT_HISTORY_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// History items that one activation of a job reports. Its completion commits them all in one log entry.
 pub const AGENT_PENDING_ITEMS_MAX: u64 = 2_000;
+
+/// Imported hierarchies that one command resumes: with a few jobs each, about as much work as a slice.
+pub const IMPORTS_RESUMED_MAX: usize = 200;
+
+/// Past firings of cycles through which one import computes due dates, one by one: some milliseconds.
+pub const IMPORTED_FIRINGS_MAX: u32 = 10_000;
+
+/// Highest version number that an import gives a definition. A lookup of the latest version may pass every lower number.
+pub const IMPORTED_VERSION_MAX: u32 = 1_000_000;
+
+/// Rows after which a page of an export ends even if it is empty, so that it comes well within a request's timeout.
+pub(crate) const EXPORT_SCANNED_MAX: usize = 100_000;

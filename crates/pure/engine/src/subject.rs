@@ -53,6 +53,7 @@ pub(crate) fn subject_of(state: &State, command: &Command) -> Option<String> {
 fn named(payload: &Payload) -> Option<Cow<'_, str>> {
     let name = match payload {
         Payload::ProcessInstanceCreation(_, value) => &value.bpmn_process_id,
+        Payload::ProcessInstanceImport(_, value) => &value.bpmn_process_id,
         Payload::ProcessInstance(_, value) => &value.bpmn_process_id,
         Payload::Job(_, value) => &value.bpmn_process_id,
         Payload::Incident(_, value) => &value.bpmn_process_id,

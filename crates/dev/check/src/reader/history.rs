@@ -216,6 +216,10 @@ impl History {
                     let body = self.elements.get_mut(&key).expect("a body is around instances");
                     body.tokens += value.instances;
                 }
+                MultiInstanceIntent::Imported => {
+                    let body = self.elements.get_mut(&key).expect("a body is around instances");
+                    body.tokens -= value.ended;
+                }
                 MultiInstanceIntent::OutputCollected => self.expect_alive(key, "output"),
                 MultiInstanceIntent::ConditionFulfilled => self.interrupt(key),
             },

@@ -26,8 +26,11 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &
         }
         ProcessIntent::Deleted => {
             state.version_deleted(key);
-            // DELETING took the version already.
-            state.process_versions.remove_if_there(&(id, value.version));
+            // DELETING took the version already, and an import may have given it to another definition since.
+            let version = (id, value.version);
+            if state.process_versions.get(&version) == Some(key) {
+                state.process_versions.remove(&version);
+            }
             state.processes.remove(&key);
         }
     }

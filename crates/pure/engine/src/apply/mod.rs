@@ -18,6 +18,7 @@ mod event_subscription;
 mod form;
 mod history_deletion;
 mod identity;
+mod import;
 mod incident;
 mod job;
 mod message;
@@ -76,6 +77,8 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::ProcessInstanceCreation(intent, value) => {
             process_instance::apply_creation(state, *intent, value, record);
         }
+        Payload::ProcessInstanceImport(intent, value) => import::apply(state, *intent, value),
+        Payload::ImportedKey(_, value) => import::apply_key(state, key, value),
         Payload::Variable(_, value) => variable::apply(state, key, value),
         Payload::Job(intent, value) => job::apply(state, key, *intent, value),
         Payload::JobBatch(_, value) => job::apply_batch(state, value),

@@ -7,7 +7,7 @@ use skep_feel::msgpack;
 use skep_protocol::{Key, MultiInstanceIntent, MultiInstanceRecord};
 
 use crate::limits::MULTI_INSTANCE_CHUNK;
-use crate::state::{MultiInstance, State};
+use crate::state::{MultiInstance, Outputs, State};
 
 pub(crate) fn apply(state: &mut State, intent: MultiInstanceIntent, value: &MultiInstanceRecord) {
     let body = value.element_instance_key;
@@ -30,6 +30,33 @@ pub(crate) fn apply(state: &mut State, intent: MultiInstanceIntent, value: &Mult
             state.multi_instance_outputs.insert(id, row);
         }
         MultiInstanceIntent::ConditionFulfilled => super::process_instance::interrupt(state, body),
+        MultiInstanceIntent::Imported => {
+            state.multi_instances.update(&body, |row| row.completed = value.completed);
+            state.element_instances.update(&body, |instance| {
+                let left = instance.flows_active.checked_sub(value.ended);
+                instance.flows_active = left.expect("no more instances have ended than there are");
+            });
+            import_outputs(state, body, &value.output);
+        }
+    }
+}
+
+/// Stores an output collection. Null is what an instance without an output has.
+fn import_outputs(state: &mut State, body: Key, list: &Bytes) {
+    for (chunk, values) in (0..).zip(chunks(list)) {
+        let (mut row, mut at) = (Outputs::default(), 0);
+        let mut loop_counter = chunk * MULTI_INSTANCE_CHUNK;
+        while at < values.len() {
+            let end = msgpack::skip(&values, at).expect("a chunk has whole values");
+            loop_counter += 1;
+            if !matches!(msgpack::head(&values, at), Ok((msgpack::Head::Null, _))) {
+                row.put(loop_counter, values.slice(at..end));
+            }
+            at = end;
+        }
+        if row != Outputs::default() {
+            state.multi_instance_outputs.insert((body, chunk), row);
+        }
     }
 }
 

@@ -232,6 +232,9 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
     if !state.secret_references.is_unused() && state.secret_references.contains(&key) {
         state.secret_references.remove(&key);
     }
+    if !state.import_origins.is_unused() {
+        super::import::forget(state, key);
+    }
     if value.element_type == ElementType::MultiInstanceBody as i32 {
         super::multi_instance::remove(state, key);
     }

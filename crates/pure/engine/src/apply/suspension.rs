@@ -17,6 +17,7 @@ pub(super) fn suspended(state: &mut State, key: Key) {
 }
 
 pub(super) fn resumed(state: &mut State, key: Key) {
+    super::import::note_resumption(state, key);
     state.end_suspension(key);
     for job in waiting_jobs(state, key) {
         let record = state.jobs.expect(&job).record;

@@ -6,6 +6,7 @@
 //! A key of another tenant gets the rejection of a key that does not exist. A denial names a resource id only if the
 //! command did.
 
+mod import;
 mod owner;
 mod triggers;
 
@@ -55,10 +56,8 @@ impl Check<'_, '_> {
         let command = self.command;
         let key = command.key;
         match &command.payload {
-            Payload::Deployment(DeploymentIntent::Create, value) => {
-                self.member_of(&value.tenant_id)?;
-                self.on_all(permission!(Resource: Create))
-            }
+            Payload::Deployment(DeploymentIntent::Create, value) => self.on_deployment(value),
+            Payload::ProcessInstanceImport(intent, value) => self.on_import(*intent, value),
             // With a key, this and a broadcast are distributions from another partition.
             Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) if key == NO_KEY => {
                 self.delete_resource(value)
@@ -162,7 +161,7 @@ impl Check<'_, '_> {
             | Payload::ProcessInstanceResult(..) | Payload::ProcessMessageSubscription(..) | Payload::Purge(..)
             | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
             | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
-            | Payload::Variable(..) => self.internal(),
+            | Payload::ImportedKey(..) | Payload::Variable(..) => self.internal(),
         }
     }
 

@@ -23,7 +23,7 @@ const USER_TASK_JOB_TYPE: &str = skep_bpmn::job_types::USER_TASK;
 pub(crate) struct JobProperties {
     job_type: String,
     retries: i32,
-    headers: Vec<Header>,
+    pub(crate) headers: Vec<Header>,
     priority: i32,
     pub(crate) kind: JobKind,
     /// What its listener listens to, and which of the listeners to that it is.

@@ -47,6 +47,28 @@ impl Context<'_> {
         Ok(())
     }
 
+    /// Finds the secret references of an element whose input mappings ran in another engine, and sets no variable. They come
+    /// from the model, so an import cannot name other secrets.
+    pub(crate) fn find_secret_references(
+        &mut self,
+        mappings: &[Mapping],
+        scope_key: Key,
+    ) -> Outcome {
+        let reads_root = |mapping: &Mapping| matches!(&mapping.source, ModelValue::Expression(it) if secrets::reads_root(it));
+        if !mappings.iter().any(reads_root) {
+            return Ok(());
+        }
+        let targets = mappings.iter().filter_map(|mapping| mapping.target.first());
+        let scope = ScopeVariables::new(&self.state, scope_key)
+            .hiding(targets.map(|name| &**name).collect());
+        let mut fields = Vec::new();
+        evaluate_mappings(mappings, &scope, |mapping, seen| {
+            self.evaluate_input(mapping, scope_key, seen, &mut fields)
+        })?;
+        self.record_secret_references(scope_key, fields);
+        Ok(())
+    }
+
     /// Evaluates output mappings on the element's scope and merges the results from the scope around it
     /// outward. A nested target changes its entry of the variable that is found there, and nothing else.
     pub(crate) fn map_outputs(

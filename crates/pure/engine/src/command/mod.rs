@@ -15,6 +15,7 @@ pub(crate) mod deployment;
 mod global_listener;
 mod history_deletion;
 mod identity;
+mod import;
 mod incident;
 mod job;
 mod job_batch;
@@ -106,6 +107,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::AgentInstance(intent @ (Agent::Create | Agent::Update), value) => {
             agent::report(context, command, *intent, value);
         }
+        Payload::ProcessInstanceImport(..) => import::process(context, command),
         Payload::Job(intent, value) => job::process(context, command, *intent, value),
         Payload::UserTask(intent, value) => {
             user_task::process(context, command, *intent, value);

@@ -50,7 +50,7 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
 
 impl Context<'_> {
     /// The types of the jobs in an instance; none when it has too many elements.
-    fn jobs_inside(&self, key: Key) -> Option<std::collections::BTreeSet<String>> {
+    pub(super) fn jobs_inside(&self, key: Key) -> Option<std::collections::BTreeSet<String>> {
         let elements = self.state.elements_inside(key, SUSPENDED_ELEMENTS_MAX);
         let type_of = |element: &Key| {
             let job = self.state.element_instances.read(element, |instance| instance.job_key)?;

@@ -161,7 +161,7 @@ impl Context<'_> {
 }
 
 /// All elements from which a token can come to one of these flows without passing the gateway.
-pub(super) fn leading_to(
+pub(crate) fn leading_to(
     process: &Process,
     gateway: ElementIndex,
     flows: &[FlowIndex],

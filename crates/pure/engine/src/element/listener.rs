@@ -13,7 +13,7 @@ use crate::state::Lifecycle;
 use crate::step::Step;
 
 /// What records call the event.
-pub(super) fn event_of(event: Listening) -> ListenerEvent {
+pub(crate) fn event_of(event: Listening) -> ListenerEvent {
     match event {
         Listening::BeforeAll => ListenerEvent::BeforeAll,
         Listening::Start => ListenerEvent::Start,
@@ -28,7 +28,7 @@ pub(super) fn event_of(event: Listening) -> ListenerEvent {
 }
 
 /// Headers that the model gives to the work of an element: workers of its listeners see them, too.
-fn work_headers(kind: &ElementKind) -> &[(Arc<str>, Arc<str>)] {
+pub(crate) fn work_headers(kind: &ElementKind) -> &[(Arc<str>, Arc<str>)] {
     if let ElementKind::ServiceTask(task)
     | ElementKind::SendTask(task)
     | ElementKind::ScriptTaskJob(task)

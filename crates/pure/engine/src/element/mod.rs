@@ -44,7 +44,12 @@ use crate::state::{ElementInstance, Lifecycle};
 use crate::step::Step;
 
 pub(crate) use begin::{Beginning, closed_between, startable, variables_for};
-pub(crate) use user_task::{check_dates, copy_attributes};
+pub(crate) use inclusive_gateway::leading_to;
+pub(crate) use listener::{event_of, work_headers};
+pub(crate) use multi_instance::LOOP_COUNTER;
+pub(crate) use user_task::{
+    PRIORITY_MAX, check_dates, copy_attributes, date_for_clients, seen_by_listener,
+};
 
 /// An element instance together with its model.
 pub(crate) struct Current {

@@ -26,7 +26,7 @@ use crate::problem::{Outcome, Problem};
 use crate::step::Step;
 
 /// Variable of an instance that has its number, from 1.
-const LOOP_COUNTER: &str = "loopCounter";
+pub(crate) const LOOP_COUNTER: &str = "loopCounter";
 
 fn marker(current: &Current) -> Outcome<&MultiInstance> {
     let marker = current.element().multi_instance.as_deref();
@@ -99,7 +99,7 @@ impl Context<'_> {
     }
 
     /// The local variables with which an instance begins.
-    fn instance_variables(
+    pub(crate) fn instance_variables(
         &self,
         body_key: Key,
         marker: &MultiInstance,

@@ -24,7 +24,7 @@ use crate::step::Step;
 
 /// Priority of a task whose model names none.
 const PRIORITY_DEFAULT: i32 = 50;
-const PRIORITY_MAX: i64 = 100;
+pub(crate) const PRIORITY_MAX: i64 = 100;
 
 fn model(current: &Current) -> Outcome<&Model> {
     let kind = &current.element().kind;
@@ -370,7 +370,7 @@ impl Context<'_> {
 }
 
 /// What a listener's worker sees of the task, as headers.
-fn seen_by_listener(task: &UserTaskRecord) -> Vec<skep_protocol::Header> {
+pub(crate) fn seen_by_listener(task: &UserTaskRecord) -> Vec<skep_protocol::Header> {
     let number = |number: u64| if number == 0 { String::new() } else { number.to_string() };
     let all = [
         ("action", task.action.clone()),
@@ -418,7 +418,7 @@ pub(crate) fn check_dates(due_date: &str, follow_up_date: &str) -> Result<(), St
 }
 
 /// A date in the form that clients read.
-fn date_for_clients(text: &str) -> String {
+pub(crate) fn date_for_clients(text: &str) -> String {
     Date::text_for_clients(text).unwrap_or_else(|_| text.to_owned())
 }
 

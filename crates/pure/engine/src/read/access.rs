@@ -47,7 +47,10 @@ impl StateQuery {
             Self::StartForm(_) => Some(&[READ_DEFINITION]),
             Self::ClusterVariables(_) => Some(&[READ_CLUSTER_VARIABLE]),
             Self::GlobalListeners(_) => Some(&[READ_LISTENER]),
-            Self::BatchOperations(_) | Self::Identity(_) | Self::Restricted(_) => None,
+            Self::BatchOperations(_)
+            | Self::Identity(_)
+            | Self::Restricted(_)
+            | Self::Export(_) => None,
         }
     }
 }
@@ -113,9 +116,10 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         Progress::GlobalListeners(_) => {
             (*rights.ids(READ_LISTENER) != Ids::All).then_some(StateResult::Forbidden(()))
         }
-        Progress::BatchOperations(_) | Progress::Identity(_) | Progress::Forbidden => {
-            Some(StateResult::Forbidden(()))
-        }
+        Progress::BatchOperations(_)
+        | Progress::Identity(_)
+        | Progress::Export(_)
+        | Progress::Forbidden => Some(StateResult::Forbidden(())),
     }
 }
 

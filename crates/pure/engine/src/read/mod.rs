@@ -11,6 +11,7 @@ mod cluster_variables;
 mod deployed;
 mod elements;
 mod evaluation;
+mod export;
 mod global_listeners;
 mod identity;
 mod incidents;
@@ -38,6 +39,7 @@ pub use cluster_variables::{ClusterVariable, ClusterVariableField};
 pub use deployed::StartForm;
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
+pub use export::{ExportKind, ExportPage, ExportQuery, Exported};
 pub use global_listeners::{GlobalListener, GlobalListenerField};
 pub use identity::{IdentityPage, IdentityQuery};
 pub use incidents::{Incident, IncidentField};
@@ -49,6 +51,7 @@ pub use user_tasks::{UserTask, UserTaskField};
 pub use wait_states::{WaitCount, WaitCounts, WaitState, WaitStateField};
 pub use waits::{Wait, WaitKind};
 
+use export::Exporting;
 use global_listeners::Listeners;
 use lookup::Lookup;
 use table::Searching;
@@ -103,6 +106,9 @@ pub enum StateQuery {
     /// A search of cluster variables.
     #[prost(message, tag = "18")]
     ClusterVariables(Search),
+    /// Call hierarchies or deployments, for another cluster.
+    #[prost(message, tag = "40")]
+    Export(Box<ExportQuery>),
 }
 
 /// The answer to a [`StateQuery`], of the same name.
@@ -153,17 +159,26 @@ pub enum StateResult {
     /// A page of cluster variables.
     #[prost(message, tag = "18")]
     ClusterVariables(Page<ClusterVariable>),
+    /// A page of an export.
+    #[prost(message, tag = "40")]
+    Export(ExportPage),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct QueryEnvelope {
-    #[prost(oneof = "StateQuery", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateQuery",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30, 40"
+    )]
     question: Option<StateQuery>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct ResultEnvelope {
-    #[prost(oneof = "StateResult", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
+    #[prost(
+        oneof = "StateResult",
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30, 40"
+    )]
     finding: Option<StateResult>,
 }
 
@@ -190,6 +205,7 @@ impl StateQuery {
             Self::GlobalListeners(search) => search.is_known::<GlobalListenerField>(),
             Self::ClusterVariables(search) => search.is_known::<ClusterVariableField>(),
             Self::WaitStates(search) => search.is_known::<WaitStateField>(),
+            Self::Export(query) => ExportKind::try_from(query.kind).is_ok(),
             Self::Awaited(_)
             | Self::Form(_)
             | Self::StartForm(_)
@@ -237,6 +253,7 @@ enum Progress {
     Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
     WaitCounts(Key, Counting),
+    Export(Box<Exporting>),
     Forbidden,
 }
 
@@ -269,6 +286,7 @@ impl Reading {
                 Progress::ClusterVariables(Box::new(cluster_variables::Scan::new(search)))
             }
             StateQuery::Identity(query) => Progress::Identity(query),
+            StateQuery::Export(query) => Progress::Export(Box::new(Exporting::new(*query))),
             StateQuery::WaitStates(search) => {
                 Progress::WaitStates(Box::new(Searching::new(search)))
             }
@@ -329,6 +347,7 @@ impl Engine {
                 scan.advance(lookup).map(StateResult::ClusterVariables)
             }
             Progress::Identity(query) => Some(StateResult::Identity(identity::page(state, query))),
+            Progress::Export(exporting) => exporting.advance(lookup).map(StateResult::Export),
             Progress::WaitStates(searching) => {
                 searching.advance(lookup).map(StateResult::WaitStates)
             }

@@ -6,6 +6,7 @@
 
 mod agent;
 mod batch;
+mod import;
 mod instance;
 
 use std::ops::ControlFlow;
@@ -138,6 +139,7 @@ impl Retelling {
             Subject::ElementInstances => {
                 some(&state.element_instances, from, page, |page, key, row| {
                     instance::tell(state, key, row, page);
+                    import::tell(state, key, page);
                 })
             }
             Subject::Jobs => some(&state.jobs, from, page, |page, key, row| {

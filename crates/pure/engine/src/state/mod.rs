@@ -16,6 +16,7 @@ mod digest;
 mod held_triggers;
 mod identity;
 mod identity_index;
+mod imports;
 mod incident_counts;
 mod job_heads;
 mod job_queues;
@@ -63,6 +64,7 @@ pub(crate) use identity::{
     IDENTITY_SUMMARY_ROW, IdentityChange, IdentitySummary, initialization_key,
 };
 pub(crate) use identity_index::{IDENTITY_INDEX_ROW, IdentityIndexProgress};
+pub(crate) use imports::{Import, WaitingImport};
 pub(crate) use incident_counts::IncidentCounts;
 use job_heads::JobHeads;
 pub(crate) use job_queues::JobQueue;
@@ -466,6 +468,12 @@ tables! {
     109 agent_history_ids: (Key, String) => Key,
     /// (job, item) to the pending item without its content.
     110 agent_history_pending: (Key, Key) => skep_protocol::AgentHistoryRecord,
+    /// (source, source key of the root): every hierarchy that was imported.
+    111 imports: (TenantName, String) => Import,
+    /// (source, root process instance): those that have not been resumed.
+    112 imports_waiting: (TenantName, Key) => WaitingImport,
+    /// (element instance, itself or its job, user task or incident) to the key in the source.
+    113 import_origins: (Key, Key) => skep_protocol::ImportedKeyRecord,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -77,6 +77,18 @@ impl Context<'_> {
         }
     }
 
+    /// Opens a subscription whose name and correlation key are known.
+    pub(crate) fn open_message(
+        &mut self,
+        current: &Current,
+        element_id: String,
+        (name, correlation_key): (String, String),
+        interrupting: bool,
+    ) {
+        let wait = Wait { element_id, name, correlation_key, interrupting };
+        self.open_message_subscription(current, wait);
+    }
+
     fn open_message_subscription(&mut self, current: &Current, wait: Wait) {
         let key = self.next_key();
         let instance = &current.instance.record.process_instance_key;

@@ -57,6 +57,28 @@ fn set_up(world: &mut World, intent: IdentitySetupIntent, prefix: &str, users: u
     send(world, Payload::IdentitySetup(intent, IdentitySetupRecord { rows, ..Default::default() }));
 }
 
+/// Imports and resumes an instance of `waiting` with so many jobs.
+fn import(world: &mut World, jobs: usize) {
+    use hierarchy::{Element, Hierarchy, Process};
+    let process = Some(Process { id: "waiting".into(), ..Process::default() });
+    let mut elements = vec![Element { key: "root".into(), process, ..Element::default() }];
+    elements.extend((0..jobs).map(|n| Element {
+        key: n.to_string(),
+        parent_key: "root".into(),
+        element_id: "plain".into(),
+        ..Element::default()
+    }));
+    let value = ProcessInstanceImportRecord {
+        source: "old".into(),
+        source_key: "root".into(),
+        hierarchy: Hierarchy { elements, steps: Vec::new() }.to_bytes(),
+        ..ProcessInstanceImportRecord::default()
+    };
+    for intent in [ProcessInstanceImportIntent::Import, ProcessInstanceImportIntent::Resume] {
+        send(world, Payload::ProcessInstanceImport(intent, Box::new(value.clone())));
+    }
+}
+
 /// The commands that scripts do not have.
 fn administer(world: &mut World, argument: usize) {
     use EntityType::*;
@@ -87,6 +109,7 @@ fn administer(world: &mut World, argument: usize) {
             send(world, Payload::of_identity(intent, row.clone()));
         }
     }
+    import(world, argument);
     send(world, Payload::Audit(AuditIntent::Record, Box::default()));
     send(world, Payload::Purge(PurgeIntent::Status, PurgeRecord::default()));
 }

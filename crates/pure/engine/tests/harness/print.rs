@@ -278,6 +278,7 @@ fn describe(names: &Names, record: &Record) -> (String, String) {
                     format!(" of {}: {}", value.loop_counter, self::value(&value.output))
                 }
                 MultiInstanceIntent::ConditionFulfilled => String::new(),
+                MultiInstanceIntent::Imported => format!(" {} ended", value.ended),
             };
             (named(), tail)
         }
@@ -361,6 +362,8 @@ fn describe(names: &Names, record: &Record) -> (String, String) {
             (value.name.clone(), format!(" up to entry {}", value.next_entry))
         }
         Payload::Purge(_, value) => (value.purge_id.to_string(), String::new()),
+        Payload::ProcessInstanceImport(_, value) => (value.source_key.clone(), String::new()),
+        Payload::ImportedKey(_, value) => (value.source_key.clone(), String::new()),
         Payload::Checkpoint(_, value) => (value.checkpoint_id.to_string(), String::new()),
         Payload::Signal(_, value) => (value.signal_name.clone(), variables(&value.variables)),
         Payload::SignalSubscription(_, value) => {

@@ -2,6 +2,7 @@
 
 mod form_lint;
 mod graphs;
+mod imported;
 mod references;
 mod refusal;
 mod resources;
@@ -13,8 +14,8 @@ use skep_bpmn::Process;
 use skep_protocol::{
     AgentDefinitionIntent, Command, DecisionIntent, DecisionRecord, DecisionRequirementsIntent,
     DecisionRequirementsRecord, DeployedResourceRecord, DeploymentIntent, DeploymentRecord,
-    FormIntent, FormRecord, Payload, ProcessIntent, ProcessRecord, RejectionType, ResourceIntent,
-    ResourceRecord,
+    FormIntent, FormRecord, NO_KEY, Payload, ProcessIntent, ProcessRecord, RejectionType,
+    ResourceIntent, ResourceRecord,
 };
 
 use crate::context::Context;
@@ -37,7 +38,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
         let reason = "Expected to deploy at least one resource, but none given";
         return context.reject(command, RejectionType::InvalidArgument, reason.to_owned());
     }
-    let (resources, refusals) = resources::read(context, &value.resources);
+    let (mut resources, refusals) = resources::read(context, &value.resources);
     if !refusals.is_empty() {
         let reasons: Vec<String> = refusals.iter().map(Refusal::told).collect();
         let reason = format!(
@@ -46,13 +47,29 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
         );
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
-    let deployment_key = context.next_key();
-    let record = DeploymentRecord {
-        deployment_key,
-        ..versions::assign(context, &value.tenant_id, &resources)
+    let (effects, deployment_key) = (context.outcome.effects.len(), context.next_key());
+    let assigned = match &value.import {
+        Some(import) => imported::assign(context, &value.tenant_id, import, &mut resources),
+        None => Ok(versions::assign(context, &value.tenant_id, &resources)),
     };
-    let created = DeploymentRecord { warnings: resources.warnings(), ..record.clone() };
+    let record = match assigned {
+        Ok(assigned) => DeploymentRecord { deployment_key, ..assigned },
+        Err(rejection) => {
+            context.take_back(effects);
+            context.begin(command);
+            return context.reject(command, rejection.kind, rejection.reason);
+        }
+    };
+    let mut warnings = resources.warnings();
+    if value.import.is_some() {
+        warnings.extend(imported::warnings(&resources, &record));
+    }
+    let created = DeploymentRecord { warnings, ..record.clone() };
     let payload = Payload::Deployment(DeploymentIntent::Created, created);
+    if value.import.as_ref().is_some_and(|it| it.is_dry_run) {
+        context.take_back(effects);
+        return context.respond_accepted(NO_KEY, payload);
+    }
     context.event(deployment_key, payload.clone());
     keep_new(context, resources, &record);
     let distributed = DeploymentRecord { resources: value.resources.clone(), ..record };
@@ -123,10 +140,16 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             let payload = Payload::AgentDefinition(AgentDefinitionIntent::Created, agent.clone());
             context.event(agent.agent_definition_key, payload);
         }
+        // An import may add a version below the latest.
+        if previous < Some(key) && context.latest_definition_key(&id) != Some(key) {
+            continue;
+        }
         if let Some(previous) = previous {
             close_start_events(context, previous);
         }
-        open_start_events(context, key);
+        if !imported::is_superseded(value, &metadata.bpmn_process_id) {
+            open_start_events(context, key);
+        }
     }
 }
 

@@ -48,18 +48,43 @@ pub(super) fn assign(
     let renew = earlier.into_iter().any(|key| {
         any_new || key.is_none_or(|key| !has_all(&context.state, tenant_id, key, resources))
     });
+    let mut known = Known { processes, graphs, forms, others };
+    if renew {
+        known.processes.fill(None);
+        known.graphs.fill(None);
+        known.forms.fill(None);
+        known.others.fill(None);
+    }
+    metadata(context, tenant_id, resources, known)
+}
+
+/// For each definition of some resources, the deployed version that it duplicates.
+#[derive(Default)]
+pub(super) struct Known {
+    pub(super) processes: Vec<Option<ProcessRecord>>,
+    pub(super) graphs: Vec<Option<DecisionRequirementsRecord>>,
+    pub(super) forms: Vec<Option<FormRecord>>,
+    pub(super) others: Vec<Option<DeployedResourceRecord>>,
+}
+
+/// Gives each definition that is not known a key and the next version.
+pub(super) fn metadata(
+    context: &mut Context<'_>,
+    tenant_id: &str,
+    resources: &Resources<'_>,
+    Known { processes, graphs, forms, others }: Known,
+) -> DeploymentRecord {
     let mut record =
         DeploymentRecord { tenant_id: tenant_id.to_owned(), ..DeploymentRecord::default() };
     for ((resource, process), known) in resources.processes.iter().zip(processes) {
-        let metadata =
-            process_metadata(context, tenant_id, resource, process, known.filter(|_| !renew));
+        let metadata = process_metadata(context, tenant_id, resource, process, known);
         record.processes.push(metadata);
     }
     for (graph, known) in resources.graphs.iter().zip(graphs) {
-        add_graph(context, tenant_id, graph, known.filter(|_| !renew), &mut record);
+        add_graph(context, tenant_id, graph, known, &mut record);
     }
     for (form, known) in resources.forms.iter().zip(forms) {
-        let known = known.filter(|_| !renew).map(|known| (known.version, known.form_key));
+        let known = known.map(|known| (known.version, known.form_key));
         let duplicate = known.is_some();
         let id = TenantName::new(tenant_id, &form.id);
         let highest = context.state.form_versions_highest.get(&id).unwrap_or_default();
@@ -75,7 +100,7 @@ pub(super) fn assign(
         });
     }
     for (other, known) in resources.others.iter().zip(others) {
-        let known = known.filter(|_| !renew).map(|known| (known.version, known.resource_key));
+        let known = known.map(|known| (known.version, known.resource_key));
         let duplicate = known.is_some();
         let id = TenantName::new(tenant_id, &other.id);
         let highest = context.state.resource_versions_highest.get(&id).unwrap_or_default();

@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::decision_graphs::decisions_of;
 use crate::distribute;
 use crate::limits::{BOOTSTRAP_BYTES_MAX, BOOTSTRAP_DEPLOYMENTS_MAX};
-use crate::state::{Table, TableValue};
+use crate::state::{State, Table, TableValue};
 
 /// Bootstraps all other partitions from the beginning. They skip what they have.
 pub(super) fn restart(context: &mut Context<'_>) {
@@ -43,7 +43,9 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
         if context.budget.bytes.saturating_sub(bytes_before) > BOOTSTRAP_BYTES_MAX {
             break;
         }
-        let Some((deployment, last)) = next_deployment(context, row.definitions_up_to) else {
+        let Some((deployment, last)) =
+            next_deployment(&context.state, row.definitions_up_to, false)
+        else {
             // The partition must not create a user task before it knows the groups.
             if index::backfill(context) {
                 break;
@@ -102,13 +104,18 @@ fn send_globals(context: &mut Context<'_>, partition_id: PartitionId) -> Option<
     last
 }
 
-/// The oldest deployment with a living definition above a key, and the last of its definitions.
-fn next_deployment(context: &Context<'_>, after: Key) -> Option<(DeploymentRecord, Key)> {
+/// The oldest deployment with a living definition above a key, and the last of its definitions. `with_deleted`: a
+/// deleted process counts while it has instances.
+pub(crate) fn next_deployment(
+    state: &State,
+    after: Key,
+    with_deleted: bool,
+) -> Option<(DeploymentRecord, Key)> {
     let from = after.checked_add(1)?;
-    let processes = processes_from(context, from);
-    let graphs = first_of(&context.state.decision_requirements, from, |graph| graph.deployment_key);
-    let forms = first_of(&context.state.forms, from, |form| form.deployment_key);
-    let others = first_of(&context.state.resources, from, |resource| resource.deployment_key);
+    let processes = processes_from(state, from, with_deleted);
+    let graphs = first_of(&state.decision_requirements, from, |graph| graph.deployment_key);
+    let forms = first_of(&state.forms, from, |form| form.deployment_key);
+    let others = first_of(&state.resources, from, |resource| resource.deployment_key);
     let first = |key: Option<Key>| key.unwrap_or(Key::MAX);
     let deployment_key = first(processes.first().map(|process| process.deployment_key))
         .min(first(graphs.first().map(|graph| graph.deployment_key)))
@@ -122,7 +129,7 @@ fn next_deployment(context: &Context<'_>, after: Key) -> Option<(DeploymentRecor
     }
     for graph in graphs.iter().filter(|one| one.deployment_key == deployment_key) {
         last = last.max(graph.decision_requirements_key);
-        add_graph(context, &mut deployment, graph);
+        add_graph(state, &mut deployment, graph);
     }
     for form in forms.iter().filter(|one| one.deployment_key == deployment_key) {
         last = last.max(form.form_key);
@@ -156,10 +163,10 @@ fn next_deployment(context: &Context<'_>, after: Key) -> Option<(DeploymentRecor
 }
 
 /// The living processes of the first deployment above a key.
-fn processes_from(context: &Context<'_>, from: Key) -> Vec<ProcessRecord> {
+fn processes_from(state: &State, from: Key, with_deleted: bool) -> Vec<ProcessRecord> {
     let mut found: Vec<ProcessRecord> = Vec::new();
-    context.state.processes.scan(&from, None, &mut |_, process| {
-        if !context.state.is_deployed(process) {
+    state.processes.scan(&from, None, &mut |_, process| {
+        if !with_deleted && !state.is_deployed(process) {
             return ControlFlow::Continue(());
         }
         if found.first().is_some_and(|first| first.deployment_key != process.deployment_key) {
@@ -210,11 +217,7 @@ fn add_process(deployment: &mut DeploymentRecord, process: &ProcessRecord) {
     });
 }
 
-fn add_graph(
-    context: &Context<'_>,
-    deployment: &mut DeploymentRecord,
-    graph: &DecisionRequirementsRecord,
-) {
+fn add_graph(state: &State, deployment: &mut DeploymentRecord, graph: &DecisionRequirementsRecord) {
     add_resource(deployment, &graph.resource_name, &graph.resource);
     for file in &graph.imports {
         add_resource(deployment, &file.name, &file.content);
@@ -231,8 +234,8 @@ fn add_graph(
         duplicate: false,
         imported_resource_names: graph.imports.iter().map(|file| file.name.clone()).collect(),
     });
-    for key in decisions_of(&context.state, graph.decision_requirements_key) {
-        let Some(decision) = context.state.decisions.get(&key) else { continue };
+    for key in decisions_of(state, graph.decision_requirements_key) {
+        let Some(decision) = state.decisions.get(&key) else { continue };
         deployment.decisions.push(DecisionMetadata {
             decision_id: decision.decision_id,
             decision_name: decision.decision_name,

@@ -7,6 +7,8 @@
 
 mod bootstrap;
 
+pub(crate) use bootstrap::next_deployment;
+
 use skep_protocol::{
     Command, Key, NO_KEY, Payload, RejectionType, ScaleIntent, ScaleRecord, key::partition_of,
     limits::PARTITIONS_MAX,

@@ -1,0 +1,223 @@
+//! Exports of call hierarchies and deployments, in the form that imports take (ADR 60).
+
+mod element;
+mod hierarchy;
+
+use std::ops::ControlFlow;
+
+use prost::Message;
+use skep_bpmn::model::Binding;
+use skep_protocol::hierarchy::Hierarchy;
+use skep_protocol::{
+    DeploymentImport, DeploymentRecord, ImportedVersion, Key, NO_KEY, VersionedKind,
+};
+
+use super::lookup::Lookup;
+use crate::command::scale::next_deployment;
+use crate::limits::{EXPORT_SCANNED_MAX, FOUND_BYTES_MAX, FOUND_ROWS_MAX};
+use crate::state::{DefinitionKind, State, TenantName};
+
+/// What an [`ExportQuery`] returns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
+#[repr(i32)]
+pub enum ExportKind {
+    /// The hierarchies whose roots follow `key`; only those of the process `name`, unless that is empty.
+    Hierarchies = 0,
+    /// The deployments that follow `key`.
+    Deployments = 1,
+    /// The root keys of those `source_keys` that were imported from the source `name`.
+    ImportedKeys = 2,
+    /// The imported hierarchy with the root `key`, under the keys of its source. Nothing if it has ended.
+    Imported = 3,
+}
+
+/// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
+#[derive(Clone, PartialEq, Message)]
+pub struct ExportQuery {
+    /// What it returns.
+    #[prost(enumeration = "ExportKind", tag = "1")]
+    pub kind: i32,
+    /// Empty for the default tenant.
+    #[prost(string, tag = "2")]
+    pub tenant_id: String,
+    /// See [`ExportKind`].
+    #[prost(uint64, tag = "3")]
+    pub key: Key,
+    /// See [`ExportKind`].
+    #[prost(string, tag = "4")]
+    pub name: String,
+    /// See [`ExportKind`].
+    #[prost(string, repeated, tag = "5")]
+    pub source_keys: Vec<String>,
+}
+
+/// A root process instance.
+#[derive(Clone, PartialEq, Message)]
+pub struct Exported {
+    /// Its key.
+    #[prost(uint64, tag = "1")]
+    pub process_instance_key: Key,
+    /// The key that was asked for.
+    #[prost(string, tag = "2")]
+    pub source_key: String,
+    /// `None` if it cannot be exported in its present state.
+    #[prost(message, optional, tag = "3")]
+    pub hierarchy: Option<Hierarchy>,
+    /// Why not; with a hierarchy, what that leaves out.
+    #[prost(string, tag = "4")]
+    pub reason: String,
+}
+
+/// The result of an [`ExportQuery`]. It may be empty although more follows.
+#[derive(Clone, PartialEq, Message)]
+pub struct ExportPage {
+    /// Root process instances.
+    #[prost(message, repeated, tag = "1")]
+    pub items: Vec<Exported>,
+    /// Each with its files and its `import`.
+    #[prost(message, repeated, tag = "2")]
+    pub deployments: Vec<DeploymentRecord>,
+    /// The `key` of the query for the next page; 0 at the end.
+    #[prost(uint64, tag = "3")]
+    pub next: Key,
+}
+
+/// An export in progress. One hierarchy is always read within one slice, so it is consistent.
+pub(super) struct Exporting {
+    query: ExportQuery,
+    page: ExportPage,
+    bytes: usize,
+    scanned: usize,
+}
+
+impl Exporting {
+    pub(super) fn new(query: ExportQuery) -> Self {
+        Self { query, page: ExportPage::default(), bytes: 0, scanned: 0 }
+    }
+
+    pub(super) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<ExportPage> {
+        let is_done = match self.query.kind() {
+            ExportKind::Hierarchies => self.add_hierarchies(lookup),
+            ExportKind::Deployments => self.add_deployment(lookup.state),
+            ExportKind::ImportedKeys => {
+                self.add_imported_keys(lookup.state);
+                true
+            }
+            ExportKind::Imported => {
+                let (state, root) = (lookup.state, self.query.key);
+                let tenant_id = state.import_origins.read(&(root, root), |it| it.tenant_id.clone());
+                if tenant_id.as_ref() == Some(&self.query.tenant_id) {
+                    let busy = hierarchy::busy_elements(lookup);
+                    self.page.items.push(hierarchy::export(lookup, root, &busy, true));
+                }
+                true
+            }
+        };
+        if !is_done && self.is_full() {
+            self.page.next = self.query.key;
+        }
+        (is_done || self.is_full()).then(|| std::mem::take(&mut self.page))
+    }
+
+    fn is_full(&self) -> bool {
+        self.bytes >= FOUND_BYTES_MAX
+            || self.page.items.len() >= FOUND_ROWS_MAX
+            || self.scanned >= EXPORT_SCANNED_MAX
+    }
+
+    /// Whether it has reached the end.
+    fn add_hierarchies(&mut self, lookup: &mut Lookup<'_>) -> bool {
+        let (state, busy) = (lookup.state, hierarchy::busy_elements(lookup));
+        loop {
+            let ExportQuery { tenant_id, name, key: last, .. } = &mut self.query;
+            let (mut root, mut rows, rows_max) = (None, 0, lookup.left());
+            state.element_instances.scan(&last.saturating_add(1), None, &mut |key, row| {
+                let record = &row.record;
+                (*last, rows) = (*key, rows + 1);
+                let is_root =
+                    record.flow_scope_key == NO_KEY && record.parent_element_instance_key == NO_KEY;
+                let is_named = name.is_empty() || record.bpmn_process_id == *name;
+                root = (is_root && is_named && record.tenant_id == *tenant_id).then_some(*key);
+                if root.is_some() || rows >= rows_max {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            });
+            lookup.spend(rows);
+            self.scanned += rows;
+            let Some(root) = root else { return rows < rows_max };
+            let exported = hierarchy::export(lookup, root, &busy, false);
+            self.bytes += exported.encoded_len();
+            self.page.items.push(exported);
+            if self.is_full() || lookup.is_over() {
+                return false;
+            }
+        }
+    }
+
+    /// Reads one, because its files may be large. Whether it has reached the end.
+    fn add_deployment(&mut self, state: &State) -> bool {
+        let Some((deployment, last)) = next_deployment(state, self.query.key, true) else {
+            return true;
+        };
+        self.query.key = last;
+        self.scanned += FOUND_ROWS_MAX;
+        if deployment.tenant_id == self.query.tenant_id {
+            let import =
+                DeploymentImport { versions: versions(state, &deployment), is_dry_run: false };
+            let DeploymentRecord { resources, tenant_id, .. } = deployment;
+            let import = Some(Box::new(import));
+            let exported =
+                DeploymentRecord { resources, tenant_id, import, ..DeploymentRecord::default() };
+            self.bytes += exported.encoded_len();
+            self.page.deployments.push(exported);
+        }
+        false
+    }
+
+    fn add_imported_keys(&mut self, state: &State) {
+        let source = TenantName::new(&self.query.tenant_id, &self.query.name);
+        for source_key in std::mem::take(&mut self.query.source_keys) {
+            if let Some(import) = state.imports.get(&(source.clone(), source_key.clone())) {
+                let process_instance_key = import.process_instance_key;
+                self.page.items.push(Exported {
+                    process_instance_key,
+                    source_key,
+                    ..Exported::default()
+                });
+            }
+        }
+    }
+}
+
+fn versions(state: &State, deployment: &DeploymentRecord) -> Vec<ImportedVersion> {
+    let entry = |kind: VersionedKind, id: &str, version: u32| ImportedVersion {
+        kind: kind as i32,
+        id: id.to_owned(),
+        version,
+        ..ImportedVersion::default()
+    };
+    let processes = deployment.processes.iter().map(|it| {
+        let id = TenantName::new(&deployment.tenant_id, &it.bpmn_process_id);
+        let latest = state.bound_version(DefinitionKind::Process, &id, &Binding::Latest, NO_KEY);
+        let key = Some(it.process_definition_key);
+        ImportedVersion {
+            is_superseded: latest != key,
+            is_deleted: state.process_versions.get(&(id, it.version)) != key,
+            ..entry(VersionedKind::Process, &it.bpmn_process_id, it.version)
+        }
+    });
+    let graphs = deployment.decision_requirements.iter().map(|it| {
+        entry(VersionedKind::DecisionRequirements, &it.decision_requirements_id, it.version)
+    });
+    let decisions = deployment
+        .decisions
+        .iter()
+        .map(|it| entry(VersionedKind::Decision, &it.decision_id, it.version));
+    let forms =
+        deployment.forms.iter().map(|it| entry(VersionedKind::Form, &it.form_id, it.version));
+    let others = deployment.other_resources.iter();
+    let others = others.map(|it| entry(VersionedKind::Resource, &it.resource_id, it.version));
+    processes.chain(graphs).chain(decisions).chain(forms).chain(others).collect()
+}

@@ -1,0 +1,22 @@
+//! The source keys of imported entities.
+
+use std::ops::ControlFlow;
+
+use skep_protocol::{ImportedKeyIntent, ImportedKeyRecord, Key, NO_KEY, Payload};
+
+use super::Page;
+use crate::state::State;
+
+/// Those of an element instance, and of its job, user task and incident.
+pub(super) fn tell(state: &State, element: Key, page: &mut Page) {
+    if state.import_origins.is_unused() {
+        return;
+    }
+    let (from, to) = ((element, NO_KEY), (element + 1, NO_KEY));
+    state.import_origins.scan(&from, Some(&to), &mut |(_, key), origin| {
+        // The entity may have ended. If not, its own event has the date.
+        let value = ImportedKeyRecord { started_ms: 0, ..origin.clone() };
+        page.event(*key, 0, Payload::ImportedKey(ImportedKeyIntent::Mapped, value));
+        ControlFlow::Continue(())
+    });
+}
