@@ -10,8 +10,8 @@ use crate::changes::Touched;
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::row::{
     AuditEntry, BatchItem, BatchOperation, DecisionDefinition, DecisionInstance,
-    DecisionRequirements, ElementInstance, Incident, Job, MessageCorrelation, MessageSubscription,
-    ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
+    DecisionRequirements, ElementInstance, ImportedKey, Incident, Job, MessageCorrelation,
+    MessageSubscription, ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
 };
 use crate::steps::{self, Steps};
 use crate::tally::Tally;
@@ -72,6 +72,9 @@ pub(crate) struct Batch {
     pub(crate) audit_log: Rows<AuditEntry>,
     /// In the order of the log.
     pub(crate) agents: Vec<AgentEvent>,
+    pub(crate) imported_keys: Rows<ImportedKey>,
+    /// Rows of an earlier batch to which an import gives their original start date.
+    pub(crate) redated: BTreeSet<Key>,
     /// What is only counted.
     pub(crate) tally: Tally,
     /// For pages that are open, if there are any.
@@ -117,8 +120,14 @@ impl Batch {
             + self.batch_items.len()
             + self.audit_log.len()
             + self.agents.len()
+            + self.imported_keys.len()
             + self.steps.len()
             + self.tally.len()
+    }
+
+    /// Whether a row with this start date was created by one of its records.
+    pub(crate) fn creates(&self, key: Key, started: Option<i64>) -> bool {
+        started.is_some() && !self.redated.contains(&key)
     }
 
     /// Whether it adds, changes or removes definitions.
@@ -156,6 +165,7 @@ impl Batch {
         rows(transaction, &self.resources)?;
         rows(transaction, &self.batch_operations)?;
         rows(transaction, &self.batch_items)?;
+        rows(transaction, &self.imported_keys)?;
         agents::write(transaction, &self.agents)?;
         tenant::write(transaction, self)?;
         rows(transaction, &self.audit_log)?;

@@ -28,6 +28,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("agent_instance", "instance"),
     ("agent_element", "instance"),
     ("agent_history", "instance"),
+    ("imported_key", "instance"),
 ];
 
 /// Variables are found by their spans, and these go last. Spans overlap, and a variable that counted twice towards the

@@ -194,5 +194,7 @@ rows! {
         kind: i32, state: u8, items: u32, started: i64, ended: i64, actor_id: String, actor_is_client: bool,
     }
     /// See `schema`.
+    ImportedKey "imported_key" { instance: u64, kind: i32, source: String, source_key: String, }
+    /// See `schema`.
     BatchItem "batch_item" { operation: u64, item: u64, processed: i64, error_message: String, }
 }

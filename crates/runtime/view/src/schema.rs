@@ -25,6 +25,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("task_snapshot", include_str!("schema/task_snapshots.sql")),
     ("agent_instance", include_str!("schema/agents.sql")),
     ("instance_step", include_str!("schema/steps.sql")),
+    ("imported_key", include_str!("schema/imports.sql")),
 ];
 
 /// The version of a database; 0 for an empty one.

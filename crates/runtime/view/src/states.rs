@@ -44,7 +44,7 @@ pub(crate) fn write(
     let mut less = Vec::new();
     let mut counts: BTreeMap<Name<'_>, i64> = BTreeMap::new();
     for (key, row) in batch.process_instances.range(counted_from..) {
-        let is_new = row.started.is_some() && !is_seeding;
+        let is_new = batch.creates(*key, row.started) && !is_seeding;
         let known = if is_new { None } else { find(INSTANCE, *key)? };
         let (definition, state) = match &known {
             Some(known) => (row.definition.or(known.definition), row.state.or(known.state)),
@@ -58,7 +58,7 @@ pub(crate) fn write(
     }
     let mut changed = Vec::new();
     for (key, row) in batch.element_instances.range(counted_from..) {
-        let is_new = row.started.is_some() && !is_seeding;
+        let is_new = batch.creates(*key, row.started) && !is_seeding;
         match if is_new { None } else { find(ELEMENT, *key)? } {
             Some(known) => changed.push((row, known)),
             None => {

@@ -46,7 +46,7 @@ pub(crate) fn apply(
         let mut stored = transaction.prepare_cached(&format!("{facts} WHERE key = ?"))?;
         for (key, change) in changes {
             // A row that starts in this batch is new, unless the view is being rebuilt from the state.
-            if change.started.is_some() && !is_seeding {
+            if batch.creates(key, change.started) && !is_seeding {
                 delta.count(change, 1);
                 continue;
             }

@@ -10,6 +10,7 @@ mod decision_definition;
 mod decision_instance;
 mod decision_requirements;
 mod element_instance;
+mod imported_key;
 mod incident;
 mod instance_step;
 mod job;
@@ -38,6 +39,7 @@ pub use decision_definition::DECISION_DEFINITIONS;
 pub use decision_instance::DECISION_INSTANCES;
 pub use decision_requirements::DECISION_REQUIREMENTS;
 pub use element_instance::{ELEMENT_INSTANCES, ELEMENT_TYPES};
+pub use imported_key::IMPORTED_KEYS;
 pub use incident::{ERROR_TYPES, INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
 pub use instance_step::{INSTANCE_STEPS, STEP_COVERAGE, STEP_OF_INSTANCE};
 pub use job::JOBS;
@@ -119,7 +121,8 @@ impl Entity {
     pub fn named(name: &str) -> Option<&'static Self> {
         let unlisted = [&TASK_SNAPSHOT, &JOB_USER_TASKS, &INSTANCE_STEPS, &STEP_COVERAGE];
         let agents = [&AGENT_DEFINITIONS, &AGENT_INSTANCES, &AGENT_HISTORY];
-        ALL.iter().copied().chain(unlisted).chain(agents).find(|entity| entity.name == name)
+        let unlisted = unlisted.into_iter().chain(agents).chain([&IMPORTED_KEYS]);
+        ALL.iter().copied().chain(unlisted).find(|entity| entity.name == name)
     }
 
     /// What requests may name.

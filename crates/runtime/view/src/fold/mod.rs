@@ -8,6 +8,7 @@ mod batch_operation;
 mod decision;
 mod decision_evaluation;
 mod deletion;
+mod import;
 mod incident;
 mod job;
 mod message;
@@ -88,6 +89,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::AgentDefinition(..) | Payload::AgentInstance(..) | Payload::AgentHistory(..) => {
             crate::agents::fold(batch, record);
         }
+        Payload::ImportedKey(_, value) => import::fold(batch, key, value),
         Payload::Resource(intent, value) => resource::fold(batch, key, *intent, value),
         Payload::BatchOperationCreation(intent, value) => {
             batch_operation::fold_creation(batch, now, *intent, value);
@@ -123,6 +125,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::MessageBatch(..)
         | Payload::Form(..)
         | Payload::ProcessInstanceMigration(..)
+        | Payload::ProcessInstanceImport(..)
         | Payload::CompensationSubscription(..)
         | Payload::MessageCorrelation(..)
         | Payload::AdHocSubProcessInstruction(..)

@@ -443,3 +443,53 @@ fn a_snapshot_is_as_of_its_task_shares_values_and_goes_with_its_instance() {
         assert_eq!(rows(), (0, 0));
     }
 }
+
+#[test]
+fn an_import_dates_rows_back_and_counts_them_once_wherever_a_batch_ends() {
+    use skep_protocol::{ImportedKeyIntent, ImportedKeyRecord, ImportedKind};
+    let (definition, instance, task) = (compose(1, 1), compose(1, 10), compose(1, 11));
+    let imported = |key: Key, element_type: ElementType, kind: ImportedKind, source_key: &str| {
+        let element = ProcessInstanceRecord {
+            process_instance_key: instance,
+            process_definition_key: definition,
+            element_id: source_key.to_owned(),
+            element_type: element_type as i32,
+            ..ProcessInstanceRecord::default()
+        };
+        let origin = ImportedKeyRecord {
+            kind: kind as i32,
+            source: "old".to_owned(),
+            source_key: source_key.to_owned(),
+            started_ms: 86_400_000,
+            process_instance_key: instance,
+            ..ImportedKeyRecord::default()
+        };
+        [
+            (key, Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, element)),
+            (key, Payload::ImportedKey(ImportedKeyIntent::Mapped, origin)),
+        ]
+    };
+    let records = [
+        imported(instance, ElementType::Process, ImportedKind::ProcessInstance, "a"),
+        imported(task, ElementType::Task, ImportedKind::ElementInstance, "b"),
+    ]
+    .concat();
+    let counts_after = |batch_length: usize| {
+        let mut told = Told::new();
+        records.chunks(batch_length).for_each(|batch| told.tell(batch.to_vec()));
+        for entity in [&PROCESS_INSTANCES, &ELEMENT_INSTANCES] {
+            let rows = told.find(entity, &[], Values::Cut);
+            let dates = texts(&rows, "startDate");
+            assert!(!dates.is_empty() && dates.iter().all(|it| it.starts_with("1970-01-02")));
+        }
+        let found = told.find(&IMPORTED_KEYS, &[("sourceKey", Value::from("b"))], Values::Cut);
+        assert_eq!(texts(&found, "key"), [task.to_string()]);
+        assert_eq!(texts(&found, "type"), ["ELEMENT_INSTANCE"]);
+        let sql = "SELECT (SELECT sum(count) FROM state_count), (SELECT sum(started) FROM rollup)";
+        let read = |row: &rusqlite::Row<'_>| <(i64, i64)>::try_from(row);
+        told.partition.database().change(|it| it.query_row(sql, [], read)).unwrap()
+    };
+    let in_one_batch = counts_after(records.len());
+    assert_eq!(in_one_batch.0, 2);
+    assert_eq!([counts_after(1), counts_after(3)], [in_one_batch; 2]);
+}

@@ -1,0 +1,28 @@
+//! The keys that imported entities had in their source.
+
+use skep_protocol::ImportedKind;
+
+use super::{Access, Column, Entity, choice, key, tenant, tenant_of, text};
+
+/// They are kept as long as the history of their process instance.
+pub const IMPORTED_KEYS: Entity = Entity {
+    name: "imported-keys",
+    one: "an imported key",
+    from: "imported_key k JOIN process_instance p ON p.key = k.instance \
+           LEFT JOIN process_definition d ON d.key = p.definition",
+    access: Access::of_process("p.definition"),
+    columns: COLUMNS,
+    of_its_partition: &["key", "processInstanceKey"],
+    is_everywhere: false,
+    has_alternatives: false,
+};
+
+const COLUMNS: &[Column] = &[
+    key("key", "k.key").lookup(),
+    choice("type", "k.kind", ImportedKind::NAMES),
+    text("source", "k.source"),
+    text("sourceKey", "k.source_key").lookup(),
+    key("processInstanceKey", "k.instance").lookup(),
+    text("processDefinitionId", "d.id"),
+    tenant(tenant_of!("p.definition")),
+];
