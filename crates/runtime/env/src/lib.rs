@@ -43,5 +43,5 @@ pub use net::{Network, TcpNetwork};
 pub use platform::*;
 pub use process_group::kill_group;
 pub use random::{OsRandom, Random, SeededRandom};
-pub use rfc3339::rfc3339;
+pub use rfc3339::{parse_rfc3339, rfc3339};
 pub use task::{LocalTasks, OsTasks, Tasks};

@@ -16,9 +16,19 @@ pub fn rfc3339(epoch_ms: i64) -> String {
     format!("{year:04}-{:02}-{:02}T{:.3}Z", time.month(), time.day(), time.time())
 }
 
+/// Reads an RFC 3339 timestamp with any offset as epoch milliseconds, also the later years that [`rfc3339`] writes.
+#[must_use]
+pub fn parse_rfc3339(text: &str) -> Option<i64> {
+    let (year, rest) = text.split_once('-')?;
+    let year = i64::from(year.parse::<u32>().ok()?);
+    let cycles = (year - 2000).max(0) / 400;
+    let in_cycle: Timestamp = format!("{:04}-{rest}", year - cycles * 400).parse().ok()?;
+    cycles.checked_mul(CYCLE_MS)?.checked_add(in_cycle.as_millisecond())
+}
+
 #[cfg(test)]
 mod tests {
-    use super::rfc3339;
+    use super::{parse_rfc3339, rfc3339};
 
     #[test]
     fn points_in_time_are_written_by_the_calendar() {
@@ -31,6 +41,9 @@ mod tests {
             (253_402_300_800_000, "10000-01-01T00:00:00.000Z"),
         ] {
             assert_eq!(rfc3339(epoch_ms), text);
+            assert_eq!(parse_rfc3339(text), Some(epoch_ms));
         }
+        assert_eq!(parse_rfc3339("1970-01-01T02:00:01+0200"), Some(1_000));
+        assert_eq!(parse_rfc3339("1970-01-01T02:00:01"), None);
     }
 }

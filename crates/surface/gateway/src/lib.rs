@@ -57,6 +57,7 @@ pub use backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
 };
 pub use error::{ErrorKind, GatewayError};
+pub use service::imports::{deployment_command, import_command, import_result};
 pub use service::{
     Accepted, AccessPolicy, Address, DocumentSettings, Gateway, TenantRateLimits, authentication,
     identity, metrics,

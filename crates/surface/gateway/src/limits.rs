@@ -124,6 +124,21 @@ pub const PASSWORD_HASHES_MAX: usize = 1;
 /// Largest request that a server takes, in bytes: the 4 MB that Zeebe clients and brokers agree on.
 pub const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
 
+/// Largest request of an import, in bytes: the JSON of the largest hierarchy that one log entry holds.
+pub const IMPORT_REQUEST_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// Hierarchies or source keys in one request of an import, so that it is answered within seconds.
+pub const IMPORT_ITEMS_MAX: usize = 1_000;
+
+/// Commands of one import request that are in flight: enough to share commits, few enough to leave room for other clients.
+pub(crate) const IMPORTS_IN_FLIGHT_MAX: usize = 32;
+
+/// Imported hierarchies that one request reads at once. Each may be as large as a log entry.
+pub(crate) const READBACKS_IN_FLIGHT_MAX: usize = 8;
+
+/// Bytes of hierarchies after which a readback responds with those that it has, like a page of an export.
+pub(crate) const READBACK_BYTES_MAX: usize = 1024 * 1024;
+
 /// Largest answer that the gRPC server sends, in bytes: what clients accept by default.
 pub const ANSWER_BYTES_MAX: usize = 4 * 1024 * 1024;
 

@@ -16,6 +16,17 @@ pub type Text<'a> = Cow<'a, str>;
 /// A JSON object, such as variables.
 pub type Object = serde_json::Map<String, Value>;
 
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Reads `null` as the default.
+pub(crate) fn or_default<'de, D: Deserializer<'de>, T: Default + Deserialize<'de>>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Option::<T>::deserialize(deserializer).map(Option::unwrap_or_default)
+}
+
 /// A 64-bit key. It is written as a decimal string; Camunda before 8.8 and its clients send a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key(pub i64);
@@ -101,7 +112,7 @@ impl JsonSchema for Key {
 }
 
 /// An RFC 3339 timestamp.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline, description = "", extend("format" = "date-time"))]
 pub struct Time(pub String);
 
@@ -140,7 +151,7 @@ impl JsonSchema for OperationReference {
 }
 
 /// A JSON object whose members keep their order.
-#[derive(Clone, Debug, Default, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[schemars(inline, description = "")]
 pub struct OrderedMap<K, V>(#[schemars(with = "BTreeMap<String, V>")] pub Vec<(K, V)>);
 

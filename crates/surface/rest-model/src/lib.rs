@@ -39,6 +39,28 @@ macro_rules! responses {
     )*};
 }
 
+/// Declares the types of the import format, which are strict and go both ways. The fields in the second braces are
+/// optional: absent, `null` and the default mean the same, and the default is not written.
+macro_rules! documents {
+    ($($(#[$doc:meta])* $name:ident
+        { $($(#[$required_doc:meta])* $required:ident: $required_type:ty,)* }
+        { $($(#[$optional_doc:meta])* $optional:ident: $optional_type:ty,)* }
+    )*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+        #[serde(deny_unknown_fields, rename_all = "camelCase")]
+        pub struct $name {
+            $($(#[$required_doc])* pub $required: $required_type,)*
+            $(
+                $(#[$optional_doc])*
+                #[serde(default, deserialize_with = "crate::common::or_default")]
+                #[serde(skip_serializing_if = "crate::common::is_default")]
+                pub $optional: $optional_type,
+            )*
+        }
+    )*};
+}
+
 /// Declares multipart forms. The gateway streams their parts, so they have only a schema.
 macro_rules! forms {
     ($($item:item)*) => {$(
@@ -66,7 +88,9 @@ pub mod documents;
 pub mod expression;
 mod external;
 pub mod global_listeners;
+pub mod hierarchy;
 pub mod identity;
+pub mod imports;
 pub mod incidents;
 pub mod instances;
 pub mod jobs;

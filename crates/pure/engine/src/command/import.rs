@@ -71,8 +71,8 @@ fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rej
     let invalid = |reason: &str| Rejection::new(RejectionType::InvalidArgument, reason);
     let hierarchy = Hierarchy::from_bytes(&value.hierarchy);
     let hierarchy = hierarchy.ok_or_else(|| invalid("its hierarchy cannot be read"))?;
-    if hierarchy.root_key() != value.source_key {
-        return Err(invalid("its first element has another key"));
+    if hierarchy.root_key() != value.source_key || value.source_key.len() > SOURCE_KEY_BYTES_MAX {
+        return Err(invalid("its first element has another key, or one that is too long"));
     }
     let id = (TenantName::new(&value.tenant_id, &value.source), value.source_key.clone());
     let Some(earlier) = context.state.imports.get(&id) else {

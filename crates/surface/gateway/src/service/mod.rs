@@ -14,6 +14,7 @@ pub(crate) mod distributions;
 pub(crate) mod documents;
 pub(crate) mod global_listeners;
 pub mod identity;
+pub(crate) mod imports;
 pub mod metrics;
 pub(crate) mod physical_tenant;
 pub(crate) mod query;

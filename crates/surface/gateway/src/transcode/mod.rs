@@ -11,6 +11,7 @@ mod digits;
 mod read;
 mod write;
 
+pub(crate) use read::large_document_to_msgpack;
 pub use read::{document_to_msgpack, document_to_msgpack_or_empty, headers_to_json};
 pub use write::{append_json_string, msgpack_to_json};
 
@@ -19,9 +20,18 @@ pub const EMPTY_DOCUMENT: &[u8] = skep_feel::msgpack::EMPTY_MAP;
 
 /// Transcodes one valid JSON value, with the limits of a variable.
 pub(crate) fn value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
+    only_value(document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?)
+}
+
+/// Like [`value_to_msgpack`], for a value from an import.
+pub(crate) fn large_value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
+    only_value(large_document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?)
+}
+
+fn only_value(document: Vec<u8>) -> Result<bytes::Bytes, TranscodeError> {
     /// The head of a map with one entry, and its key.
     const PREFIX: &[u8] = b"\x81\xa5value";
-    let document = bytes::Bytes::from(document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?);
+    let document = bytes::Bytes::from(document);
     let value = document
         .strip_prefix(PREFIX)
         .ok_or_else(|| TranscodeError("expected one JSON value".to_owned()))?;

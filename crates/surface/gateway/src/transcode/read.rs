@@ -27,6 +27,11 @@ pub fn document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
             text.len()
         )));
     }
+    large_document_to_msgpack(text)
+}
+
+/// Like [`document_to_msgpack`], for a text from an import, whose requests have their own limit.
+pub(crate) fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
     let mut reader = Reader {
         text: text.as_bytes(),
         at: 0,
@@ -233,7 +238,7 @@ impl Reader<'_> {
                 }
             }
         }
-        // A document has at most 4 MB, so that both fit.
+        // A document is part of a request, so both fit.
         self.keys.push((start as u32, length as u32));
         Ok(())
     }

@@ -29,6 +29,8 @@ pub enum ExportKind {
     ImportedKeys = 2,
     /// The imported hierarchy with the root `key`, under the keys of its source. Nothing if it has ended.
     Imported = 3,
+    /// The keys of the roots that follow `key`, were imported from the source `name`, and wait for its resumption.
+    Suspended = 4,
 }
 
 /// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
@@ -57,7 +59,7 @@ pub struct Exported {
     /// Its key.
     #[prost(uint64, tag = "1")]
     pub process_instance_key: Key,
-    /// The key that was asked for.
+    /// Its key in the source of an import.
     #[prost(string, tag = "2")]
     pub source_key: String,
     /// `None` if it cannot be exported in its present state.
@@ -103,6 +105,7 @@ impl Exporting {
                 self.add_imported_keys(lookup.state);
                 true
             }
+            ExportKind::Suspended => self.add_suspended(lookup.state),
             ExportKind::Imported => {
                 let (state, root) = (lookup.state, self.query.key);
                 let tenant_id = state.import_origins.read(&(root, root), |it| it.tenant_id.clone());
@@ -174,6 +177,31 @@ impl Exporting {
             self.page.deployments.push(exported);
         }
         false
+    }
+
+    /// Whether it has reached the end.
+    fn add_suspended(&mut self, state: &State) -> bool {
+        let source = TenantName::new(&self.query.tenant_id, &self.query.name);
+        let (from, to) = ((source.clone(), self.query.key.saturating_add(1)), (source, Key::MAX));
+        let mut roots = Vec::new();
+        state.imports_waiting.scan(&from, Some(&to), &mut |(_, root), _| {
+            roots.push(*root);
+            if roots.len() < FOUND_ROWS_MAX {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        });
+        for root in roots {
+            let source_key = state.import_origins.read(&(root, root), |it| it.source_key.clone());
+            self.query.key = root;
+            self.page.items.push(Exported {
+                process_instance_key: root,
+                source_key: source_key.unwrap_or_default(),
+                ..Exported::default()
+            });
+        }
+        !self.is_full()
     }
 
     fn add_imported_keys(&mut self, state: &State) {

@@ -163,6 +163,15 @@ operations! {
     GetAgentDefinition "get_agent_definition" PerResource(ProcessDefinition: ReadProcessDefinition),
     SearchAgentDefinitions "search_agent_definitions" PerResource(ProcessDefinition: ReadProcessDefinition),
 
+    // Imports and exports.
+    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore),
+    ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create),
+    ResumeImports "resume_imports" Global(ProcessDefinition: Restore),
+    ReadImports "read_imports" Global(ProcessDefinition: ReadProcessInstance),
+    ExportInstances "export_instances" Global(ProcessDefinition: ReadProcessInstance),
+    ExportDeployments "export_deployments" Global(Resource: Read),
+    SearchImportedKeys "search_imported_keys" PerResource(ProcessDefinition: ReadProcessInstance),
+
     // Documents.
     CreateDocument "create_document" Global(Document: Create),
     CreateDocumentLink "create_document_link" Global(Document: Create),

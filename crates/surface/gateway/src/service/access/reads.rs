@@ -94,6 +94,11 @@ impl Scope {
         Self { rights: None, ..self.clone() }
     }
 
+    /// A scope without rights to check, for exports. They read whole hierarchies, so the caller is checked first.
+    pub(in crate::service) fn for_exports(&self) -> Self {
+        Self { rights: None, ..self.clone() }
+    }
+
     /// Whether the credentials have expired, or the caller has lost any right that this scope has.
     pub(crate) fn is_revoked(&self) -> bool {
         let Ok(current) = self.renewed() else { return true };

@@ -16,11 +16,14 @@ use super::Problem;
 use super::route::JSON;
 use super::strict::Strict;
 use crate::error::GatewayError;
-use crate::limits::REQUEST_BYTES_MAX;
+use crate::limits::{IMPORT_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
 use crate::transcode::{self, EMPTY_DOCUMENT};
 
 /// A required JSON body.
 pub(crate) struct Body<T>(pub(crate) T);
+
+/// A required JSON body of an import, which may be larger than others.
+pub(crate) struct LargeBody<T>(pub(crate) T);
 
 /// An optional JSON body. If it is absent, every field has its default.
 pub(crate) struct OptionalBody<T>(pub(crate) T);
@@ -45,7 +48,7 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
-        Self::parse(read(request).await?)
+        Self::parse(read(request, REQUEST_BYTES_MAX).await?)
     }
 }
 
@@ -53,7 +56,15 @@ impl<S: Sync, T: DeserializeOwned + Default> FromRequest<S> for OptionalBody<T> 
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
-        Self::parse(read(request).await?)
+        Self::parse(read(request, REQUEST_BYTES_MAX).await?)
+    }
+}
+
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for LargeBody<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        Body::parse(read(request, IMPORT_REQUEST_BYTES_MAX).await?).map(|Body(value)| Self(value))
     }
 }
 
@@ -81,30 +92,34 @@ fn unsupported_media_type() -> Problem {
 }
 
 pub(crate) fn too_large() -> Problem {
+    larger_than(REQUEST_BYTES_MAX)
+}
+
+fn larger_than(bytes_max: usize) -> Problem {
     Problem::new(
         StatusCode::PAYLOAD_TOO_LARGE,
         "Payload Too Large",
         format!(
-            "Expected a request of at most {REQUEST_BYTES_MAX} bytes; store large documents elsewhere and pass a reference"
+            "Expected a request of at most {bytes_max} bytes; store large documents elsewhere and pass a reference"
         ),
     )
 }
 
 /// Reads a JSON body, which may be empty. A request that its headers already rule out is rejected
 /// unread, so a client that sends `Expect: 100-continue` need not upload it.
-async fn read(request: Request) -> Result<Bytes, Problem> {
+async fn read(request: Request, bytes_max: usize) -> Result<Bytes, Problem> {
     let is_json = is_json(request.headers());
     let length = hyper::body::Body::size_hint(request.body()).lower();
     if length > 0 && !is_json {
         return Err(unsupported_media_type());
     }
-    if length > REQUEST_BYTES_MAX as u64 {
-        return Err(too_large());
+    if length > bytes_max as u64 {
+        return Err(larger_than(bytes_max));
     }
-    let body = Limited::new(request.into_body(), REQUEST_BYTES_MAX).collect().await;
-    let bytes = body
-        .map(Collected::to_bytes)
-        .map_err(|error| if error.is::<LengthLimitError>() { too_large() } else { unreadable() })?;
+    let body = Limited::new(request.into_body(), bytes_max).collect().await;
+    let bytes = body.map(Collected::to_bytes).map_err(|error| {
+        if error.is::<LengthLimitError>() { larger_than(bytes_max) } else { unreadable() }
+    })?;
     if is_json || bytes.is_empty() { Ok(bytes) } else { Err(unsupported_media_type()) }
 }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 use skep_view::{Entity, Values};
 
 use super::openapi::{Schema, Searchable};
-use super::{BatchKey, Body, OptionalBody, PathKey, Query};
+use super::{BatchKey, Body, LargeBody, OptionalBody, PathKey, Query};
 use crate::service::{Call, Gateway};
 
 pub(crate) const JSON: &str = "application/json";
@@ -262,6 +262,12 @@ impl<T: JsonSchema> Extractor for Query<T> {
 impl<T: JsonSchema> Extractor for Body<T> {
     fn describe(inputs: &mut Inputs) {
         inputs.body = Some((schema_of::<T>(), true));
+    }
+}
+
+impl<T: JsonSchema> Extractor for LargeBody<T> {
+    fn describe(inputs: &mut Inputs) {
+        Body::<T>::describe(inputs);
     }
 }
 

@@ -22,6 +22,7 @@ mod forms;
 mod frequent;
 mod global_listeners;
 mod identity;
+mod imports;
 mod incidents;
 mod instances;
 mod job_result;

@@ -22,6 +22,9 @@ use skep_rest_model::documents::{
 use skep_rest_model::expression::ExpressionEvaluation;
 use skep_rest_model::global_listeners::GlobalTaskListener;
 use skep_rest_model::identity::Caller;
+use skep_rest_model::imports::{
+    DeploymentPage, HierarchyPage, ImportResult, ImportedDeployment, ResumedImports,
+};
 use skep_rest_model::instances::{CallHierarchyEntry, CreatedProcessInstance, SequenceFlow};
 use skep_rest_model::jobs::ActivatedJobs;
 use skep_rest_model::messages::{BroadcastSignal, CorrelatedMessage, PublishedMessage};
@@ -39,8 +42,8 @@ use super::statistics::report;
 use super::{
     ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
     conditionals, connectors, decision_dry_run, decisions, documents, expression, forms,
-    global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
-    resources, search, statistics, steps, user_tasks,
+    global_listeners as listeners, identity, imports, incidents, instances, jobs, messages,
+    modification, resources, search, statistics, steps, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -71,6 +74,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Cluster variables", cluster_variables()),
         ("Secrets", super::secrets::routes()),
         ("Agents", super::agents::routes()),
+        ("Imports and exports", imports()),
         ("Documents", documents()),
         ("Version 1", version_1()),
     ]);
@@ -504,6 +508,30 @@ fn documents() -> Vec<Route> {
         route("GET /v2/documents/{documentId}/shared", "Follow a link", documents::get_linked).serves("*/*").public()
             .note("A Skep extension: the target of the links that it creates."),
     ].map(|it| it.errors(&[404, 500, 501])).into()
+}
+
+#[rustfmt::skip]
+fn imports() -> Vec<Route> {
+    const LARGE: &str = "A Skep extension. Its body may be larger than that of other requests.";
+    const PAGED: &str = "A Skep extension. Repeat it with `after` until `next` is null.";
+    vec![
+        route("POST /v2/imports/deployments", "Deploy files with given version numbers", imports::deployment)
+            .returns::<ImportedDeployment>().note(LARGE),
+        route("POST /v2/imports/instances", "Import call hierarchies as suspended", imports::instances)
+            .returns::<Items<ImportResult>>().note(LARGE),
+        route("POST /v2/imports/readback", "Read imported hierarchies under their source keys", imports::readback)
+            .returns::<HierarchyPage>().note("A Skep extension. It may return only the first ones; ask again for the rest."),
+        route("POST /v2/imports/suspended", "List the imports that wait for their resumption", imports::suspended)
+            .returns::<HierarchyPage>().note(PAGED),
+        route("POST /v2/imports/resumption", "Resume imported hierarchies", imports::resume)
+            .returns::<ResumedImports>().note("A Skep extension."),
+        search("POST /v2/imported-keys/search", "Search the keys that entities had in their source",
+            Op::SearchImportedKeys, &entity::IMPORTED_KEYS).note("A Skep extension."),
+        route("POST /v2/exports/deployments", "Export deployed files with their version numbers", imports::export_deployments)
+            .returns::<DeploymentPage>().note(PAGED),
+        route("POST /v2/exports/instances", "Export running call hierarchies", imports::export_instances)
+            .returns::<HierarchyPage>().note(PAGED),
+    ]
 }
 
 /// The paths that clients of 8.5 use.

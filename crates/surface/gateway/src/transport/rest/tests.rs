@@ -21,6 +21,7 @@ mod engine;
 mod filters;
 mod global_listeners;
 mod identity;
+mod imports;
 mod inbox;
 mod incident_causes;
 mod incidents;

@@ -107,6 +107,23 @@ impl History {
         engine.broker.quiesce().await;
     }
 
+    /// Instances of `q` that were imported, and have ended.
+    pub(super) async fn add_imported(&self, engine: &Engine, count: usize) {
+        for number in 0..count {
+            let root = format!("old-{count}-{number}");
+            let elements = json!([
+                {"key": root, "process": {"id": "q"}},
+                {"key": "first", "parentKey": root, "elementId": "pack"},
+            ]);
+            let import = json!({"source": "old", "hierarchies": [{"elements": elements}]});
+            let imported = succeed(engine, "/v2/imports/instances", import).await;
+            let instance = imported["items"][0]["processInstanceKey"].as_str().unwrap();
+            succeed(engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({}))
+                .await;
+        }
+        engine.broker.quiesce().await;
+    }
+
     /// An instance with a correlated message, an incident, and a batch operation that changes nothing.
     async fn add(&mut self, engine: &Engine, kind: &str) -> Subject {
         self.orders += 1;

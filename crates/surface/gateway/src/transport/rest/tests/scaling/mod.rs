@@ -116,10 +116,12 @@ async fn no_read_grows_faster_than_it_may() {
     let subject = history.add_subject(&engine).await;
     history.add_open(&engine, N).await;
     let reads = requests::all(&engine, &subject).await;
+    history.add_imported(&engine, N).await;
     routes::assert_all_are_read(&engine, &reads).await;
 
     let small = measure(&engine, &reads).await;
     history.add_ended(&engine, 9 * N).await;
+    history.add_imported(&engine, 9 * N).await;
     let more_ended = measure(&engine, &reads).await;
     history.add_open(&engine, 9 * N).await;
     let large = measure(&engine, &reads).await;

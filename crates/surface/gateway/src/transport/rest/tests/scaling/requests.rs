@@ -131,6 +131,12 @@ pub(super) async fn all(engine: &Engine, subject: &Subject) -> Vec<Read> {
     }
     let of_subject = json!({"filter": {"processInstanceKey": subject.instance}});
     requests.agents(&succeed(engine, "/v2/agent-instances/search", of_subject).await["items"][0]);
+    requests.search("imported-keys", json!({}), History);
+    requests.search(
+        "imported-keys",
+        json!({"source": "old", "sourceKey": format!("old-{N}-0")}),
+        Constant,
+    );
     requests.statistics();
     requests.analytics(engine.gateway.node().now_ms());
     requests.lists(subject);

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Commands, cluster variables, documents, static pages, the endless stream of changes, and the audit log, which is
+/// Commands, exports, cluster variables, documents, static pages, the endless stream of changes, and the audit log, which is
 /// empty without authentication.
 const NOT_MEASURED: &str = "
     POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
     POST /v2/decision-definitions/dry-run,
+    POST /v2/imports/deployments, POST /v2/imports/instances, POST /v2/imports/readback, POST /v2/imports/suspended,
+    POST /v2/imports/resumption, POST /v2/exports/deployments, POST /v2/exports/instances,
     POST /v2/process-instances, POST /v2/process-instances/{}/cancellation, POST /v2/process-instances/{}/deletion,
     POST /v2/process-instances/{}/business-id-assignment, POST /v2/process-instances/{}/modification,
     POST /v2/process-instances/{}/migration, POST /v2/process-instances/{}/suspension,
