@@ -132,6 +132,7 @@ pub use distribute::PendingDistributions;
 pub use engine::{
     Engine, READER_VALUE_PREFIX, ReplayError, RestorePoint, Settings, position_of_meta,
 };
+pub use import::has_local_key;
 pub use json_length::{job_length, json_length};
 pub use outcome::{ActivatedJob, Effect, Outcome, RequestId, Response};
 pub use retell::Retelling;

@@ -39,7 +39,20 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Jobs and user tasks",
         &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
     ),
-    ("Operations", &["status", "health", "can", "exporters", "backup", "restore", "recover"]),
+    (
+        "Operations",
+        &[
+            "status",
+            "health",
+            "can",
+            "exporters",
+            "backup",
+            "restore",
+            "recover",
+            "export",
+            "import",
+        ],
+    ),
     ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
     ("Shell", &["completion", "man"]),
 ];

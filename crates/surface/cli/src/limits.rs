@@ -72,6 +72,12 @@ pub(crate) const COMPAT_PATIENCE_SECONDS_ALONE: u64 = 10;
 /// How much longer than its patience the answer of a probe of `skep compat` is awaited.
 pub(crate) const COMPAT_ANSWER_WAIT: Duration = Duration::from_secs(30);
 
+/// Pause between the progress lines of an import or export when stderr is no terminal, so that a log stays short.
+pub(crate) const IMPORT_PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The most frequent derived values, and warnings, that the summary of an import shows: they fit on a screen.
+pub(crate) const IMPORT_TALLIES_SHOWN: usize = 15;
+
 /// How long `skep recover` waits for a response: the node collects the logs of all survivors, twice.
 pub(crate) const RECOVER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 

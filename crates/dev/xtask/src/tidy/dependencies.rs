@@ -112,6 +112,7 @@ const LAW: &[(&str, &[&str])] = &[
     ("random", &["text", "feel", "dmn", "bpmn"]),
     ("terminal", &["text", "http", "client", "env"]),
     ("bench", &["text", "env", "client", "terminal"]),
+    ("import", &["text", "protocol", "engine", "env", "gateway", "rest-model", "terminal"]),
     (
         "config",
         &[
@@ -192,6 +193,7 @@ const LAW: &[(&str, &[&str])] = &[
             "terminal",
             "lab",
             "bench",
+            "import",
             "rest-model",
             "config",
             "server",

@@ -12,7 +12,8 @@ use crate::element::{Current, event_of, seen_by_listener, work_headers};
 
 /// Whether a header has the key of a form, a resource or a user task. Such a key is valid in one cluster only, so the header
 /// is never exported, and an import writes it anew.
-pub(crate) fn has_local_key(header: &Header) -> bool {
+#[must_use]
+pub fn has_local_key(header: &Header) -> bool {
     match header.key.as_str() {
         "linkedResources" | "io.camunda.zeebe:userTaskKey" => true,
         "io.camunda.zeebe:formKey" => header.value.parse::<u64>().is_ok(),

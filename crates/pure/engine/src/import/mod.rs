@@ -31,7 +31,7 @@ use crate::limits::IMPORTED_FIRINGS_MAX;
 use crate::state::TenantName;
 use crate::step::Step;
 
-pub(crate) use jobs::has_local_key;
+pub use jobs::has_local_key;
 use plan::{Node, Plan};
 
 /// The reason of a rejection continues "Expected to import the instance, but".

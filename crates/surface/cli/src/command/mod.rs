@@ -25,6 +25,7 @@ mod exporters;
 mod fail;
 mod gateway;
 mod health;
+mod import;
 mod lint;
 mod list;
 mod man;
@@ -86,7 +87,7 @@ pub(crate) enum Command {
     /// Suspend a process instance
     #[command(subcommand)]
     Suspend(suspend::SuspendCommand),
-    /// Resume a suspended process instance
+    /// Resume a suspended process instance, or those of an import
     #[command(subcommand)]
     Resume(suspend::ResumeCommand),
     /// Activate, terminate or move elements of a process instance
@@ -145,6 +146,11 @@ pub(crate) enum Command {
     Compat(compat::CompatCommand),
     /// Inspect, pause and resume exporters
     Exporters(exporters::ExportersArgs),
+    /// Export running process instances with their definitions
+    #[command(subcommand)]
+    Export(import::ExportCommand),
+    /// Import running process instances with their definitions
+    Import(import::ImportArgs),
     /// Create, list, verify and delete backups
     #[command(subcommand)]
     Backup(backup::BackupCommand),
@@ -200,6 +206,8 @@ impl Command {
             Self::Cancel(command) => command.run(connection, format).await,
             Self::Suspend(command) => command.run(connection, format),
             Self::Resume(command) => command.run(connection, format),
+            Self::Export(command) => command.run(connection, format),
+            Self::Import(args) => args.run(connection, format),
             Self::Modify(command) => command.run(connection, format).await,
             Self::Migrate(command) => command.run(connection, format).await,
             Self::Publish(command) => command.run(connection, format).await,

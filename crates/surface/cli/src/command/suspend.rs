@@ -30,6 +30,14 @@ Exit codes: 4 no running instance has this key; 5 the instance is not suspended.
 Example:
   skep resume instance 2251799813685251")]
     Instance(InstanceArgs),
+    /// Resume the process instances that were imported from a source
+    #[command(after_help = "\
+Stop the source first: otherwise both run the same instances. It covers all tenants of the caller
+unless --tenant names one. After an interruption, run it again.
+
+Example:
+  skep resume import old-cluster")]
+    Import(super::import::ResumeImportArgs),
 }
 
 #[derive(Debug, Args)]
@@ -55,8 +63,10 @@ impl SuspendCommand {
 
 impl ResumeCommand {
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        let Self::Instance(args) = self;
-        args.post("resumption", "resumed", connection, format)
+        match self {
+            Self::Instance(args) => args.post("resumption", "resumed", connection, format),
+            Self::Import(args) => args.run(connection, format),
+        }
     }
 }
 

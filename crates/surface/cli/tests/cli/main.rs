@@ -13,6 +13,7 @@ mod documents;
 mod exporters;
 mod health;
 mod identity;
+mod imports;
 mod instances;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod kubernetes;

@@ -1,0 +1,243 @@
+//! `skep import`, `skep export instances` and `skep resume import`. The work is that of `skep_import`.
+
+mod display;
+
+use std::io::{BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use serde_json::json;
+use skep_import::{Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Source};
+
+use self::display::{Display, summary_text};
+use crate::connection::ConnectionArgs;
+use crate::failure::Failure;
+use crate::hints::quoted;
+use crate::output::{Format, note, printable};
+use crate::rest::RestArgs;
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The instances arrive suspended; `skep resume import` lets them run. An instance is imported whole or
+not at all, and only once: after an interruption, run the same command again. With --tenant, entries
+without a tenant go to that tenant.
+
+Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 8
+--verify found differences.
+
+Examples:
+  skep import instances.ndjson --dry-run
+  skep import instances.ndjson --report report.ndjson
+  skep import instances.ndjson --verify")]
+pub(crate) struct ImportArgs {
+    /// File in the import format, as `skep export instances` writes it; - for stdin
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+
+    /// Validate and grade everything, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Import nothing: list the differences between the source and what was imported from it
+    #[arg(long, conflicts_with = "dry_run")]
+    verify: bool,
+
+    /// Name of the system that the instances come from [default: the name in the file]
+    #[arg(long, value_name = "NAME")]
+    source: Option<String>,
+
+    /// Treat instances that are suspended in the source as active, so that resuming the import resumes them too
+    #[arg(long)]
+    ignore_suspension: bool,
+
+    /// Write the outcome of each instance to this file, one JSON object a line
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+
+    #[command(flatten)]
+    rest: RestArgs,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ExportCommand {
+    /// Write the running process instances and all definitions to a file that `skep import` reads
+    #[command(after_help = "\
+It changes nothing in the cluster, and covers all tenants of the caller unless --tenant names one.
+Instances that keep running are exported as they are when their turn comes.
+
+Exit codes: 3 an instance could not be exported; the file has all others.
+
+Examples:
+  skep export instances --file instances.ndjson --source old-cluster
+  skep export instances --process order | gzip > orders.ndjson.gz")]
+    Instances(ExportArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportArgs {
+    /// File to write [default: stdout]
+    #[arg(long, value_name = "FILE")]
+    file: Option<PathBuf>,
+
+    /// Only the root instances of this process, with those that they have called
+    #[arg(long, value_name = "ID")]
+    process: Option<String>,
+
+    /// Name of this cluster in the file; each cluster that is imported into the same one needs its own
+    #[arg(long, value_name = "NAME", default_value = DEFAULT_SOURCE)]
+    source: String,
+
+    #[command(flatten)]
+    rest: RestArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ResumeImportArgs {
+    /// Name of the source, as the import has printed it
+    #[arg(value_name = "SOURCE")]
+    source: String,
+
+    #[command(flatten)]
+    rest: RestArgs,
+}
+
+fn cluster(rest: &RestArgs, connection: &ConnectionArgs) -> Result<Cluster, Failure> {
+    Ok(Cluster::new(rest.server(connection)?, connection.options().request_timeout))
+}
+
+impl ImportArgs {
+    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        let is_input = |path: &PathBuf| {
+            path.canonicalize()
+                .is_ok_and(|path| self.file.canonicalize().is_ok_and(|it| it == path))
+        };
+        if self.report.as_ref().is_some_and(is_input) {
+            return Err(Failure::Usage("--report would overwrite the file to import".to_owned()));
+        }
+        let mut source = FileSource::open(&self.file, self.source.clone())?;
+        self.read(&mut source, connection, format)
+    }
+
+    fn read(
+        &self,
+        source: &mut dyn Source,
+        connection: &ConnectionArgs,
+        format: Format,
+    ) -> Result<(), Failure> {
+        let cluster = cluster(&self.rest, connection)?;
+        let options = Options {
+            is_dry_run: self.dry_run,
+            tenant_id: connection.tenant(),
+            ignores_suspension: self.ignore_suspension,
+        };
+        let mut display = Display::new(format, self.report.as_deref())?;
+        let mut report = Report::new(&mut display);
+        let result = if self.verify {
+            skep_import::verify(&cluster, source, &options, &mut report)
+        } else {
+            skep_import::import(&cluster, source, &options, &mut report)
+        };
+        let summary = report.summary;
+        let result = result.and(display.finish());
+        let (instances, deployments) = (summary.instances, summary.deployments);
+        if result.is_err() && instances.total() + deployments.total() == 0 {
+            return result;
+        }
+        let mut text = summary_text(&summary);
+        if instances.imported > 0 && result.is_ok() {
+            let name = quoted(source.name());
+            text += &format!(
+                "\nThe imported instances are suspended. When the source has stopped, run `skep resume import {name}`."
+            );
+        }
+        let mut json = json!(summary);
+        (json["source"], json["complete"]) = (json!(source.name()), json!(result.is_ok()));
+        format.done(&text, &json)?;
+        result?;
+        let failed =
+            format!("{} instances and {} deployments", instances.failed(), deployments.failed());
+        match instances.failed() + deployments.failed() {
+            0 => Ok(()),
+            _ if self.verify => Err(Failure::guided(
+                8,
+                format!("{failed} differ"),
+                "Import what is missing. To replace a copy, cancel it before it is resumed, and import it again.",
+            )),
+            _ => Err(Failure::guided(
+                3,
+                format!("{failed} were rejected"),
+                "Nothing of them is in the cluster. Correct the causes above, and run the command again.",
+            )),
+        }
+    }
+}
+
+impl ExportCommand {
+    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        let Self::Instances(ExportArgs { file, process, source, rest }) = self;
+        let cluster = cluster(&rest, connection)?;
+        let options = ExportOptions { source, tenant_id: connection.tenant(), process_id: process };
+        let mut display = Display::new(format, None)?;
+        let mut report = Report::new(&mut display);
+        let mut export = |out: &mut dyn Write| {
+            skep_import::export(&cluster, &options, &mut BufWriter::new(out), &mut report)
+        };
+        let file = file.filter(|path| path != Path::new("-"));
+        let result = match &file {
+            Some(path) => write_atomically(path, &mut export),
+            None => export(&mut std::io::stdout().lock()),
+        };
+        let summary = report.summary;
+        result.and(display.finish())?;
+        match file {
+            Some(_) => format.done(&summary_text(&summary), &json!(summary))?,
+            None => note!("{}", printable(&summary_text(&summary))),
+        }
+        match summary.instances.rejected {
+            0 => Ok(()),
+            count => Err(Failure::guided(
+                3,
+                format!("{count} instances could not be exported"),
+                "The export has all others. Correct the causes above, and export again.",
+            )),
+        }
+    }
+}
+
+/// The file appears only when it is complete, and only its owner can read it: it has all variables.
+fn write_atomically(
+    path: &Path,
+    write: &mut dyn FnMut(&mut dyn Write) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let unwritable = |error: std::io::Error| Failure::file("write", path, error);
+    // A device or a pipe must not be replaced.
+    if path.metadata().is_ok_and(|it| !it.is_file()) {
+        return write(&mut std::fs::File::create(path).map_err(unwritable)?);
+    }
+    let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mut file = tempfile::NamedTempFile::new_in(folder).map_err(unwritable)?;
+    write(&mut file)?;
+    file.as_file().sync_all().map_err(unwritable)?;
+    file.persist(path).map(drop).map_err(|failed| unwritable(failed.error))
+}
+
+impl ResumeImportArgs {
+    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        let (cluster, source) = (cluster(&self.rest, connection)?, &self.source);
+        let mut display = Display::new(format, None)?;
+        let mut progress = |count: i64| display.show(format!("{count} resumed"));
+        let resumed =
+            skep_import::resume(&cluster, source, connection.tenant().as_deref(), &mut progress);
+        display.finish()?;
+        let resumed = resumed?;
+        let text = match resumed {
+            0 => format!(
+                "no import from '{source}' waits for its resumption; check the name and --tenant"
+            ),
+            _ => format!(
+                "resumed {resumed} imports from '{source}'; what is suspended there stays suspended"
+            ),
+        };
+        format.done(&text, &json!({"source": source, "resumed": resumed}))
+    }
+}

@@ -1,0 +1,80 @@
+//! Moving running instances from one server to another.
+
+use serde_json::{Value, json};
+
+use crate::server::{Server, flow, task};
+
+/// The exit code, the summary, and what is on stderr.
+fn run(server: &Server, arguments: &[&str]) -> (i32, Value, String) {
+    let output = server.skep(arguments);
+    let summary = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    (output.status.code().unwrap(), summary, String::from_utf8(output.stderr).unwrap())
+}
+
+fn count(server: &Server, state: &str) -> usize {
+    server.json(&["list", "instances", "--state", state]).as_array().unwrap().len()
+}
+
+#[test]
+fn instances_are_exported_imported_verified_and_resumed() {
+    let (source, target) =
+        (Server::start(&["--partitions", "2"]), Server::start(&["--partitions", "3"]));
+    let call = r#"<callActivity id="call"><extensionElements><z:calledElement processId="child"/></extensionElements></callActivity>"#;
+    source.deploy("child", &task("start", "pay"));
+    source.deploy("order", &(flow("start", "call") + call));
+    let first =
+        source.create(&["order", "--variables", r#"{"note":"größe\n{","id":12345678901234567}"#]);
+    let deleted = source.deploy("order", &task("start", "pack"));
+    let second = source.create(&["order"]);
+    source.create(&["order"]);
+    source.json(&["delete", "resource", &deleted]);
+    source.json(&["suspend", "instance", &second]);
+    let path = source.folder().join("instances.ndjson");
+    let file = path.to_str().unwrap();
+    let export = ["export", "instances", "--source", "old", "--file", file];
+    assert_eq!(source.json(&export)["instances"]["exported"], 3);
+
+    let planned = target.json(&["import", file, "--dry-run"]);
+    assert_eq!(planned["grades"], json!({"exact": 3, "derived": 0, "blocked": 0}));
+    assert_eq!(target.json(&["list", "definitions"]), json!([]));
+
+    // The last hierarchy is cut.
+    let text = std::fs::read_to_string(file).unwrap();
+    let cut = text.len() - "}]}}\n{\"end\":true}\n".len();
+    std::fs::write(target.folder().join("cut.ndjson"), &text[..cut]).unwrap();
+    let (code, summary, errors) = run(&target, &["import", "cut.ndjson"]);
+    assert_eq!((code, &summary["complete"]), (2, &json!(false)), "{errors}");
+    assert_eq!([&summary["instances"]["imported"], &summary["instances"]["rejected"]], [2, 1]);
+    assert!(errors.contains("it is incomplete") && errors.contains("truncated"), "{errors}");
+    assert_eq!(run(&target, &["import", file, "--verify"]).0, 8);
+
+    let summary = target.json(&["import", file, "--report", "report.ndjson"]);
+    assert_eq!([&summary["instances"]["imported"], &summary["instances"]["duplicate"]], [1, 2]);
+    let report = std::fs::read_to_string(target.folder().join("report.ndjson")).unwrap();
+    let mut outcomes = report.lines().map(|line| line.parse::<Value>().unwrap());
+    let outcome = outcomes.find(|it| it["sourceKey"] == first).unwrap();
+    let shown = target.json(&["show", outcome["processInstanceKey"].as_str().unwrap()]);
+    assert_eq!(shown["startDate"], source.json(&["show", &first])["startDate"]);
+    assert_eq!(target.json(&["import", file, "--verify"])["instances"]["equal"], 3);
+    assert_eq!((count(&target, "suspended"), count(&target, "active")), (4, 0));
+
+    // The source has moved on.
+    source.json(&["set", "variables", &first, r#"{"id":2}"#]);
+    source.json(&["cancel", "instance", &second]);
+    source.json(&export);
+    let (code, summary, errors) = run(&target, &["import", file, "--verify"]);
+    assert_eq!((code, &summary["instances"]["different"]), (8, &json!(2)), "{errors}");
+    assert!(
+        errors.contains("variables.id is 2 in the source, and 12345678901234567 here"),
+        "{errors}"
+    );
+    assert!(errors.contains("the source no longer has it"), "{errors}");
+
+    assert_eq!(target.json(&["resume", "import", "old"])["resumed"], 3);
+    assert_eq!((count(&target, "suspended"), count(&target, "active")), (1, 3));
+    let jobs = target.json(&["activate", "jobs", "pay", "--wait", "50s"]);
+    target.json(&["complete", "job", jobs[0]["jobKey"].as_str().unwrap()]);
+    assert_eq!(count(&target, "completed"), 2);
+    // Version 2 is deleted here too.
+    assert_eq!(target.json(&["create", "instance", "order"])["processDefinitionVersion"], 1);
+}

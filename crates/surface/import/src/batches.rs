@@ -1,0 +1,152 @@
+//! Reads a source to its end, and groups its instances into requests of one tenant.
+
+use std::collections::BTreeMap;
+
+use skep_protocol::limits::SOURCE_KEY_BYTES_MAX;
+use skep_protocol::tenant_or_default;
+use skep_rest_model::hierarchy::VersionedDeployment;
+use skep_terminal::failure::Failure;
+
+use crate::cluster::{stored_tenant, to_json};
+use crate::limits::{BATCH_HIERARCHIES_MAX, BATCH_JSON_BYTES_MAX, FILE_ENTRY_BYTES_MAX};
+use crate::report::{Outcome, Report, Status};
+use crate::source::{Instance, Item, Source};
+
+/// How a source is imported or verified.
+#[derive(Clone, Debug, Default)]
+pub struct Options {
+    /// Validate, and change nothing.
+    pub is_dry_run: bool,
+    /// The tenant of the items that name none. Those of another tenant are rejected.
+    pub tenant_id: Option<String>,
+    /// Instances that are suspended in the source count as active: they were suspended for the move.
+    pub ignores_suspension: bool,
+}
+
+/// An instance, and its hierarchy as JSON.
+pub(crate) struct Pending {
+    pub(crate) instance: Instance,
+    pub(crate) json: String,
+}
+
+/// What is done with the items of a source.
+pub(crate) trait Sink {
+    /// The status of an item that never reaches the cluster.
+    const FAILED: Status;
+
+    fn deployment(
+        &mut self,
+        tenant_id: String,
+        deployment: VersionedDeployment,
+    ) -> Result<Outcome, Failure>;
+
+    fn instances(
+        &mut self,
+        tenant_id: &str,
+        batch: Vec<Pending>,
+        report: &mut Report<'_>,
+    ) -> Result<(), Failure>;
+
+    /// Notes an instance that the source has and cannot express.
+    fn blocked(&mut self, _tenant_id: &str, _key: &str) {}
+}
+
+#[derive(Default)]
+struct Batches {
+    by_tenant: BTreeMap<String, Vec<Pending>>,
+    count: usize,
+    bytes: usize,
+}
+
+impl Batches {
+    fn flush(&mut self, sink: &mut impl Sink, report: &mut Report<'_>) -> Result<(), Failure> {
+        let by_tenant = std::mem::take(self).by_tenant;
+        by_tenant.into_iter().try_for_each(|(tenant, batch)| sink.instances(&tenant, batch, report))
+    }
+}
+
+/// The tenant that an item goes to, or why it goes nowhere.
+fn target_tenant(own: &str, options: &Options) -> Result<String, String> {
+    let own = stored_tenant(own);
+    match options.tenant_id.as_deref().map(stored_tenant) {
+        None => Ok(own),
+        Some(given) if own.is_empty() || own == given => Ok(given),
+        Some(given) => Err(format!(
+            "it belongs to the tenant '{own}', but --tenant is '{}'. Omit that option, or remove the tenant from the \
+             source",
+            tenant_or_default(&given)
+        )),
+    }
+}
+
+fn prepare(mut instance: Instance, options: &Options) -> Result<Pending, String> {
+    instance.tenant_id = target_tenant(&instance.tenant_id, options)?;
+    if options.ignores_suspension {
+        let processes = instance.hierarchy.elements.iter_mut().filter_map(|it| it.process.as_mut());
+        processes.for_each(|process| process.suspended = false);
+    }
+    let json = to_json(&instance.hierarchy);
+    if json.len() > FILE_ENTRY_BYTES_MAX {
+        return Err(format!(
+            "it has more than {FILE_ENTRY_BYTES_MAX} bytes of JSON. Move large variables to documents"
+        ));
+    }
+    Ok(Pending { instance, json })
+}
+
+pub(crate) fn read_all<S: Sink>(
+    source: &mut dyn Source,
+    options: &Options,
+    sink: &mut S,
+    report: &mut Report<'_>,
+) -> Result<(), Failure> {
+    if source.name().trim().is_empty() || source.name().len() > SOURCE_KEY_BYTES_MAX {
+        let message = format!("the name of the source must have 1 to {SOURCE_KEY_BYTES_MAX} bytes");
+        return Err(Failure::Usage(message));
+    }
+    let mut batches = Batches::default();
+    let end = loop {
+        let (tenant_id, key, reason) = match source.read() {
+            Ok(None) => break Ok(()),
+            Err(failure) => break Err(failure),
+            Ok(Some(Item::Blocked { tenant_id, key, reason })) => (tenant_id, key, reason),
+            Ok(Some(Item::Deployment { tenant_id, deployment })) => {
+                report.add(&match target_tenant(&tenant_id, options) {
+                    Ok(tenant_id) => sink.deployment(tenant_id, deployment)?,
+                    Err(reason) => {
+                        Outcome::of_deployment(&tenant_id, &deployment, S::FAILED).because(reason)
+                    }
+                })?;
+                report.progress(source.progress());
+                continue;
+            }
+            Ok(Some(Item::Instance(instance))) => {
+                let (tenant_id, key) =
+                    (instance.tenant_id.clone(), instance.hierarchy.root_key().to_owned());
+                match prepare(instance, options) {
+                    Err(reason) => (tenant_id, key, reason),
+                    Ok(pending) => {
+                        if batches.count >= BATCH_HIERARCHIES_MAX
+                            || batches.bytes + pending.json.len() > BATCH_JSON_BYTES_MAX
+                        {
+                            batches.flush(sink, report)?;
+                            report.progress(source.progress());
+                        }
+                        batches.count += 1;
+                        batches.bytes += pending.json.len();
+                        let tenant_id = pending.instance.tenant_id.clone();
+                        batches.by_tenant.entry(tenant_id).or_default().push(pending);
+                        continue;
+                    }
+                }
+            }
+        };
+        if let Ok(tenant_id) = target_tenant(&tenant_id, options) {
+            sink.blocked(&tenant_id, &key);
+        }
+        report.add(&Outcome::of_instance(&tenant_id, &key, S::FAILED).because(reason))?;
+    };
+    batches.flush(sink, report)?;
+    report.progress(source.progress());
+    end
+}

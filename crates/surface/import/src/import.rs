@@ -1,0 +1,242 @@
+//! Imports a source, and resumes what was imported.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use skep_rest_model::hierarchy::{DefinitionType, HierarchyProcess, VersionedDeployment};
+use skep_rest_model::imports::{
+    DeploymentImport, ImportResult, ImportResumption, ImportStatus, ImportedDeployment,
+    ResumedImports,
+};
+use skep_rest_model::{Items, Key};
+use skep_terminal::failure::Failure;
+
+use crate::batches::{Options, Pending, Sink, read_all};
+use crate::cluster::{Cluster, Rejected, Retries, to_json, unexpected};
+use crate::rehearsal::Rehearsal;
+use crate::report::{Grade, Outcome, Report, Status};
+use crate::source::{Instance, Source};
+
+const STAYS_SUSPENDED: &str = "it is suspended in the source, so it stays suspended when the import is resumed; \
+    --ignore-suspension changes that";
+
+const DELETED: &str =
+    "a version that is deleted in the source is deleted here too, and stays only for its instances";
+
+/// Imports the deployments and instances of a source. The instances arrive suspended.
+///
+/// # Errors
+/// When the source or the cluster fails as a whole. A rejected item is only reported.
+pub fn import(
+    cluster: &Cluster,
+    source: &mut dyn Source,
+    options: &Options,
+    report: &mut Report<'_>,
+) -> Result<(), Failure> {
+    let mut importer = Importer {
+        cluster,
+        source: source.name().to_owned(),
+        is_dry_run: options.is_dry_run,
+        rehearsal: None,
+        rejected: BTreeSet::new(),
+        deleted: Vec::new(),
+    };
+    read_all(source, options, &mut importer, report)?;
+    for key in importer.deleted {
+        match cluster.post::<Value>(&format!("/v2/resources/{key}/deletion"), &json!({})) {
+            // Not found: an earlier attempt of this request has deleted it.
+            Err(failure) if failure.exit_code() != 4 => return Err(failure),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Resumes the hierarchies that were imported from a source, in the given tenant or all of the caller. Returns how many;
+/// `progress` receives that number as it grows.
+///
+/// # Errors
+/// When the cluster fails. Those that are left can be resumed by another call.
+pub fn resume(
+    cluster: &Cluster,
+    source: &str,
+    tenant_id: Option<&str>,
+    progress: &mut dyn FnMut(i64),
+) -> Result<i64, Failure> {
+    let mut total = 0;
+    for tenant_id in cluster.tenants(tenant_id)? {
+        let request = ImportResumption { source: source.to_owned(), tenant_id };
+        loop {
+            let ResumedImports { resumed } = cluster.post("/v2/imports/resumption", &request)?;
+            if resumed == 0 {
+                break;
+            }
+            total += resumed;
+            progress(total);
+        }
+    }
+    Ok(total)
+}
+
+struct Importer<'a> {
+    cluster: &'a Cluster,
+    source: String,
+    is_dry_run: bool,
+    /// Has the deployments of a dry run.
+    rehearsal: Option<Rehearsal>,
+    /// The tenant, id and version of the processes in rejected deployments. The cluster may have another model under them.
+    rejected: BTreeSet<(String, String, u32)>,
+    /// The process definitions to delete when their instances are imported.
+    deleted: Vec<Key>,
+}
+
+impl Importer<'_> {
+    fn deploy(
+        &mut self,
+        request: &DeploymentImport,
+    ) -> Result<Result<ImportedDeployment, Rejected>, Failure> {
+        let response = self.cluster.try_post("/v2/imports/deployments", &to_json(request))?;
+        if !self.is_dry_run || response.is_err() {
+            return Ok(response);
+        }
+        let rehearsal = self.rehearsal.get_or_insert_with(Rehearsal::new);
+        Ok(rehearsal.deploy(&request.tenant_id, &request.deployment).and(response))
+    }
+
+    /// Why an instance is not sent: one of its processes is in a rejected deployment.
+    fn lacks_definition(&self, instance: &Instance) -> Option<String> {
+        let is_rejected = |process: &&HierarchyProcess| {
+            let (lowest, highest) = match process.version {
+                0 => (0, u32::MAX),
+                version => (version, version),
+            };
+            let bound = |version: u32| (instance.tenant_id.clone(), process.id.clone(), version);
+            self.rejected.range(bound(lowest)..=bound(highest)).next().is_some()
+        };
+        let process = instance.hierarchy.processes().find(is_rejected)?;
+        Some(format!("the deployment of its process '{}' was rejected", process.id))
+    }
+
+    fn send(&self, tenant_id: &str, batch: &[Pending]) -> Result<Vec<ImportResult>, Failure> {
+        let hierarchies: Vec<&str> = batch.iter().map(|it| it.json.as_str()).collect();
+        let body = format!(
+            r#"{{"source":{},"tenantId":{},"dryRun":{},"hierarchies":[{}]}}"#,
+            to_json(&self.source),
+            to_json(&tenant_id),
+            self.is_dry_run,
+            hierarchies.join(",")
+        );
+        match self.cluster.try_post::<Items<ImportResult>>("/v2/imports/instances", &body)? {
+            Ok(results) if results.items.len() == batch.len() => Ok(results.items),
+            Ok(_) => Err(unexpected("it has not one result for each hierarchy")),
+            Err(Rejected(reason)) => {
+                let result = ImportResult { reason: Some(reason), ..ImportResult::default() };
+                Ok(vec![result; batch.len()])
+            }
+        }
+    }
+
+    fn outcome(&mut self, instance: Instance, mut result: ImportResult) -> Outcome {
+        let Instance { tenant_id, hierarchy, mut derived, mut warnings } = instance;
+        if result.status == ImportStatus::MissingDefinition
+            && let Some(rehearsal) = &mut self.rehearsal
+        {
+            result = rehearsal.import(&self.source, &tenant_id, &hierarchy);
+        }
+        let status = match result.status {
+            ImportStatus::Imported => Status::Imported,
+            ImportStatus::Valid => Status::Valid,
+            ImportStatus::Duplicate => Status::Duplicate,
+            ImportStatus::Rejected | ImportStatus::MissingDefinition | ImportStatus::Retry => {
+                Status::Rejected
+            }
+        };
+        let outcome = Outcome {
+            process_instance_key: result.process_instance_key,
+            reasons: result.reason.into_iter().collect(),
+            ..Outcome::of_instance(&tenant_id, hierarchy.root_key(), status)
+        };
+        if matches!(status, Status::Duplicate | Status::Rejected) {
+            return outcome;
+        }
+        derived.extend(result.derived);
+        warnings.extend(result.warnings);
+        if hierarchy.processes().any(|it| it.suspended) {
+            warnings.push(STAYS_SUSPENDED.to_owned());
+        }
+        let grade = Some(if derived.is_empty() { Grade::Exact } else { Grade::Derived });
+        Outcome { grade, derived, warnings, ..outcome }
+    }
+}
+
+impl Sink for Importer<'_> {
+    const FAILED: Status = Status::Rejected;
+
+    fn deployment(
+        &mut self,
+        tenant_id: String,
+        deployment: VersionedDeployment,
+    ) -> Result<Outcome, Failure> {
+        let request = DeploymentImport { deployment, tenant_id, dry_run: self.is_dry_run };
+        let outcome =
+            |status| Outcome::of_deployment(&request.tenant_id, &request.deployment, status);
+        let versions = request.deployment.versions.iter();
+        let processes = versions.filter(|it| it.r#type == DefinitionType::Process);
+        let ImportedDeployment { definitions, mut warnings } = match self.deploy(&request)? {
+            Ok(imported) => imported,
+            Err(Rejected(reason)) => {
+                let ids =
+                    processes.map(|it| (request.tenant_id.clone(), it.id.clone(), it.version));
+                self.rejected.extend(ids);
+                return Ok(outcome(Status::Rejected).because(reason));
+            }
+        };
+        for process in processes.filter(|it| it.deleted) {
+            let mut keys = definitions
+                .iter()
+                .filter(|it| it.r#type == process.r#type && it.id == process.id)
+                .filter_map(|it| it.key);
+            self.deleted.extend(keys.next().filter(|_| !self.is_dry_run));
+            warnings.push(DELETED.to_owned());
+        }
+        if definitions.iter().all(|it| it.is_duplicate) {
+            return Ok(outcome(Status::Duplicate));
+        }
+        let status = if self.is_dry_run { Status::Valid } else { Status::Imported };
+        Ok(Outcome { warnings, ..outcome(status) })
+    }
+
+    fn instances(
+        &mut self,
+        tenant_id: &str,
+        batch: Vec<Pending>,
+        report: &mut Report<'_>,
+    ) -> Result<(), Failure> {
+        let mut left = Vec::new();
+        for pending in batch {
+            let Some(reason) = self.lacks_definition(&pending.instance) else {
+                left.push(pending);
+                continue;
+            };
+            let key = pending.instance.hierarchy.root_key();
+            report.add(&Outcome::of_instance(tenant_id, key, Status::Rejected).because(reason))?;
+        }
+        let mut retries = Retries::default();
+        while !left.is_empty() {
+            let (results, mut cause) = (self.send(tenant_id, &left)?, None);
+            for (pending, result) in std::mem::take(&mut left).into_iter().zip(results) {
+                if result.status == ImportStatus::Retry {
+                    cause = cause.or(result.reason);
+                    left.push(pending);
+                } else {
+                    retries = Retries::default();
+                    report.add(&self.outcome(pending.instance, result))?;
+                }
+            }
+            if !left.is_empty() {
+                self.cluster.back_off(&mut retries, cause.unwrap_or_default())?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,33 @@
+//! The client side of imports and exports (ADR 60): `skep import`, `skep export instances` and `skep resume import`.
+//!
+//! A [`Source`] is a stream of deployments and call hierarchies in the import format. [`import()`] sends it to a
+//! [`Cluster`] in batches, and [`verify()`] compares it with what the cluster has. Both hand each [`Outcome`] to an
+//! [`Observer`], and keep only counts. The cluster knows which source keys it has imported, so an interrupted run needs no
+//! state of its own: it is run again.
+//!
+//! Not here: arguments and output, which belong to `skep_cli`, and the validation of a hierarchy, which is the engine's.
+// It runs at a terminal: it may look at the clock, and sleep between retries.
+#![allow(clippy::disallowed_methods)]
+#![forbid(unsafe_code)]
+
+mod batches;
+mod cluster;
+mod export;
+mod file;
+mod import;
+mod limits;
+mod rehearsal;
+mod report;
+mod source;
+#[cfg(test)]
+mod tests;
+mod verify;
+
+pub use batches::Options;
+pub use cluster::Cluster;
+pub use export::{ExportOptions, export};
+pub use file::{DEFAULT_SOURCE, FileSource};
+pub use import::{import, resume};
+pub use report::{Counts, Grade, Grades, Kind, Observer, Outcome, Report, Status, Summary};
+pub use source::{Instance, Item, Source};
+pub use verify::verify;

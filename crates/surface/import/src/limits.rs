@@ -1,0 +1,30 @@
+//! Limits of the importer, each with its unit and its reason.
+
+use std::time::Duration;
+
+/// Hierarchies in one request: enough to hide its latency, and half of what a gateway takes.
+pub(crate) const BATCH_HIERARCHIES_MAX: usize = 500;
+
+/// Bytes of JSON in one request, unless a single hierarchy has more. It bounds the importer's memory.
+pub(crate) const BATCH_JSON_BYTES_MAX: usize = 1024 * 1024;
+
+/// Bytes of one entry of a file: the largest request of an import, without room for the rest of that request.
+pub(crate) const FILE_ENTRY_BYTES_MAX: usize = 32 * 1024 * 1024 - 4096;
+
+/// Least time that a request may take: it carries hundreds of commands, and may wait for a leader.
+pub(crate) const IMPORT_TIMEOUT_MIN: Duration = Duration::from_secs(120);
+
+/// Retries without any progress before a run gives up. Their pauses add up to more than a minute, which outlasts a restart.
+pub(crate) const IMPORT_RETRIES_MAX: u32 = 20;
+
+/// Pause before the first retry. It doubles with each further one.
+pub(crate) const IMPORT_PAUSE_MIN: Duration = Duration::from_millis(50);
+
+/// Longest pause between retries, so that a run continues soon after the cluster is back.
+pub(crate) const IMPORT_PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// Different warnings, and different derived values, that a summary counts one by one. A report has all of them.
+pub(crate) const TALLIED_TEXTS_MAX: usize = 1_000;
+
+/// Characters of a value in a difference, so that it fits on a line.
+pub(crate) const SHOWN_VALUE_CHARS_MAX: usize = 80;
