@@ -2,7 +2,7 @@
 //! `cargo run --release -p skep-engine --example random_models -- --models 1000 --paths 100 [--seed FIRST_MODEL] [--kinds]`;
 //! `--one SEED` runs one path and shows its records; `--messages N` runs the messages of `messages.rs`.
 //! `--oracle` compares the engine with the interpreter of `oracle`, `--path N` on one path only.
-//! `--unchanged` does the same for the interventions of `invariants::unchanged`.
+//! `--unchanged` does the same for the interventions of `invariants::unchanged`, and `--import` for its round trip.
 //!
 //! After every step processed, replayed and recounted state are compared. Each failure is printed
 //! with its seed; the exit code tells whether there was one. `--kinds` counts the records of each kind:
@@ -79,13 +79,12 @@ fn main() -> ExitCode {
         }
         return run_oracle(first, models, paths);
     }
+    let one = Some(number("--path", u64::MAX)).filter(|path| *path != u64::MAX);
     if arguments.iter().any(|argument| argument == "--unchanged") {
-        let one = number("--path", u64::MAX);
-        if one != u64::MAX {
-            invariants::unchanged::run(first, one, true, &mut <_>::default());
-            return ExitCode::SUCCESS;
-        }
-        return run_unchanged(first, models, paths);
+        return run_unchanged(invariants::unchanged::run, (first, models, paths), one);
+    }
+    if arguments.iter().any(|argument| argument == "--import") {
+        return run_unchanged(invariants::unchanged::round_trip::run, (first, models, paths), one);
     }
     let start = Instant::now();
     let mut work = path::Work::default();
@@ -141,13 +140,20 @@ fn run_oracle(first: u64, models: u64, paths: u64) -> ExitCode {
     if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn run_unchanged(first: u64, models: u64, paths: u64) -> ExitCode {
+/// Runs a metamorphic test on all paths, or verbosely on `one` path of the first model.
+fn run_unchanged<Work: Default + std::fmt::Debug>(
+    test: fn(u64, u64, bool, &mut Work),
+    (first, models, paths): (u64, u64, u64),
+    one: Option<u64>,
+) -> ExitCode {
     let start = Instant::now();
-    let (mut failures, mut work) = (0, invariants::unchanged::Work::default());
+    let (mut failures, mut work) = (0, Work::default());
+    if let Some(path) = one {
+        test(first, path, true, &mut work);
+        return ExitCode::SUCCESS;
+    }
     for model in first..first + models {
-        let run = || {
-            (0..paths).for_each(|path| invariants::unchanged::run(model, path, false, &mut work))
-        };
+        let run = || (0..paths).for_each(|path| test(model, path, false, &mut work));
         if std::panic::catch_unwind(std::panic::AssertUnwindSafe(run)).is_err() {
             failures += 1;
             println!("model {model} fails");

@@ -98,6 +98,19 @@ fn suspension_migration_and_resolved_failures_leave_the_outcome_unchanged() {
     assert!(work.steps > 50 * work.inconclusive, "{work:?}");
 }
 
+/// A share of `random_models --import`.
+#[test]
+fn an_export_and_an_import_leave_the_outcome_unchanged() {
+    let mut work = invariants::unchanged::round_trip::Work::default();
+    for model in 0..60 {
+        (0..3)
+            .for_each(|path| invariants::unchanged::round_trip::run(model, path, false, &mut work));
+    }
+    assert!(work.moved > 60 && work.moved > 5 * work.blocked, "{work:?}");
+    assert!(work.parts.values().filter(|count| **count > 0).count() >= 9, "{work:?}");
+    assert!(work.accepted_mutations > 50 && work.rejected_mutations > 50, "{work:?}");
+}
+
 #[test]
 fn messages_reach_each_process_once_over_a_bad_network() {
     let correlated: u64 = (0..60).map(|seed| messages::run(seed, false)).sum();

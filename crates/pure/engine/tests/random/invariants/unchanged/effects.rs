@@ -16,6 +16,14 @@ pub(super) struct Effects {
 }
 
 impl Effects {
+    /// Names the active element instances, as if they had just begun.
+    pub(super) fn of_active(history: &skep_check::History) -> Self {
+        let elements = history.elements.iter().enumerate();
+        let names =
+            elements.map(|(at, (key, it))| (*key, format!("{}#{at}", it.record.element_id)));
+        Self { names: names.collect() }
+    }
+
     /// Incidents are not among them: see [`Effects::at_rest`].
     pub(super) fn of(&mut self, record: &Record) -> Option<String> {
         if record.record_type != RecordType::Event {

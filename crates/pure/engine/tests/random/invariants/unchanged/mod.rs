@@ -9,6 +9,8 @@
 mod effects;
 mod gates;
 mod intervention;
+mod mutation;
+pub(crate) mod round_trip;
 mod run;
 mod stimulus;
 

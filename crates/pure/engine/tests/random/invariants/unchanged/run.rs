@@ -24,28 +24,43 @@ pub(super) struct Run<'a> {
     pub(super) network: Network,
     /// Draws the stimuli, and nothing else: both runs have to get the same.
     pub(super) chance: Chance,
+    decisions: String,
     effects: Effects,
 }
 
 impl<'a> Run<'a> {
     /// Everything is deployed twice, so that each definition has an identical copy.
     pub(super) fn new(files: &'a Files, seed: u64, verbose: bool) -> Self {
-        let mut network = Network::new(1);
-        network.verbose = verbose;
-        let mut run =
-            Self { files, network, chance: Chance::new(seed), effects: Effects::default() };
-        let decisions = decisions::file(&mut run.chance);
-        for suffix in ["", "\n"] {
-            let resource =
-                |name, text| ResourceRecord { name, content: format!("{text}{suffix}").into() };
-            let files = files.0.iter().enumerate();
-            let mut resources: Vec<_> =
-                files.map(|(at, file)| resource(format!("{at}.bpmn"), file)).collect();
-            resources.push(resource(decisions::FILE.to_owned(), &decisions));
-            let record = DeploymentRecord { resources, ..DeploymentRecord::default() };
-            run.must(NO_KEY, Payload::Deployment(DeploymentIntent::Create, record));
-        }
+        let mut run = Self::empty(files, seed, verbose);
+        run.deploy("");
+        run.deploy("\n");
         run
+    }
+
+    /// Nothing is deployed.
+    pub(super) fn empty(files: &'a Files, seed: u64, verbose: bool) -> Self {
+        let (mut network, mut chance) = (Network::new(1), Chance::new(seed));
+        network.verbose = verbose;
+        let decisions = decisions::file(&mut chance);
+        Self { files, network, chance, decisions, effects: Effects::default() }
+    }
+
+    /// Deploys all files; another suffix makes a new version of each.
+    pub(super) fn deploy(&mut self, suffix: &str) {
+        let resource =
+            |name, text| ResourceRecord { name, content: format!("{text}{suffix}").into() };
+        let files = self.files.0.iter().enumerate();
+        let mut resources: Vec<_> =
+            files.map(|(at, file)| resource(format!("{at}.bpmn"), file)).collect();
+        resources.push(resource(decisions::FILE.to_owned(), &self.decisions));
+        let record = DeploymentRecord { resources, ..DeploymentRecord::default() };
+        self.must(NO_KEY, Payload::Deployment(DeploymentIntent::Create, record));
+    }
+
+    /// From now on it has the stimuli and the names of effects of any run with the same active elements.
+    pub(super) fn begin_comparison(&mut self, seed: u64) {
+        self.chance = Chance::new(seed);
+        self.effects = Effects::of_active(self.history());
     }
 
     /// The effects of the next stimulus, and whether the intervention let a path be overtaken.
@@ -81,7 +96,7 @@ impl<'a> Run<'a> {
         (effects, is_overtaken)
     }
 
-    fn effects_from(&mut self, begin: usize) -> Vec<String> {
+    pub(super) fn effects_from(&mut self, begin: usize) -> Vec<String> {
         let records = &self.network.nodes[0].log[begin..];
         records.iter().filter_map(|record| self.effects.of(record)).collect()
     }
