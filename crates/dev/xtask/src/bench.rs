@@ -8,6 +8,7 @@ mod compare;
 mod counts;
 mod endurance;
 mod figures;
+mod import;
 mod load;
 mod long_running;
 mod page;
@@ -29,7 +30,7 @@ use view::Measured;
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// Run every measurement of docs/benchmarks.md, and rewrite its results; needs what `--rival`, `--counts` and `--access` need
-    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running",
+    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running", "import",
                                       "against", "baseline", "binary", "only", "plot", "output"])]
     publish: bool,
     /// Measure expressions and decisions beside dsntk 0.3 (the crate `benches/decisions`) instead of a server
@@ -62,6 +63,11 @@ pub(crate) struct Options {
     /// Hold `--waiting` instances of 20 000 definitions, and measure CPU, memory and a neighbour's latency; Linux only
     #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "against", "baseline"])]
     long_running: bool,
+    /// Move so many waiting instances to another server; fails above ten times the CPU time of creating them, or if memory grows; Linux only
+    #[arg(long, value_name = "INSTANCES", num_args = 0..=1, default_missing_value = "200000",
+          value_parser = clap::value_parser!(u64).range(10..),
+          conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "long_running", "against", "baseline"])]
+    import: Option<u64>,
     /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
     #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
     baseline: Option<PathBuf>,
@@ -193,6 +199,11 @@ pub(crate) fn run(options: Options) -> Outcome {
             &long_running::run(&binary, &load.folder, &options)?,
             options.output.as_deref(),
         );
+    }
+    if let Some(count) = options.import {
+        let (table, verdict) =
+            import::run(&binary, &load.folder, options.sizing.first_port, count)?;
+        return finish(&table, options.output.as_deref()).and(verdict);
     }
     if options.access {
         let table =

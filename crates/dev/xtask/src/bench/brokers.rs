@@ -217,7 +217,7 @@ fn in_proc(instance: &Instance, name: &str) -> Result<String, String> {
 }
 
 /// User and system time in a line of `/proc/PID/stat`. The program's name may contain spaces.
-fn cpu_time(stat: &str) -> Option<Duration> {
+pub(super) fn cpu_time(stat: &str) -> Option<Duration> {
     let mut ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).map(str::parse::<u32>);
     Some(CLOCK_TICK * (ticks.next()?.ok()? + ticks.next()?.ok()?))
 }

@@ -277,7 +277,12 @@ fn cause(command: &Payload) -> (Cause, Option<&String>) {
             return (Cause::Message, Some(&it.message_name));
         }
         Payload::Signal(_, it) => return (Cause::Signal, Some(&it.signal_name)),
-        Payload::ProcessInstanceCreation(..) => Cause::Creation,
+        Payload::ProcessInstanceImport(skep_protocol::ProcessInstanceImportIntent::Resume, _) => {
+            Cause::Resumption
+        }
+        Payload::ProcessInstanceCreation(..) | Payload::ProcessInstanceImport(..) => {
+            Cause::Creation
+        }
         Payload::Job(JobIntent::Complete, _) => Cause::JobCompletion,
         Payload::Job(JobIntent::Fail, _) => Cause::JobFailure,
         Payload::Job(JobIntent::ThrowError, _) => Cause::JobError,
