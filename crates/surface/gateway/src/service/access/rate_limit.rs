@@ -94,6 +94,8 @@ impl Scope {
             Operation::Deploy
                 | Operation::CreateInstance
                 | Operation::CreateInstanceWithResult
+                | Operation::ImportDeployment
+                | Operation::ImportInstances
                 | Operation::PublishMessage
                 | Operation::CorrelateMessage
                 | Operation::BroadcastSignal
