@@ -13,6 +13,7 @@ mod deployed;
 mod diagnosis;
 mod elements;
 mod evaluation;
+mod export;
 mod global_listeners;
 mod identity;
 mod incidents;
@@ -45,6 +46,7 @@ pub use deployed::StartForm;
 pub use diagnosis::{Deliveries, Diagnosis, Reason, ReasonCode, Reasons, Recipient};
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
+pub use export::{ExportKind, ExportPage, ExportQuery, Exported};
 pub use global_listeners::{GlobalListener, GlobalListenerField};
 pub use identity::{IdentityPage, IdentityQuery};
 pub use incidents::{Incident, IncidentField};
@@ -58,6 +60,7 @@ pub use user_tasks::{UserTask, UserTaskField};
 pub use wait_states::{WaitCount, WaitCounts, WaitState, WaitStateField};
 pub use waits::{Wait, WaitKind};
 
+use export::Exporting;
 use global_listeners::Listeners;
 use lookup::Lookup;
 use table::Searching;
@@ -127,6 +130,9 @@ pub enum StateQuery {
     /// Why the subscriptions of its instances have not taken a message.
     #[prost(message, tag = "53")]
     MessageSubscribers(Box<Deliveries>),
+    /// Call hierarchies or deployments, for another cluster.
+    #[prost(message, tag = "40")]
+    Export(Box<ExportQuery>),
 }
 
 /// The answer to a [`StateQuery`], of the same name.
@@ -192,13 +198,16 @@ pub enum StateResult {
     /// The reasons of this partition's subscriptions.
     #[prost(message, tag = "53")]
     MessageSubscribers(Reasons),
+    /// A page of an export.
+    #[prost(message, tag = "40")]
+    Export(ExportPage),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct QueryEnvelope {
     #[prost(
         oneof = "StateQuery",
-        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30, 50, 51, 52, 53"
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30, 40, 50, 51, 52, 53"
     )]
     question: Option<StateQuery>,
 }
@@ -207,7 +216,7 @@ struct QueryEnvelope {
 struct ResultEnvelope {
     #[prost(
         oneof = "StateResult",
-        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30, 50, 51, 52, 53"
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30, 40, 50, 51, 52, 53"
     )]
     finding: Option<StateResult>,
 }
@@ -237,6 +246,7 @@ impl StateQuery {
             Self::WaitStates(search) => search.is_known::<WaitStateField>(),
             Self::Timers(search) => search.is_known::<TimerField>(),
             Self::BufferedMessages(search) => search.is_known::<BufferedMessageField>(),
+            Self::Export(query) => ExportKind::try_from(query.kind).is_ok(),
             Self::Awaited(_)
             | Self::MessageDiagnosis(_)
             | Self::MessageSubscribers(_)
@@ -292,6 +302,7 @@ enum Progress {
     BufferedMessages(Box<Searching<BufferedMessage>>),
     MessageDiagnosis(Box<diagnosis::MessageScan>),
     MessageSubscribers(Box<diagnosis::SubscriberScan>),
+    Export(Box<Exporting>),
     Forbidden,
 }
 
@@ -327,6 +338,7 @@ impl Reading {
                 Progress::JobLimits(Box::new(job_limits::Scan::new(query)))
             }
             StateQuery::Identity(query) => Progress::Identity(query),
+            StateQuery::Export(query) => Progress::Export(Box::new(Exporting::new(*query))),
             StateQuery::WaitStates(search) => {
                 Progress::WaitStates(Box::new(Searching::new(search)))
             }
@@ -398,6 +410,7 @@ impl Engine {
             }
             Progress::JobLimits(scan) => scan.advance(lookup).map(StateResult::JobLimits),
             Progress::Identity(query) => Some(StateResult::Identity(identity::page(state, query))),
+            Progress::Export(exporting) => exporting.advance(lookup).map(StateResult::Export),
             Progress::WaitStates(searching) => {
                 searching.advance(lookup).map(StateResult::WaitStates)
             }

@@ -181,6 +181,14 @@ operations! {
     GetBufferedMessage "get_buffered_message" PerResource(Message: Read),
     ExplainMessage "explain_message" PerResource(Message: Read),
     DeleteMessage "delete_message" PerResource(Message: Delete),
+    // Imports and exports.
+    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore),
+    ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create),
+    ResumeImports "resume_imports" Global(ProcessDefinition: Restore),
+    ReadImports "read_imports" Global(ProcessDefinition: ReadProcessInstance),
+    ExportInstances "export_instances" Global(ProcessDefinition: ReadProcessInstance),
+    ExportDeployments "export_deployments" Global(Resource: Read),
+    SearchImportedKeys "search_imported_keys" PerResource(ProcessDefinition: ReadProcessInstance),
 
     // Documents.
     CreateDocument "create_document" Global(Document: Create),
