@@ -446,12 +446,6 @@ tables! {
     93 messages_postponed: Key => i64,
     /// Process instances whose rows in `batches_held` are released one by one.
     94 step_backlogs: Key => (),
-    /// Element instance to the secret references that its input mappings have produced.
-    100 secret_references: Key => skep_protocol::SecretReferenceRecord,
-    /// (name, correlation key, business id, message): in place of `messages_by_name`. Each is also under the empty id.
-    101 messages_by_business_id: (TenantName, String, String, Key) => (),
-    /// (business id, message, process id): starts that wait until the instance with that id ends.
-    102 messages_blocked: (TenantName, Key, String) => (),
     /// Claims on business ids: those that this partition has made, and those on its ids.
     95 claims: Key => Claim,
     /// Claims that wait for a response of the other partition.
@@ -460,6 +454,12 @@ tables! {
     97 claims_by_owner: (Key, Key) => (),
     /// (process id, business id, time, claim): claims that wait for an id of this partition.
     98 claims_queued: (TenantName, String, i64, Key) => (),
+    /// Element instance to the secret references that its input mappings have produced.
+    100 secret_references: Key => skep_protocol::SecretReferenceRecord,
+    /// (name, correlation key, business id, message): in place of `messages_by_name`. Each is also under the empty id.
+    101 messages_by_business_id: (TenantName, String, String, Key) => (),
+    /// (business id, message, process id): starts that wait until the instance with that id ends.
+    102 messages_blocked: (TenantName, Key, String) => (),
     /// Agent instances.
     103 agent_instances: Key => AgentInstance,
     /// Agent instance to its settings.
