@@ -198,6 +198,10 @@ pub(crate) const MAIL_MESSAGE_TTL_MIN: Duration = Duration::from_secs(600);
 /// waits this long.
 pub(crate) const MAIL_CLAIM: Duration = Duration::from_secs(90);
 
+/// Pauses before the searches for the instance that a mail's message starts. After the last, the next poll searches again.
+pub(crate) const MAIL_START_PAUSES: [Duration; 3] =
+    [Duration::ZERO, Duration::from_millis(20), Duration::from_millis(200)];
+
 /// How far the cluster's clock may be behind a runtime's, when that looks for a message whose key a crash has lost.
 pub(crate) const MAIL_CLOCK_SKEW: Duration = Duration::from_secs(30);
 

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::feel::Scope;
 use crate::inbound::correlation::{Command, Correlation};
 use crate::inbound::routes::{Definition, Listener, Route};
-use crate::limits::{MAIL_CLAIM, MAIL_MESSAGE_TTL_MIN};
+use crate::limits::{MAIL_CLAIM, MAIL_MESSAGE_TTL_MIN, MAIL_START_PAUSES};
 use crate::mail::Received;
 use crate::runtime::Shared;
 
@@ -188,7 +188,8 @@ impl<'a> Delivery<'a> {
         Ok(None)
     }
 
-    /// Starts an instance with the mail's id as its business id, unless there is one; false if the mail is claimed.
+    /// Starts an instance with the mail's id as its business id, unless there is one. False if the mail is claimed, or
+    /// the instance has not started yet.
     async fn start(
         &mut self,
         receiver: &Receiver<'_>,
@@ -206,14 +207,18 @@ impl<'a> Delivery<'a> {
             return Err(NOT_STARTED.into());
         }
         let is_duplicate = self.send(receiver, true).await?.is_none();
-        if !is_message
-            || (is_duplicate && has_own_id(&receiver.command.body))
-            || self.has_instance(&api, definition).await?
-        {
+        if !is_message || (is_duplicate && has_own_id(&receiver.command.body)) {
             return Ok(true);
         }
-        unconfirmed.extend((!is_duplicate).then(|| definition.process_definition_key.clone()));
-        Err(NOT_STARTED.into())
+        // If another partition has to grant the business id, the instance starts after the response.
+        for pause in MAIL_START_PAUSES {
+            tokio::time::sleep(pause).await;
+            if self.has_instance(&api, definition).await? {
+                return Ok(true);
+            }
+        }
+        unconfirmed.insert(definition.process_definition_key.clone());
+        Ok(false)
     }
 
     /// Publishes the message unless its receipt says so. True if an instance has taken it.
