@@ -408,20 +408,6 @@ tables! {
     68 jobs_by_priority: (String, i64, Key) => (),
     /// (tenant, job type, priority from high to low, job): activatable jobs outside the default tenant.
     91 tenant_jobs_activatable: (String, String, i64, Key) => (),
-    /// Job type to its limit.
-    116 job_limits: TenantName => job_limits::JobLimit,
-    /// Jobs that are in a pool of a limit.
-    117 limited_jobs: Key => job_limits::LimitedJob,
-    /// Activatable jobs that wait for a permit, in place of their queue.
-    118 jobs_held: job_limits::HeldKey => (),
-    /// The counts of each pool.
-    119 job_pools: job_limits::PoolKey => job_limits::JobPool,
-    /// Pools that have changed since their last report to partition 1.
-    120 job_pools_unreported: job_limits::PoolKey => (),
-    /// (job type, header value) to the permits of all partitions. Only partition 1 has rows.
-    121 job_permits: (TenantName, String) => job_permits::PermitLedger,
-    /// (due date, job type, header value): ledgers with permits to grant, and limits that are not enforced yet.
-    122 job_limits_due: (i64, TenantName, String) => (),
     /// (process instance, element): behind it the instance ends.
     69 ends_behind: (Key, String) => (),
     /// Operations on many process instances.
@@ -500,6 +486,20 @@ tables! {
     112 imports_waiting: (TenantName, Key) => WaitingImport,
     /// (element instance, itself or its job, user task or incident) to the key in the source.
     113 import_origins: (Key, Key) => skep_protocol::ImportedKeyRecord,
+    /// Job type to its limit.
+    116 job_limits: TenantName => job_limits::JobLimit,
+    /// Jobs that are in a pool of a limit.
+    117 limited_jobs: Key => job_limits::LimitedJob,
+    /// Activatable jobs that wait for a permit, in place of their queue.
+    118 jobs_held: job_limits::HeldKey => (),
+    /// The counts of each pool.
+    119 job_pools: job_limits::PoolKey => job_limits::JobPool,
+    /// Pools that have changed since their last report to partition 1.
+    120 job_pools_unreported: job_limits::PoolKey => (),
+    /// (job type, header value) to the permits of all partitions. Only partition 1 has rows.
+    121 job_permits: (TenantName, String) => job_permits::PermitLedger,
+    /// (due date, job type, header value): ledgers with permits to grant, and limits that are not enforced yet.
+    122 job_limits_due: (i64, TenantName, String) => (),
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }
