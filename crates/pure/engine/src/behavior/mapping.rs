@@ -32,10 +32,7 @@ impl Context<'_> {
             let targets = mappings.iter().filter_map(|mapping| mapping.target.first());
             scope = scope.hiding(targets.map(|name| &**name).collect());
         }
-        let is_traced = mappings.iter().any(|mapping| may_have_references(mapping, &[]))
-            && self.feature_level >= Feature::SECRETS.level
-            && element.kind.has_job();
-        let (mapped, fields) = if is_traced {
+        let (mapped, fields) = if self.is_traced(element) {
             self.trace_inputs(mappings, &scope, scope_key)?
         } else {
             let mapped = evaluate_mappings(mappings, &scope, |mapping, seen| {
@@ -52,22 +49,14 @@ impl Context<'_> {
 
     /// Finds the secret references of an element whose input mappings ran in another engine, and sets no variable. They come
     /// from the model, so an import cannot name other secrets.
-    pub(crate) fn find_secret_references(
-        &mut self,
-        mappings: &[Mapping],
-        scope_key: Key,
-    ) -> Outcome {
-        let reads_root = |mapping: &Mapping| matches!(&mapping.source, ModelValue::Expression(it) if secrets::reads_root(it));
-        if !mappings.iter().any(reads_root) {
+    pub(crate) fn find_secret_references(&mut self, element: &Element, scope_key: Key) -> Outcome {
+        if !self.is_traced(element) {
             return Ok(());
         }
-        let targets = mappings.iter().filter_map(|mapping| mapping.target.first());
+        let targets = element.inputs.iter().filter_map(|mapping| mapping.target.first());
         let scope = ScopeVariables::new(&self.state, scope_key)
             .hiding(targets.map(|name| &**name).collect());
-        let mut fields = Vec::new();
-        evaluate_mappings(mappings, &scope, |mapping, seen| {
-            self.evaluate_input(mapping, scope_key, seen, &mut fields)
-        })?;
+        let (_, fields) = self.trace_inputs(&element.inputs, &scope, scope_key)?;
         self.record_secret_references(scope_key, fields);
         Ok(())
     }
@@ -94,6 +83,13 @@ impl Context<'_> {
         let results = results.collect::<Outcome<_>>()?;
         self.merge(flow_scope_key, results);
         Ok(())
+    }
+
+    /// Whether the element's job may get secrets.
+    fn is_traced(&self, element: &Element) -> bool {
+        element.inputs.iter().any(|mapping| may_have_references(mapping, &[]))
+            && self.feature_level >= Feature::SECRETS.level
+            && element.kind.has_job()
     }
 
     /// Evaluates input mappings, and finds the secret references in their results.

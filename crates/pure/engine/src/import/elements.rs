@@ -30,7 +30,7 @@ impl Installer<'_, '_> {
             self.add_iteration_variables(node);
         }
         if node.place.is_element()
-            && let Err(problem) = self.context.find_secret_references(&node.element().inputs, key)
+            && let Err(problem) = self.context.find_secret_references(node.element(), key)
             && given.job.is_some()
         {
             self.warnings.insert(format!(

@@ -11,6 +11,9 @@ use crate::context::Context;
 use crate::limits::IMPORTED_VERSION_MAX;
 use crate::state::{Table, TableValue, TenantName};
 
+/// (id, version) to the key of a definition.
+type VersionKeys = Table<(TenantName, u32), Key>;
+
 /// The versions of an import in one tenant.
 struct Versions<'a> {
     import: &'a DeploymentImport,
@@ -27,7 +30,7 @@ impl Versions<'_> {
     fn known<V: TableValue>(
         &self,
         (kind, id): (Kind, &str),
-        (keys, rows): (&Table<(TenantName, u32), Key>, &Table<Key, V>),
+        (keys, rows): (&VersionKeys, &Table<Key, V>),
         is_same: impl Fn(&V) -> bool,
     ) -> Result<Option<V>, Rejection> {
         let version = self.of(kind, id);
