@@ -168,6 +168,7 @@ impl Driver {
             "the backup is complete"
         );
         if manifest.is_base
+            && self.check_not_recovering().is_ok()
             && let Err(error) = prune(store, &owner, manifest.partitions.len(), &self.requester())
         {
             tracing::warn!(%error, "cannot delete the archived log before the oldest backup");
@@ -221,7 +222,9 @@ impl Driver {
                 drop(reply.send(self.take_half(id, half).await));
             }
             DriverRequest::SinceReset(reply) => drop(reply.send(self.since_reset())),
-            DriverRequest::Reset(reply) => drop(reply.send(self.reset())),
+            DriverRequest::Reset(reply) => {
+                drop(reply.send(self.check_not_recovering().and_then(|()| self.reset())));
+            }
             DriverRequest::List(reply) => drop(reply.send(self.list())),
             DriverRequest::Ranges(reply) => {
                 drop(reply.send(self.list().and_then(|it| ranges(&*self.settings.store, &it))));
@@ -472,7 +475,18 @@ impl Driver {
         })
     }
 
+    /// A restore may need any backup. This also stops a retention run that began before the mode changed.
+    fn check_not_recovering(&self) -> Result<(), BackupError> {
+        if !(self.settings.local)().is_recovering {
+            return Ok(());
+        }
+        let reason = "backups cannot be deleted or reset in recovery mode, because a restore may need them; leave \
+                      it with PATCH /v2/mode?mode=PROCESSING";
+        Err(BackupError::Conflict { reason: reason.to_owned() })
+    }
+
     fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
+        self.check_not_recovering()?;
         match offline::delete(&*self.settings.store, id, &self.requester()) {
             Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
             other => other?,

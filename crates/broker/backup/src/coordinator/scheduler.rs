@@ -20,6 +20,8 @@ use crate::limits;
 pub struct LocalState {
     /// This node leads partition 1 outside recovery mode, and so runs the schedule.
     pub leads_first_partition: bool,
+    /// The cluster is in recovery mode, in which nothing is deleted from the store.
+    pub is_recovering: bool,
     /// The highest checkpoint id; 0 if there is none.
     pub checkpoint: u64,
 }

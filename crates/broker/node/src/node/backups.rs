@@ -229,9 +229,11 @@ impl NodeState {
     fn local_state(&self) -> LocalState {
         let members = self.registry.all();
         let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
+        let is_recovering = self.registry.is_recovering();
         LocalState {
+            is_recovering,
             // In recovery mode the schedule would fail, and the retention could delete the backup to restore.
-            leads_first_partition: !self.registry.is_recovering()
+            leads_first_partition: !is_recovering
                 && members.iter().any(|it| it.id == 1 && it.status.is_leader()),
             checkpoint: checkpoints.map(|(id, _)| id).max_by_key(|id| rank(*id)).unwrap_or(0),
         }
@@ -239,14 +241,14 @@ impl NodeState {
 
     /// Handles a backup request, or forwards it to a broker that has a store.
     pub(super) async fn manage_backups(&self, call: BackupCall) -> ManageResult {
-        let takes = matches!(
+        let writes = matches!(
             call,
-            BackupCall::Take { .. } | BackupCall::TakeNext | BackupCall::TakeHalf { .. }
+            BackupCall::Take { .. } | BackupCall::TakeNext | BackupCall::TakeHalf { .. } | BackupCall::Delete { .. } | BackupCall::Reset
         );
-        if takes && self.known().current().is_some_and(|it| it.recovery.is_recovering()) {
+        if writes && self.known().current().is_some_and(|it| it.recovery.is_recovering()) {
             return Err(Refusal::conflict(
-                "a backup needs processing, and the cluster is in recovery mode; leave it with PATCH \
-                 /v2/mode?mode=PROCESSING",
+                "backups cannot be taken, deleted or reset while the cluster is in recovery mode; leave it with \
+                 PATCH /v2/mode?mode=PROCESSING",
             ));
         }
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());

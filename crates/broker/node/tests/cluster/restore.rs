@@ -290,3 +290,17 @@ async fn a_cluster_below_feature_level_3_refuses_both() {
     }
     cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_backup_is_deleted_in_recovery_mode() {
+    let cluster = Recovering::start().await;
+    for call in [BackupCall::Delete { id: 1 }, BackupCall::Reset] {
+        let refusal = cluster.gateway.manage(ManageRequest::Backups(call)).await.unwrap_err();
+        assert!(refusal.kind == RefusalKind::Conflict && refusal.reason.contains("recovery mode"));
+    }
+    // The retention uses this handle.
+    let error = cluster.brokers[&0].backups().unwrap().delete(1).await.unwrap_err();
+    assert!(error.to_string().contains("recovery mode"), "{error}");
+    assert!(cluster.store.list().unwrap().contains(&1));
+    cluster.stop().await;
+}
