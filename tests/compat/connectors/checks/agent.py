@@ -144,6 +144,22 @@ def check_secret_references_reach_only_the_model(world):
     equal(contents(model.requests[1])[0], ("system", f"Say {TOKEN}"))
 
 
+def check_a_secret_that_the_model_repeats_is_masked(world):
+    say = script("say", "=text", text="=fromAi(toolCall.text)")
+    model = Model(world.httpbin, [Call("say", {"text": TOKEN})], f"It is {TOKEN}")
+    system = {"data.systemPrompt.prompt": "The pin is {{secrets.TOKEN}}"}
+    instance = world.skep.run(model.sub_process(say, version=2, **system))
+    equal(instance.completed()["agent"]["responseText"], "It is ***")
+    assert "tok3n" not in str((instance.search("variables"), history(instance)))
+
+
+def check_agent_instance_is_idle_at_the_call_limit(world):
+    model, limit = Model(world.httpbin, BOTH), {"data.limits.maxModelCalls": 1}
+    instance = world.skep.run(model.sub_process(ADD, ECHO, version=2, **limit))
+    contains(instance.incident(), "its limit of 1 model calls")
+    equal([it["status"] for it in instance.search("agent-instances")], ["IDLE"])
+
+
 def check_agent_instance_spans_the_loop_of_a_task(world):
     model = Model(world.httpbin, BOTH, "5")
     task = model.task(2, **LOOP)
@@ -211,6 +227,8 @@ def check_bad_responses_name_their_cause(world):
         ([*BOTH, Call("step1", {})], "the unknown tool 'step1'; its tools are [add, echo]"),
         ([Call("add", '{"a": ')], "arguments that are not a JSON object"),
         ([BOTH[0], Call("echo", {"text": "bye"})], "violate its schema: at '/text'"),
+        (" ", "response is empty"),
+        ([Call("add", '{"a": 12345678901234567890.5}')], "would lose precision"),
         (reply(cut), "limit of output tokens"),
         (reply(filtered), "MODEL_RESPONSE_CONTENT_FILTERED"),
         (reply({"error": {"message": f"Bad key {TOKEN}"}}, 401), "401 Unauthorized: Bad key ***"),

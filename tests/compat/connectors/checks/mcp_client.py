@@ -51,6 +51,13 @@ def check_argument_that_is_also_a_header(world):
     )
 
 
+def check_a_secret_in_a_result_is_masked(world):
+    arguments = {"name": "{{secrets.TOKEN}}"}
+    url = world.mcp.url("mcp")
+    instance = standalone(world, url, "prompts/get", promptName="greet", promptArguments=arguments)
+    equal(instance.result()["messages"][0]["content"]["text"], "Greet ***")
+
+
 def check_image_becomes_a_document(world):
     (block,) = call(world, "draw").result()["content"]
     equal((world.skep.download(block["document"]), "data" in block), (b"pixels", False))

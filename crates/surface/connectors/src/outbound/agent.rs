@@ -221,7 +221,9 @@ impl Agent {
         let discovery = turn.context.discover(&turn.tools);
         turn.tools.add_discovered(&turn.context.tool_definitions)?;
         let (calls, calls_max) = (turn.context.metrics.model_calls, turn.settings.model_calls_max);
+        let mut reporter = Reporter::new(call, calls + 1);
         if calls >= calls_max {
+            reporter.begin(turn, known, Status::Idle, &call.mask).await;
             return Err(Failure::permanent(
                 "MAXIMUM_NUMBER_OF_MODEL_CALLS_REACHED",
                 format!(
@@ -230,7 +232,6 @@ impl Agent {
                 ),
             ));
         }
-        let mut reporter = Reporter::new(call, calls + 1);
         if !discovery.is_empty() {
             reporter.begin(turn, known, Status::ToolDiscovery, &call.mask).await;
             return Ok((Map::new(), discovery));

@@ -148,7 +148,7 @@ impl Connector for McpClient {
                 Ok(result) => break result,
             }
         };
-        Box::pin(operation::store_binaries(call, &mut result)).await?;
+        Box::pin(operation::mask_and_store_binaries(call, &mut result)).await?;
         Ok(feel::from_json(&result))
     }
 }

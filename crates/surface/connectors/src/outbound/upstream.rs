@@ -23,6 +23,11 @@ pub(super) fn backoff(response: &Response) -> Duration {
     response.retry_after().or(is_overloaded.then_some(OVERLOAD_BACKOFF)).unwrap_or_default()
 }
 
+/// A status, with its reason phrase if it has one. Anthropic's 529 has none.
+pub(super) fn status_text(status: StatusCode) -> String {
+    status.canonical_reason().map_or_else(|| status.as_str().to_owned(), |_| status.to_string())
+}
+
 /// The start of a text. It is masked first, because the mask would miss half a secret.
 pub(super) fn quote(text: &str, mask: &Mask) -> String {
     let text = mask.text(text.trim());

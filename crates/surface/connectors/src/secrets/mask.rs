@@ -1,4 +1,5 @@
-//! Removes secrets from errors and logs, where endpoints echo their requests. A result is never masked.
+//! Removes secrets from errors and logs, where endpoints echo their requests, and from the responses of models and MCP
+//! servers. Other results are never masked.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,7 @@ use crate::limits::SECRET_DISTINCT_BYTES;
 const MASK: &str = "***";
 
 /// The secrets of one job or webhook request.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Mask {
     /// Also in base64, and in lower case, as a host name or header name has them.
     values: BTreeSet<String>,

@@ -2,6 +2,7 @@
 
 mod anthropic;
 mod completions;
+mod numbers;
 mod responses;
 mod settings;
 
@@ -80,13 +81,31 @@ impl Prompt<'_> {
 
 /// What a wire format decodes.
 struct Decoded {
-    /// `None` differs from an empty text, which a model may send after its last tool call.
+    /// `None` if the message has no text, not even an empty one.
     text: Option<String>,
     calls: Vec<ToolCall>,
     finish: Finish,
     usage: Usage,
     /// Set if the message has reasoning.
     native: Option<Value>,
+}
+
+impl Decoded {
+    /// Masks the secrets that the model repeats. Reasoning is signed, so it is dropped instead of changed.
+    fn masked(mut self, mask: &Mask) -> Self {
+        if mask.is_empty() {
+            return self;
+        }
+        let written = json!([self.text, self.calls]);
+        self.text = self.text.as_deref().map(|it| mask.text(it));
+        for call in &mut self.calls {
+            (call.id, call.name) = (mask.text(&call.id), mask.text(&call.name));
+            call.arguments = mask.value(call.arguments.take());
+        }
+        let is_unchanged = written == json!([self.text, self.calls]);
+        self.native = self.native.take().filter(|it| is_unchanged && mask.value(it.clone()) == *it);
+        self
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -147,6 +166,7 @@ impl Reply {
     /// Rejects a reply that is filtered, or too incomplete to use.
     pub(super) fn check(&self) -> Result<(), Failure> {
         let calls = self.message.tool_calls.len();
+        let is_blank = self.message.text().trim().is_empty();
         Err(match self.finish {
             Finish::ContentFilter => Failure::permanent(
                 "MODEL_RESPONSE_CONTENT_FILTERED",
@@ -156,9 +176,13 @@ impl Reply {
                 CONTEXT_WINDOW_EXCEEDED,
                 format!("the conversation exceeds the model's context window; {WINDOW_ADVICE}"),
             ),
-            Finish::Length if calls > 0 || self.message.content.is_empty() => Failure::retryable(
+            Finish::Length if calls > 0 || is_blank => Failure::retryable(
                 FAILED_MODEL_CALL,
                 "the model reached its limit of output tokens before it had a response; raise the limit",
+            ),
+            _ if calls == 0 && is_blank => Failure::retryable(
+                FAILED_MODEL_CALL,
+                "the model's response is empty; if this repeats, ask for a final answer in the prompt",
             ),
             _ if calls > TOOL_CALLS_MAX => Failure::retryable(
                 FAILED_MODEL_CALL,
@@ -203,6 +227,8 @@ pub(super) async fn complete(
         Wire::Anthropic => anthropic::encode(&prompt),
     };
     drop(prompt);
+    // Sending adds credentials that are no secrets. A local server's API key is often a word, such as "none".
+    let secrets = call.mask.clone();
     let start = Instant::now();
     let sent =
         tokio::time::timeout(provider.timeout, send(call, authenticator, provider, body)).await;
@@ -213,7 +239,7 @@ pub(super) async fn complete(
         );
         Err(Failure::retryable(FAILED_MODEL_CALL, message))
     })?;
-    let decoded = decode(provider.wire, &response, &call.mask)?;
+    let decoded = decode(provider.wire, &response, &call.mask)?.masked(&secrets);
     Ok(Reply::new(decoded, provider.wire, &call.job.job_key, start.elapsed()))
 }
 
@@ -281,6 +307,14 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
     if !response.status.is_success() || error.is_some() {
         return Err(rejection(response, &body, quote(error.unwrap_or(&text), mask), mask));
     }
+    if let Some(number) = numbers::inexact_argument(&text, &body) {
+        let message = format!(
+            "the model called a tool with the number {}, which would lose precision; give that parameter the type \
+             string",
+            quote(number, mask)
+        );
+        return Err(Failure::retryable(FAILED_MODEL_CALL, message));
+    }
     let decoded = match wire {
         Wire::Completions => completions::decode(&body),
         Wire::Responses => responses::decode(&body),
@@ -300,7 +334,7 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
 
 fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> Failure {
     let status = response.status;
-    let message = format!("the model's endpoint responded with {status}: {cause}");
+    let message = format!("the model's endpoint responded with {}: {cause}", upstream::status_text(status));
     let exceeds_window = body["error"]["code"] == "context_length_exceeded"
         || body["error"]["type"] == "exceed_context_size_error"
         || cause.starts_with("prompt is too long");
@@ -359,4 +393,48 @@ fn present(mut object: Value) -> Value {
         members.retain(|_, it| !it.is_null() && it.as_array().is_none_or(|it| !it.is_empty()));
     }
     object
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reply(content: Value, mask: &Mask) -> Reply {
+        let decoded = anthropic::decode(&json!({"content": content, "stop_reason": "end_turn"}));
+        Reply::new(decoded.unwrap().masked(mask), Wire::Anthropic, "1", Duration::ZERO)
+    }
+
+    #[test]
+    fn a_repeated_secret_is_masked_and_reasoning_with_one_is_dropped() {
+        let mut mask = Mask::default();
+        mask.add("s3cr3t-pin");
+        let message = |thought: &str, text: &str| {
+            let content = json!([
+                {"type": "thinking", "thinking": thought}, {"type": "text", "text": text},
+                {"type": "tool_use", "id": "a", "name": "echo", "input": {"said": [text]}},
+            ]);
+            reply(content, &mask).message
+        };
+        let repeated = message("Hm", "It is s3cr3t-pin.");
+        assert_eq!(repeated.text(), "It is ***.");
+        assert_eq!(repeated.tool_calls[0].arguments, json!({"said": ["It is ***."]}));
+        assert!(repeated.native.is_none() && message("s3cr3t-pin", "No").native.is_none());
+        assert!(message("Hm", "No").native.is_some());
+    }
+
+    #[test]
+    fn an_empty_response_uses_a_retry() {
+        for content in [json!([]), json!([{"type": "text", "text": " \n"}])] {
+            let failure = reply(content, &Mask::default()).check().unwrap_err();
+            assert!(!failure.is_permanent && failure.message.contains("is empty"));
+        }
+        let call = json!([{"type": "tool_use", "id": "a", "name": "echo"}]);
+        reply(call, &Mask::default()).check().unwrap();
+    }
+
+    #[test]
+    fn a_status_needs_no_reason_phrase() {
+        let text = |code: u16| upstream::status_text(StatusCode::from_u16(code).unwrap());
+        assert_eq!([429, 529].map(text), ["429 Too Many Requests", "529"]);
+    }
 }

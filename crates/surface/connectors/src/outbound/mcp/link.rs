@@ -78,8 +78,8 @@ impl Link {
 
     /// The error code is the status, as in the REST connector.
     pub(super) fn rejected(&self, response: &Response) -> io::Error {
-        let message =
-            format!("the MCP server responded with {}: {}", response.status, response.text());
+        let status = upstream::status_text(response.status);
+        let message = format!("the MCP server responded with {status}: {}", response.text());
         let failure = Failure::retryable(response.status.as_str(), message);
         self.fail(Failure { retry_after: upstream::backoff(response), ..failure })
     }

@@ -161,32 +161,47 @@ impl Operation {
     }
 }
 
-/// Replaces the base64 of images, audio and binary resources by a member `document`.
-pub(super) async fn store_binaries(call: &Call<'_>, result: &mut Value) -> Result<(), Failure> {
-    let (job, api) = (call.job, call.shared.api.retrying(Retry::Always));
+/// The content blocks of a result.
+fn blocks(result: &mut Value) -> Vec<&mut Value> {
     let lists = result.as_object_mut().into_iter().flatten();
     let lists =
         lists.filter(|(name, _)| ["content", "contents", "messages"].contains(&name.as_str()));
-    let blocks: Vec<_> = lists.filter_map(|(_, it)| it.as_array_mut()).flatten().collect();
-    for mut block in blocks {
+    let mut blocks = Vec::new();
+    for mut block in lists.filter_map(|(_, it)| it.as_array_mut()).flatten() {
         // A prompt's message has a block, and a block may embed a resource.
         for wrapper in ["content", "resource"] {
             if block[wrapper].is_object() {
                 block = &mut block[wrapper];
             }
         }
-        let Some(members) = block.as_object_mut() else { continue };
-        let Some(Value::String(encoded)) =
-            members.remove("blob").or_else(|| members.remove("data"))
-        else {
-            continue;
-        };
+        blocks.push(block);
+    }
+    blocks
+}
+
+fn take_base64(block: &mut Value) -> Option<Value> {
+    let members = block.as_object_mut()?;
+    members.remove("blob").or_else(|| members.remove("data"))
+}
+
+/// Masks the job's secrets, and replaces the base64 of images, audio and binary resources by a member `document`.
+pub(super) async fn mask_and_store_binaries(call: &Call<'_>, result: &mut Value) -> Result<(), Failure> {
+    let (job, api) = (call.job, call.shared.api.retrying(Retry::Always));
+    // The mask must damage neither the base64 nor the references.
+    let binaries: Vec<_> = blocks(result).into_iter().map(take_base64).collect();
+    *result = call.mask.value(result.take());
+    for (block, encoded) in blocks(result).into_iter().zip(binaries) {
+        let Some(Value::String(encoded)) = encoded else { continue };
         let content = BASE64_STANDARD.decode(encoded).map_err(|_| {
             Failure::retryable(
                 MCP_ERROR,
                 "the MCP server's response is malformed: it has invalid base64",
             )
         })?;
+        let content = match String::from_utf8(content) {
+            Ok(text) => call.mask.text(&text).into_bytes(),
+            Err(binary) => binary.into_bytes(),
+        };
         let text = |name| block[name].as_str().unwrap_or_default();
         let name = text("uri").rsplit('/').next().unwrap_or_default();
         let file = File::new(name, text("mimeType"), content.into());
