@@ -48,7 +48,8 @@ impl Correlation {
         if !inbound.starts_instance && message_name.is_none() {
             return Err("the element needs a message".to_owned());
         }
-        if key.is_none() && (!inbound.starts_instance || mode == "required") {
+        // The Modeler also saves start events that have `required` and no key.
+        if key.is_none() && !inbound.starts_instance {
             return Err(missing("correlationKeyExpression"));
         }
         let mappings = ["resultExpression", "inbound.variableMapping"];
@@ -157,5 +158,23 @@ impl Command {
             });
         }
         Ok(Some(response))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_bpmn::connectors::Inbound;
+
+    use super::*;
+
+    #[test]
+    fn only_a_start_event_needs_no_key() {
+        let read = |starts_instance: bool| {
+            let properties = [("correlationRequired".to_owned(), "required".to_owned())].into();
+            let inbound = Inbound { starts_instance, message_name: Some("m".to_owned()), properties };
+            Correlation::read(&mut Properties::new(&inbound, None)).map(|it| it.key.is_some())
+        };
+        assert_eq!(read(true), Ok(false));
+        assert_eq!(read(false), Err(missing("correlationKeyExpression")));
     }
 }

@@ -46,7 +46,15 @@ fn failure(error: Error) -> Failure {
 }
 
 async fn greet(stream: Box<dyn AsyncTokioStream>) -> Result<AsyncSmtpConnection, Failure> {
-    AsyncSmtpConnection::connect_with_transport(stream, &ClientId::default()).await.map_err(failure)
+    let greeted = AsyncSmtpConnection::connect_with_transport(stream, &ClientId::default()).await;
+    greeted.map_err(|error| {
+        let is_other_protocol = error.is_response();
+        let mut failed = failure(error);
+        if is_other_protocol {
+            failed.message += "; the server's greeting is not SMTP: check the port, usually 587, 465 or 25";
+        }
+        failed
+    })
 }
 
 async fn open(egress: &Egress, account: &Account) -> Result<AsyncSmtpConnection, Failure> {
@@ -150,6 +158,13 @@ mod tests {
         let outcome = send(&egress(), &account, &envelope.unwrap(), b"A: b\r\n\r\n.\r\n").await;
         script.finish().await;
         outcome
+    }
+
+    #[tokio::test]
+    async fn the_greeting_of_another_protocol_suggests_a_wrong_port() {
+        let script = Script::start(&["S * OK IMAP4rev1"]).await;
+        let failure = open(&egress(), &script.account).await.map(drop).unwrap_err();
+        assert!(failure.message.contains("check the port"), "{}", failure.message);
     }
 
     #[tokio::test]
