@@ -292,7 +292,14 @@ impl Context<'_> {
             Value::String(tag) if !tag.trim().is_empty() => {
                 Ok(Cow::Owned(Binding::VersionTag(self.name(&evaluated, tag)?.into())))
             }
-            _ => Err(self.wrong_type(&evaluated, "non-blank STRING")),
+            Value::String(_) => {
+                let lead = format!(
+                    "Expected result of the expression '{}' to be a version tag, but it is blank.",
+                    evaluated.expression.text()
+                );
+                Err(self.problem_of(&evaluated, &lead))
+            }
+            _ => Err(self.wrong_type(&evaluated, "STRING")),
         }
     }
 

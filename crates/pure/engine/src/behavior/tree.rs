@@ -30,6 +30,28 @@ impl Context<'_> {
         })
     }
 
+    /// For a rejection: that a process instance is terminating, and what it waits for. `None` if it is not.
+    pub(crate) fn termination_status(&self, key: Key) -> Option<String> {
+        let instance = self.state.element_instances.get(&key).filter(|instance| {
+            instance.record.flow_scope_key == NO_KEY && instance.is(Lifecycle::Terminating)
+        })?;
+        let job_key = instance.job_key;
+        let job = self.state.jobs.get(&job_key).filter(|_| instance.children_active == 0);
+        let awaited = if let Some(job) = job {
+            let remedy = if job.record.retries > 0 {
+                "complete that job"
+            } else {
+                "resolve its incident, and complete that job"
+            };
+            format!("job '{job_key}' of its cancel listener '{}': {remedy}", job.record.job_type)
+        } else if let Some(incident) = self.state.incidents_by_element.get(&key) {
+            format!("incident '{incident}': resolve it")
+        } else {
+            "its elements and called instances, and for the jobs of their listeners".to_owned()
+        };
+        Some(format!("it is terminating, and waits for {awaited}"))
+    }
+
     /// Those of one element that have not begun to end.
     pub(crate) fn children_at(&self, scope_key: Key, element_id: &str) -> Vec<Key> {
         let mut children = self.state.children_with_id(scope_key, element_id);

@@ -31,7 +31,9 @@ pub(super) fn assignment(context: &Context<'_>, key: Key, id: &str) -> Result<Pa
         return Err(Rejection::new(RejectionType::InvalidArgument, reason));
     }
     let Some(instance) = context.process_instance(key) else {
-        let reason = format!("{expected}, but no such process instance is active");
+        let cause = context.termination_status(key);
+        let cause = cause.as_deref().unwrap_or("no such process instance is active");
+        let reason = format!("{expected}, but {cause}");
         return Err(Rejection::new(RejectionType::NotFound, reason));
     };
     let record = instance.record.into_owned();

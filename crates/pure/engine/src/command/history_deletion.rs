@@ -50,6 +50,8 @@ fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionR
 /// Why the past of an instance cannot be deleted: it is not over.
 pub(super) fn still_runs(context: &Context<'_>, key: Key) -> Option<String> {
     context.state.element_instances.contains(&key).then(|| {
-        format!("Expected to delete process instance '{key}', but it is active: cancel it first")
+        let cause = context.termination_status(key);
+        let cause = cause.as_deref().unwrap_or("it is active: cancel it first");
+        format!("Expected to delete process instance '{key}', but {cause}")
     })
 }

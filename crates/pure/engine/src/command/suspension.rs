@@ -17,7 +17,9 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
     let verb = if suspends { "suspend" } else { "resume" };
     let expected = format!("Expected to {verb} process instance '{key}'");
     let Some(instance) = context.process_instance(key) else {
-        let reason = format!("{expected}, but no such process instance was found");
+        let cause = context.termination_status(key);
+        let cause = cause.as_deref().unwrap_or("no such process instance was found");
+        let reason = format!("{expected}, but {cause}");
         return context.reject(command, RejectionType::NotFound, reason);
     };
     if context.state.is_suspended(key) == suspends {

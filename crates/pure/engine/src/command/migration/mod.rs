@@ -33,9 +33,12 @@ pub(super) fn migrate(
 ) {
     let key = if command.key == NO_KEY { value.process_instance_key } else { command.key };
     let Some(instance) = context.process_instance(key) else {
-        let reason = format!(
-            "Expected to migrate process instance but no process instance found with key '{key}'"
-        );
+        let reason = match context.termination_status(key) {
+            Some(status) => format!("Expected to migrate process instance '{key}', but {status}"),
+            None => format!(
+                "Expected to migrate process instance but no process instance found with key '{key}'"
+            ),
+        };
         return context.reject(command, RejectionType::NotFound, reason);
     };
     let target_key = value.target_process_definition_key;

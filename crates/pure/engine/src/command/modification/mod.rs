@@ -21,9 +21,12 @@ pub(super) fn modify(
 ) {
     let key = if command.key == NO_KEY { value.process_instance_key } else { command.key };
     if context.process_instance(key).is_none() {
-        let reason = format!(
-            "Expected to modify process instance but no process instance found with key '{key}'"
-        );
+        let reason = match context.termination_status(key) {
+            Some(status) => format!("Expected to modify process instance '{key}', but {status}"),
+            None => format!(
+                "Expected to modify process instance but no process instance found with key '{key}'"
+            ),
+        };
         return context.reject(command, RejectionType::NotFound, reason);
     }
     let plan = match Plan::new(context, key, value) {

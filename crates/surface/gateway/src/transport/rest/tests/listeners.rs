@@ -107,3 +107,33 @@ async fn jobs_of_a_higher_priority_come_first() {
     assert_eq!(second.priority, 5);
     engine.broker.shutdown().await;
 }
+
+#[tokio::test]
+async fn a_terminating_instance_names_the_job_of_its_cancel_listener() {
+    let engine = Engine::with(
+        r#"<process id="p" isExecutable="true"><extensionElements><zeebe:executionListeners>
+        <zeebe:executionListener eventType="cancel" type="undo"/></zeebe:executionListeners></extensionElements>
+        <startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="a"/>
+        <serviceTask id="a"><extensionElements><zeebe:taskDefinition type="a"/></extensionElements></serviceTask>
+        </process>"#,
+    )
+    .await;
+    let instance = engine.create(json!({})).await;
+    assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+    let (job, _) = engine.job("undo", false).await;
+    let expected = format!("is terminating, and waits for job '{}'", job["jobKey"].as_str().unwrap());
+    let mapping = json!({"sourceElementId": "a", "targetElementId": "a"});
+    let migration = json!({"targetProcessDefinitionKey": job["processDefinitionKey"], "mappingInstructions": [mapping]});
+    for (action, body, code) in [
+        ("cancellation", json!({}), 404),
+        ("suspension", json!({}), 404),
+        ("modification", json!({"activateInstructions": [{"elementId": "a"}]}), 404),
+        ("migration", migration, 404),
+        ("deletion", json!({}), 409),
+    ] {
+        let (status, problem) = engine.post(&format!("{instance}/{action}"), body).await;
+        assert_eq!(status, code, "{action}: {problem}");
+        assert!(problem["detail"].as_str().unwrap().contains(&expected), "{action}: {problem}");
+    }
+    engine.broker.shutdown().await;
+}
