@@ -27,6 +27,7 @@ EXTENSIONS = {
     "userTaskKey": {"hasVariableSnapshot", "completedBy", "isSuspended"},
     "variableKey": {"metadata"},
     "incidentKey": {"storageOrdinal"},
+    "jobKind": {"dueDate"},
     "isMultiTenancyEnabled": {"isTenantsApiEnabled"},
     "canLogout": {"isCamundaGroupsEnabled"},
     "changeId": {"restorePoint", "isCommitted", "failureReason"},

@@ -71,10 +71,16 @@ fn text(value: &Value) -> &str {
 
 fn summary(instance: &Value, incidents: usize, found: &Explanation) -> String {
     let end = text(&instance["endDate"]);
+    let is_terminating = found.waits.iter().any(|it| {
+        it["listenerEventType"] == "CANCEL" && it["processInstanceKey"] == instance["processInstanceKey"]
+    });
     match (text(&instance["state"]), incidents) {
         ("COMPLETED", _) => format!("The instance completed at {end}."),
         ("TERMINATED", _) => format!("The instance was terminated at {end}."),
-        ("SUSPENDED", _) => "The instance is suspended: nothing continues until it is resumed.".to_owned(),
+        (_, 1..) if is_terminating => {
+            "The instance is terminating, but an incident stops it. Fix its cause, then resolve it.".to_owned()
+        }
+        ("SUSPENDED", _) if !is_terminating => "The instance is suspended: nothing continues until it is resumed.".to_owned(),
         (_, 1) => "An incident stops the instance. Fix its cause, then resolve it.".to_owned(),
         (_, 2..) => "Incidents stop the instance. Fix their causes, then resolve them.".to_owned(),
         _ => match &found.waits[..] {
@@ -167,11 +173,13 @@ fn wait(state: &Value, page: &InstancePage) -> Value {
     let element = element(page, &state["elementInstanceKey"]);
     // A boundary event waits in the element instance of its activity.
     let is_own = element["elementId"] == state["elementId"];
+    // The process, at which its listeners wait, is not among the element instances.
+    let since = element.get("startDate").unwrap_or(&job_row(&details, page)["creationTime"]);
     let mut wait = json!({
         "processInstanceKey": state["processInstanceKey"],
         "elementId": state["elementId"],
         "elementName": is_own.then_some(&element["elementName"]),
-        "since": element["startDate"],
+        "since": since,
         "reason": reason(&details, page),
     });
     for (name, value) in details.as_object().into_iter().flatten() {
@@ -183,6 +191,10 @@ fn wait(state: &Value, page: &InstancePage) -> Value {
 fn reason(details: &Value, page: &InstancePage) -> String {
     let field = |name: &str| text(&details[name]);
     match field("waitStateType") {
+        "JOB" if field("listenerEventType") == "CANCEL" => format!(
+            "It is terminating, and ends after its cancel listeners. {}",
+            job_reason(details, page)
+        ),
         "JOB" => job_reason(details, page),
         "USER_TASK" => {
             let mut tasks = page.user_tasks.items.iter();
@@ -212,10 +224,20 @@ fn reason(details: &Value, page: &InstancePage) -> String {
     }
 }
 
+/// The job of a wait state; null if it is not among the latest ones, which the page has.
+fn job_row<'a>(details: &Value, page: &'a InstancePage) -> &'a Value {
+    page.jobs.items.iter().find(|it| it["jobKey"] == details["jobKey"]).unwrap_or(&Value::Null)
+}
+
 fn job_reason(details: &Value, page: &InstancePage) -> String {
     let (job, job_type) = (text(&details["jobKey"]), text(&details["jobType"]));
     if details["retries"] == 0 {
         return format!("Job {job} of type '{job_type}' has no retries left; see its incident.");
+    }
+    if let Some(due) = details["dueDate"].as_str() {
+        let error = job_row(details, page)["errorMessage"].as_str();
+        let error = error.map(|it| format!(" Its error: {it}")).unwrap_or_default();
+        return format!("Job {job} of type '{job_type}' has failed, and is retried at {due}.{error}");
     }
     if job_type == USER_TASK_JOB {
         return format!(

@@ -107,11 +107,17 @@ impl Server {
             let api = Api { tool: &base_name, variables: written, ..api };
             return Ok(audited(api, tenant_id, String::new(), tool.call(api, arguments)).await);
         }
-        Err(match tools.iter().find(|(_, tool)| tool.succeeds(name)) {
-            Some((present, _)) => {
+        let successors: Vec<_> = tools.iter().filter(|(_, tool)| tool.succeeds(name)).collect();
+        Err(match successors.as_slice() {
+            [] => unknown_tool(name, "does not exist any more, or you may not read its process"),
+            [(present, _)] => {
                 unknown_tool(name, &format!("was replaced by a deployment, see '{present}'"))
             }
-            None => unknown_tool(name, "does not exist any more, or you may not read its process"),
+            several => {
+                let names = several.iter().take(LISTED_TOOLS_MAX);
+                let names: Vec<_> = names.map(|(it, tool)| format!("'{it}' (tenant {})", tool.tenant_id)).collect();
+                unknown_tool(name, &format!("is ambiguous, see {}", names.join(", ")))
+            }
         })
     }
 }

@@ -327,6 +327,25 @@ async fn an_explanation_says_what_it_could_not_read() {
     assert_has(&result["truncated"], "no leader");
 }
 
+#[tokio::test]
+async fn an_explanation_names_a_cancel_listener_and_its_backoff() {
+    let servers = Servers::new(|_, _| {
+        let details = json!({
+            "waitStateType": "JOB", "jobKey": "7", "jobType": "undo", "retries": 2, "listenerEventType": "CANCEL",
+            "dueDate": 1000,
+        });
+        let job = json!({"jobKey": "7", "errorMessage": "status 429", "creationTime": "then"});
+        let instance = json!({"processInstanceKey": "1", "state": "ACTIVE"});
+        let waits = page(&[json!({"processInstanceKey": "1", "details": details})]);
+        (200, json!({"instance": instance, "waitStates": waits, "jobs": page(&[job])}))
+    });
+    let result = servers.data("explainProcessInstance", json!({"processInstanceKey": 1})).await;
+    for part in ["It is terminating", "retried at 1970-01-01T00:00:01Z", "status 429"] {
+        assert_has(&result["summary"], part);
+    }
+    assert_eq!(result["waits"][0]["since"], "then");
+}
+
 fn start_event(key: usize, name: &str, version: u32) -> Value {
     json!({
         "messageSubscriptionKey": key.to_string(), "messageName": format!("m{key}"), "tenantId": "red",
@@ -373,6 +392,8 @@ async fn process_tools_have_unique_names_that_change_with_their_version() {
     for stale in ["refund", "refund_v2"] {
         assert_has(&servers.call(PROCESSES, stale, json!({})).await["message"], "see 'refund_v3'");
     }
+    let ambiguous = servers.call(PROCESSES, "twin", json!({})).await;
+    assert_has(&ambiguous["message"], "see 'twin_3' (tenant red), 'twin_4' (tenant red)");
     assert_has(&servers.call(PROCESSES, "resolveIncident", json!({})).await["message"], "Refresh");
     let shared = servers.call(PROCESSES, "order", json!({})).await;
     assert_has(&shared["structuredContent"]["detail"], "would also start the process 'p2'");

@@ -61,7 +61,7 @@ pub struct Wait {
     /// Correlation key of a message.
     #[prost(string, tag = "4")]
     pub correlation_key: String,
-    /// When a timer is due, epoch milliseconds.
+    /// When a timer is due, or the backoff of a failed job ends, in epoch milliseconds; otherwise 0.
     #[prost(int64, tag = "5")]
     pub due_ms: i64,
     /// Retries that a job has.
@@ -109,6 +109,7 @@ pub(super) fn waits_of(state: &State, key: Key) -> Vec<Wait> {
             key: job_key,
             name: record.job_type,
             retries: record.retries,
+            due_ms: record.recurring_time_ms,
             job_kind: record.kind,
             listener_event: record.listener_event,
             ..Wait::of(WaitKind::Job)

@@ -118,6 +118,10 @@ fn reason(wait: &Wait) -> String {
         "JOB" if wait.retries == Some(0) => {
             format!("job {job} of type '{job_type}', no retries left")
         }
+        "JOB" if wait.due_date.is_some() => {
+            let due = or_empty(wait.due_date.as_ref().map(|it| &it.0));
+            format!("the retry of job {job} of type '{job_type}', due {due}")
+        }
         "JOB" => format!("a job worker for type '{job_type}' (job {job})"),
         "MESSAGE" => format!(
             "message '{}' with correlation key '{}'",

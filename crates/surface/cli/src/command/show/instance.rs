@@ -29,6 +29,8 @@ pub(super) struct Instance {
     incidents: Found,
     variables: Found,
     called: Found,
+    /// The jobs that wait for the end of their retry backoff.
+    failed_jobs: Vec<Value>,
     /// The connectors that it waits for, and that nothing serves.
     unserved: Vec<(Connector, Value)>,
 }
@@ -55,6 +57,7 @@ impl Instance {
         add_scopes(client, &mut variables).await?;
         Ok(Self {
             unserved: unserved(client, &instance, &elements.rows()?).await,
+            failed_jobs: failed_jobs(client, &elements.rows()?).await,
             elements,
             variables,
             joins: search_joins(client, key, max).await,
@@ -84,6 +87,7 @@ impl Instance {
             truncated.extend(found.is_truncated().then_some(field));
         }
         json["unservedConnectors"] = self.unserved.iter().map(|(_, json)| json.clone()).collect();
+        json["failedJobs"] = self.failed_jobs.clone().into();
         json["truncated"] = truncated.into();
         json
     }
@@ -106,6 +110,10 @@ impl Instance {
             print_line(&format!("\n{}", rows_as_cut_table(&["name", "scope", "value"], &rows)))?;
         }
         super::print_unserved(&self.unserved)?;
+        for job in &self.failed_jobs {
+            let [key, error] = ["jobKey", "errorMessage"].map(|it| job[it].as_str().unwrap_or_default());
+            print_line(&format!("\njob {key} failed, and is retried:\n{}", printable(error)))?;
+        }
         for incident in self.incidents.rows::<Incident>()?.iter().filter(|it| it.state == "ACTIVE")
         {
             let Incident { incident_key: key, element_id, error_type, error_message, .. } =
@@ -201,6 +209,21 @@ async fn unserved(
     all
 }
 
+/// The jobs that are in their retry backoff; empty if they cannot be read.
+async fn failed_jobs(client: &Client, elements: &[ElementInstance<'_>]) -> Vec<Value> {
+    let mut keys: Vec<Key> = Vec::new();
+    for element in elements {
+        keys.extend(element.waits_for.iter().filter(|it| it.due_date.is_some()).filter_map(|it| it.job_key));
+    }
+    let mut jobs = Vec::new();
+    for keys in keys.chunks(SEARCH_PAGE_MAX) {
+        let filter = json!({"jobKey": {"$in": keys}});
+        let found = search_history(client, "jobs", &filter, json!([]), keys.len()).await;
+        jobs.extend(found.unwrap_or_default().items);
+    }
+    jobs
+}
+
 /// Wait states by element instance key; empty while the partition has no leader.
 async fn wait_states(
     client: &Client,
@@ -264,10 +287,11 @@ fn join_row(join: &WaitState) -> Value {
 fn wait(wait: &Wait) -> String {
     match &*wait.wait_state_type {
         "JOB" => format!(
-            "job {} '{}', retries {}",
+            "job {} '{}', retries {}{}",
             or_empty(wait.job_key),
             or_empty(wait.job_type.as_ref()),
-            or_empty(wait.retries)
+            or_empty(wait.retries),
+            or_empty(wait.due_date.as_ref().map(|it| format!(", next at {}", it.0)))
         ),
         "MESSAGE" => format!(
             "message '{}', correlation key '{}'",
@@ -280,5 +304,16 @@ fn wait(wait: &Wait) -> String {
         "CONDITION" => format!("condition {}", or_empty(wait.expression.as_ref())),
         "PROCESS" => format!("process instance {}", or_empty(wait.process_instance_key)),
         other => other.to_lowercase(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_in_its_backoff_has_the_time_of_its_retry() {
+        let job = json!({"waitStateType": "JOB", "jobKey": "7", "jobType": "pay", "retries": 2, "dueDate": "noon"});
+        assert_eq!(wait(&typed::<Wait>(&job).unwrap()), "job 7 'pay', retries 2, next at noon");
     }
 }

@@ -65,6 +65,7 @@ fn entry(wait: &Wait) -> model::Wait<'_> {
         WaitKind::Job => {
             (entry.job_key, entry.job_type) = (key, name);
             entry.retries = Some(wait.retries.into());
+            entry.due_date = (wait.due_ms > 0).then(|| time(wait.due_ms));
         }
         WaitKind::Message => {
             entry.message_name = name;

@@ -71,6 +71,7 @@ fn details(state: &WaitState) -> model::WaitDetails<'_> {
             details.job_kind = Some(wait.job_kind().name().into());
             details.listener_event_type = Some(event.map(|it| it.name().into()));
             details.retries = Some(wait.retries.into());
+            details.due_date = (wait.due_ms > 0).then(|| wait.due_ms.into());
         }
         WaitKind::Message => {
             details.message_name = name;

@@ -104,3 +104,19 @@ async fn a_token_at_a_join_names_the_missing_flow() {
     });
     assert_eq!(page["items"][0]["details"], details);
 }
+
+#[tokio::test]
+async fn a_job_in_its_backoff_has_a_due_date() {
+    let engine = Engine::with(PROCESS).await;
+    engine.create(json!({"variables": {"id": "7", "total": 1}})).await;
+    let due_date = async || {
+        let request = json!({"filter": {"elementId": "work"}});
+        let (_, page) = engine.post("/v2/element-instances/wait-states/search", request).await;
+        page["items"][0]["details"]["dueDate"].as_i64()
+    };
+    let (_, job) = engine.job("pay", false).await;
+    assert_eq!(due_date().await, None);
+    let failure = json!({"retries": 1, "retryBackOff": 3_600_000});
+    assert_eq!(engine.post(&format!("{job}/failure"), failure).await.0, 204);
+    assert!(due_date().await.is_some());
+}
