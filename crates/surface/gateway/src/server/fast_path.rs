@@ -61,9 +61,9 @@ impl FastPath {
         peer: &Peer,
     ) -> Option<Shortcut> {
         let (path, headers) = (request.uri().path(), request.headers());
+        // No frequent route has a physical tenant's prefix.
+        physical_tenant::check_header(headers).ok()?;
         let route = if is_grpc {
-            // Over REST a physical tenant is a prefix of the path, which no frequent route has.
-            physical_tenant::check_grpc(headers).ok()?;
             path.strip_prefix(GATEWAY_SERVICE).map(|_| None)?
         } else {
             request.body().size_hint().exact().filter(|it| *it <= REQUEST_BYTES_MAX as u64)?;

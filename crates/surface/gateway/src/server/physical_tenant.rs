@@ -1,4 +1,4 @@
-//! The physical tenant of a request: a prefix of the path, or a gRPC header.
+//! The physical tenant of a request: a prefix of the path, or a header.
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -16,8 +16,8 @@ const PREFIX: &str = "/physical-tenants/";
 /// The first segments that may follow the tenant.
 const SCOPED: [&str; 4] = ["v2", "mcp", "operate", "tasklist"];
 
-/// Fails if a gRPC call names another tenant than the default one.
-pub(super) fn check_grpc(headers: &HeaderMap) -> Result<(), GatewayError> {
+/// Fails if the header names another tenant than the default one.
+pub(super) fn check_header(headers: &HeaderMap) -> Result<(), GatewayError> {
     let mut ids = headers.get_all(HEADER).iter();
     ids.try_for_each(|id| check(Some(&String::from_utf8_lossy(id.as_bytes()))))
 }
@@ -25,9 +25,15 @@ pub(super) fn check_grpc(headers: &HeaderMap) -> Result<(), GatewayError> {
 /// Removes the default tenant's prefix from the path, or returns the error for another tenant. It has to precede routing
 /// and authentication, so that both see the plain path.
 pub(super) fn select(request: &mut Request, is_grpc: bool) -> Option<Response> {
+    if let Err(error) = check_header(request.headers()) {
+        return Some(if is_grpc {
+            tonic::Status::from(error).into_http::<Body>()
+        } else {
+            problem::write(error.into_response(), request.uri().path())
+        });
+    }
     if is_grpc {
-        let error = check_grpc(request.headers()).err()?;
-        return Some(tonic::Status::from(error).into_http::<Body>());
+        return None;
     }
     let uri = request.uri();
     let scoped = uri.path().strip_prefix(PREFIX)?;

@@ -55,6 +55,8 @@ async fn both_paths_give_the_same_response() {
         (JOB, "Host: evil.example\r\n", "{}", "403"),
         ("/physical-tenants/default/v2/messages/publication", "", r#"{"name":"a"}"#, "200"),
         ("/physical-tenants/risk/v2/messages/publication", "", r#"{"name":"a"}"#, "404"),
+        (JOB, "Camunda-Physical-Tenant: default\r\n", "{}", "204"),
+        (JOB, "Camunda-Physical-Tenant: risk\r\n", "{}", "404"),
         ("/v2/jobs/1/completion", "", "{}", "404"),
         ("/v2/jobs/a/completion", "", "{}", "400"),
     ] {
