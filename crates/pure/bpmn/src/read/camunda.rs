@@ -60,7 +60,9 @@ fn check_text(report: &mut Report, node: Node<'_>, text: &str) {
 /// The file is no XML, or has secret references.
 pub fn check_decisions(xml: &str) -> Result<Vec<Violation>, Violations> {
     // Most files have the word only in their namespaces.
-    if xml.split("camunda.").skip(1).all(|it| it.starts_with("org/") || it.starts_with("com/")) {
+    if !xml.contains("secrets")
+        && xml.split("camunda.").skip(1).all(|it| it.starts_with("org/") || it.starts_with("com/"))
+    {
         return Ok(Vec::new());
     }
     let document = skep_xml::read(xml, &BPMN_FILE)?;
@@ -100,7 +102,11 @@ fn secret_paths(report: &mut Report, node: Node<'_>, expression: &Expression) ->
         let keys: Vec<&str> = path.keys.iter().map(|key| &**key).collect();
         let known = match keys.as_slice() {
             ["secrets", ..] => return true,
-            [] | ["vars" | "processInstance"] => return false,
+            [] => {
+                check_whole_root(report, node, expression);
+                return false;
+            }
+            ["vars" | "processInstance"] => return false,
             ["vars", "env" | "cluster" | "tenant", ..] => return false,
             ["processInstance", "key" | "businessId"] => return false,
             ["vars", ..] => "`camunda.vars` has `env`, `cluster` and `tenant`",
@@ -111,6 +117,18 @@ fn secret_paths(report: &mut Report, node: Node<'_>, expression: &Expression) ->
         false
     });
     paths
+}
+
+/// Only a written path is a secret reference, so the value of `camunda` has no secrets. A process variable may have that
+/// name too, which is why most uses only get a warning.
+fn check_whole_root(report: &mut Report, node: Node<'_>, expression: &Expression) {
+    let text = "`camunda` as a whole has no secrets, so reading one through it gives null; write the full path, such \
+                as `camunda.secrets.NAME`";
+    if expression.text().contains("secrets") {
+        report.refuse_deployment(node, text);
+    } else {
+        report.warn(node, text);
+    }
 }
 
 fn shown(path: &VariablePath) -> String {

@@ -36,6 +36,9 @@ fn a_reference_that_cannot_be_resolved_stops_only_the_deployment() {
         (mapping("input", "=camunda.secrets.db-password"), "needs backticks"),
         (mapping("input", "=string length(camunda.secrets.A)"), "would see the placeholder"),
         (mapping("input", "=camunda.secrets"), "does not name one secret"),
+        (mapping("input", r#"=get value(camunda, "secrets").A"#), "as a whole has no secrets"),
+        (mapping("input", "={c: camunda, v: c.secrets.A}.v"), "as a whole has no secrets"),
+        (mapping("input", r#"=get value(camunda.secrets, "A")"#), "does not name one secret"),
         (mapping("input", "=camunda.secrets.A.b"), "does not name one secret"),
         (mapping("input", "=camunda.secrets.`../a`"), "does not name one secret"),
     ] {
@@ -51,6 +54,7 @@ fn a_reference_that_cannot_be_resolved_stops_only_the_deployment() {
 fn what_stays_null_or_a_placeholder_is_a_warning() {
     for (inner, text) in [
         (mapping("input", "=camunda.secret.A"), "`camunda.secret.A` is unknown"),
+        (mapping("input", "=camunda"), "as a whole has no secrets"),
         (mapping("output", "=camunda.vars.A"), "`camunda.vars` has `env`"),
         (mapping("input", "=camunda.processInstance.id"), "has `key` and `businessId`"),
         (
