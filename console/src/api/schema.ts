@@ -1699,7 +1699,7 @@ export interface WaitDetails {
   correlationKey?: string | null;
   taskKey?: string;
   /**
-   * Epoch milliseconds for a timer; an RFC 3339 timestamp or null for a user task.
+   * Epoch milliseconds for a timer or a retry; an RFC 3339 timestamp or null for a user task.
    */
   dueDate?: number | string | null;
   repetitions?: number;

@@ -206,7 +206,7 @@ responses! {
         pub correlation_key: Option<Option<Text<'a>>>,
         #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
         pub task_key: Option<Key>,
-        /// Epoch milliseconds for a timer; an RFC 3339 timestamp or null for a user task.
+        /// Epoch milliseconds for a timer or a retry; an RFC 3339 timestamp or null for a user task.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(extend("type" = ["integer", "string", "null"]))]
         pub due_date: Option<Value>,

@@ -67,7 +67,8 @@ impl Head {
                 .and_then(|it| Some(format!("{}/{}", it.ctype(), it.subtype()?).to_lowercase())),
             charset: parameter("charset").map(|it| it.to_lowercase()),
             boundary: parameter("boundary"),
-            file_name: part.attachment_name().map(str::to_owned),
+            // A sender must not choose the directory in which a worker saves the file (RFC 2183, section 2.3).
+            file_name: part.attachment_name().map(|it| it.replace(['/', '\\'], "_")),
             is_attachment: part.content_disposition().is_some_and(|it| it.is_attachment()),
         }
     }

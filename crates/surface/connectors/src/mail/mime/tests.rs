@@ -45,6 +45,12 @@ fn bodies_are_decoded_and_attachments_keep_their_bytes() {
 }
 
 #[test]
+fn the_name_of_an_attachment_is_no_path() {
+    let part = "--b\r\nContent-Disposition: attachment; filename*=utf-8''..%2F..%5Ca.txt\r\n\r\nx\r\n--b--\r\n";
+    assert_eq!(names(&content([MIXED, part].concat())), [".._.._a.txt"]);
+}
+
+#[test]
 fn a_damaged_mail_has_what_can_be_read_and_its_source() {
     let truncated = format!("{MIXED}--b\r\n\r\ncut");
     for (source, plain) in [
