@@ -72,7 +72,8 @@ fn text(value: &Value) -> &str {
 fn summary(instance: &Value, incidents: usize, found: &Explanation) -> String {
     let end = text(&instance["endDate"]);
     let is_terminating = found.waits.iter().any(|it| {
-        it["listenerEventType"] == "CANCEL" && it["processInstanceKey"] == instance["processInstanceKey"]
+        it["listenerEventType"] == "CANCEL"
+            && it["processInstanceKey"] == instance["processInstanceKey"]
     });
     match (text(&instance["state"]), incidents) {
         ("COMPLETED", _) => format!("The instance completed at {end}."),
@@ -237,7 +238,9 @@ fn job_reason(details: &Value, page: &InstancePage) -> String {
     if let Some(due) = details["dueDate"].as_str() {
         let error = job_row(details, page)["errorMessage"].as_str();
         let error = error.map(|it| format!(" Its error: {it}")).unwrap_or_default();
-        return format!("Job {job} of type '{job_type}' has failed, and is retried at {due}.{error}");
+        return format!(
+            "Job {job} of type '{job_type}' has failed, and is retried at {due}.{error}"
+        );
     }
     if job_type == USER_TASK_JOB {
         return format!(

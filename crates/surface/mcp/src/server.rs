@@ -115,7 +115,8 @@ impl Server {
             }
             several => {
                 let names = several.iter().take(LISTED_TOOLS_MAX);
-                let names: Vec<_> = names.map(|(it, tool)| format!("'{it}' (tenant {})", tool.tenant_id)).collect();
+                let names: Vec<_> =
+                    names.map(|(it, tool)| format!("'{it}' (tenant {})", tool.tenant_id)).collect();
                 unknown_tool(name, &format!("is ambiguous, see {}", names.join(", ")))
             }
         })

@@ -243,7 +243,11 @@ impl NodeState {
     pub(super) async fn manage_backups(&self, call: BackupCall) -> ManageResult {
         let writes = matches!(
             call,
-            BackupCall::Take { .. } | BackupCall::TakeNext | BackupCall::TakeHalf { .. } | BackupCall::Delete { .. } | BackupCall::Reset
+            BackupCall::Take { .. }
+                | BackupCall::TakeNext
+                | BackupCall::TakeHalf { .. }
+                | BackupCall::Delete { .. }
+                | BackupCall::Reset
         );
         if writes && self.known().current().is_some_and(|it| it.recovery.is_recovering()) {
             return Err(Refusal::conflict(

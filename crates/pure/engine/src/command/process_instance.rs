@@ -23,7 +23,8 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
             return context.respond_accepted(key, payload);
         }
         let cause = context.termination_status(key);
-        let cause = cause.as_deref().unwrap_or("no such process was found. It may have ended already.");
+        let cause =
+            cause.as_deref().unwrap_or("no such process was found. It may have ended already.");
         let reason = format!("Expected to cancel a process instance with key '{key}', but {cause}");
         return context.reject(command, RejectionType::NotFound, reason);
     };

@@ -171,7 +171,8 @@ mod tests {
     fn only_a_start_event_needs_no_key() {
         let read = |starts_instance: bool| {
             let properties = [("correlationRequired".to_owned(), "required".to_owned())].into();
-            let inbound = Inbound { starts_instance, message_name: Some("m".to_owned()), properties };
+            let inbound =
+                Inbound { starts_instance, message_name: Some("m".to_owned()), properties };
             Correlation::read(&mut Properties::new(&inbound, None)).map(|it| it.key.is_some())
         };
         assert_eq!(read(true), Ok(false));

@@ -51,7 +51,8 @@ async fn greet(stream: Box<dyn AsyncTokioStream>) -> Result<AsyncSmtpConnection,
         let is_other_protocol = error.is_response();
         let mut failed = failure(error);
         if is_other_protocol {
-            failed.message += "; the server's greeting is not SMTP: check the port, usually 587, 465 or 25";
+            failed.message +=
+                "; the server's greeting is not SMTP: check the port, usually 587, 465 or 25";
         }
         failed
     })

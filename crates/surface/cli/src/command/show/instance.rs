@@ -111,7 +111,8 @@ impl Instance {
         }
         super::print_unserved(&self.unserved)?;
         for job in &self.failed_jobs {
-            let [key, error] = ["jobKey", "errorMessage"].map(|it| job[it].as_str().unwrap_or_default());
+            let [key, error] =
+                ["jobKey", "errorMessage"].map(|it| job[it].as_str().unwrap_or_default());
             print_line(&format!("\njob {key} failed, and is retried:\n{}", printable(error)))?;
         }
         for incident in self.incidents.rows::<Incident>()?.iter().filter(|it| it.state == "ACTIVE")
@@ -213,7 +214,9 @@ async fn unserved(
 async fn failed_jobs(client: &Client, elements: &[ElementInstance<'_>]) -> Vec<Value> {
     let mut keys: Vec<Key> = Vec::new();
     for element in elements {
-        keys.extend(element.waits_for.iter().filter(|it| it.due_date.is_some()).filter_map(|it| it.job_key));
+        keys.extend(
+            element.waits_for.iter().filter(|it| it.due_date.is_some()).filter_map(|it| it.job_key),
+        );
     }
     let mut jobs = Vec::new();
     for keys in keys.chunks(SEARCH_PAGE_MAX) {

@@ -334,7 +334,8 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
 
 fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> Failure {
     let status = response.status;
-    let message = format!("the model's endpoint responded with {}: {cause}", upstream::status_text(status));
+    let message =
+        format!("the model's endpoint responded with {}: {cause}", upstream::status_text(status));
     let exceeds_window = body["error"]["code"] == "context_length_exceeded"
         || body["error"]["type"] == "exceed_context_size_error"
         || cause.starts_with("prompt is too long");

@@ -185,7 +185,10 @@ fn take_base64(block: &mut Value) -> Option<Value> {
 }
 
 /// Masks the job's secrets, and replaces the base64 of images, audio and binary resources by a member `document`.
-pub(super) async fn mask_and_store_binaries(call: &Call<'_>, result: &mut Value) -> Result<(), Failure> {
+pub(super) async fn mask_and_store_binaries(
+    call: &Call<'_>,
+    result: &mut Value,
+) -> Result<(), Failure> {
     let (job, api) = (call.job, call.shared.api.retrying(Retry::Always));
     // The mask must damage neither the base64 nor the references.
     let binaries: Vec<_> = blocks(result).into_iter().map(take_base64).collect();

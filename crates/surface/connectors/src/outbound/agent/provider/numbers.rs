@@ -29,7 +29,10 @@ fn first_inexact(json: &str) -> Option<&str> {
 
 fn is_inexact(token: &str) -> bool {
     let Ok(value) = token.parse::<f64>() else { return false };
-    if value.abs() < INTEGERS_LOST_FROM || token.parse::<u64>().is_ok() || token.parse::<i64>().is_ok() {
+    if value.abs() < INTEGERS_LOST_FROM
+        || token.parse::<u64>().is_ok()
+        || token.parse::<i64>().is_ok()
+    {
         return false;
     }
     let digits = |number: &str| {

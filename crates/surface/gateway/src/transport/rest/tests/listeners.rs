@@ -121,7 +121,8 @@ async fn a_terminating_instance_names_the_job_of_its_cancel_listener() {
     let instance = engine.create(json!({})).await;
     assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
     let (job, _) = engine.job("undo", false).await;
-    let expected = format!("is terminating, and waits for job '{}'", job["jobKey"].as_str().unwrap());
+    let expected =
+        format!("is terminating, and waits for job '{}'", job["jobKey"].as_str().unwrap());
     let mapping = json!({"sourceElementId": "a", "targetElementId": "a"});
     let migration = json!({"targetProcessDefinitionKey": job["processDefinitionKey"], "mappingInstructions": [mapping]});
     for (action, body, code) in [
