@@ -81,7 +81,9 @@ fn summary(instance: &Value, incidents: usize, found: &Explanation) -> String {
         (_, 1..) if is_terminating => {
             "The instance is terminating, but an incident stops it. Fix its cause, then resolve it.".to_owned()
         }
-        ("SUSPENDED", _) if !is_terminating => "The instance is suspended: nothing continues until it is resumed.".to_owned(),
+        ("SUSPENDED", _) if !is_terminating => {
+            "The instance is suspended: nothing continues until it is resumed.".to_owned()
+        }
         (_, 1) => "An incident stops the instance. Fix its cause, then resolve it.".to_owned(),
         (_, 2..) => "Incidents stop the instance. Fix their causes, then resolve them.".to_owned(),
         _ => match &found.waits[..] {

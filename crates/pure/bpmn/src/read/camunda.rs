@@ -119,8 +119,8 @@ fn secret_paths(report: &mut Report, node: Node<'_>, expression: &Expression) ->
     paths
 }
 
-/// Only a written path is a secret reference, so the value of `camunda` has no secrets. A process variable may have that
-/// name too, which is why most uses only get a warning.
+/// Only a written path is a secret reference, so the value of `camunda` has no secrets. A process variable may have
+/// that name too, which is why most uses only get a warning.
 fn check_whole_root(report: &mut Report, node: Node<'_>, expression: &Expression) {
     let text = "`camunda` as a whole has no secrets, so reading one through it gives null; write the full path, such \
                 as `camunda.secrets.NAME`";

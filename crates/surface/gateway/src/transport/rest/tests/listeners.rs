@@ -124,7 +124,8 @@ async fn a_terminating_instance_names_the_job_of_its_cancel_listener() {
     let expected =
         format!("is terminating, and waits for job '{}'", job["jobKey"].as_str().unwrap());
     let mapping = json!({"sourceElementId": "a", "targetElementId": "a"});
-    let migration = json!({"targetProcessDefinitionKey": job["processDefinitionKey"], "mappingInstructions": [mapping]});
+    let target = &job["processDefinitionKey"];
+    let migration = json!({"targetProcessDefinitionKey": target, "mappingInstructions": [mapping]});
     for (action, body, code) in [
         ("cancellation", json!({}), 404),
         ("suspension", json!({}), 404),
