@@ -17,6 +17,7 @@ mod file;
 mod import;
 mod limits;
 mod rehearsal;
+mod remote;
 mod report;
 mod source;
 #[cfg(test)]
@@ -28,6 +29,7 @@ pub use cluster::Cluster;
 pub use export::{ExportOptions, export};
 pub use file::{DEFAULT_SOURCE, FileSource};
 pub use import::{import, resume};
+pub use remote::{Remote, Selection};
 pub use report::{Counts, Grade, Grades, Kind, Observer, Outcome, Report, Status, Summary};
 pub use source::{Instance, Item, Source};
 pub use verify::verify;

@@ -28,3 +28,9 @@ pub(crate) const TALLIED_TEXTS_MAX: usize = 1_000;
 
 /// Characters of a value in a difference, so that it fits on a line.
 pub(crate) const SHOWN_VALUE_CHARS_MAX: usize = 80;
+
+/// Retries of a request that a source answers with status 500. That is seldom transient, and may concern one item.
+pub(crate) const SOURCE_ERROR_RETRIES_MAX: u32 = 3;
+
+/// Characters of a source's error message that are shown: it may be a stack trace.
+pub(crate) const SHOWN_ERROR_CHARS_MAX: usize = 500;

@@ -6,6 +6,7 @@
 mod flags;
 mod official;
 mod settings;
+mod source;
 #[cfg(test)]
 mod tests;
 
@@ -24,6 +25,7 @@ use crate::{duration, note};
 pub use flags::HEADING as SECURITY_HEADING;
 use flags::SecurityFlags;
 use settings::{Key, Settings};
+pub use source::SourceConnectionArgs;
 
 /// The host and the ports of a gateway unless said otherwise.
 const HOST_DEFAULT: &str = "127.0.0.1";
@@ -32,7 +34,8 @@ const REST_PORT_DEFAULT: u16 = 8080;
 
 /// The `SKEP_` variables of clients, which a server in the same environment ignores.
 pub fn variables() -> impl Iterator<Item = &'static str> {
-    Key::ALL.iter().map(|key| key.variable()).chain(["SKEP_REST_ADDRESS"])
+    let of_source = source::VARIABLES.into_iter().map(|it| it.1);
+    Key::ALL.iter().map(|key| key.variable()).chain(["SKEP_REST_ADDRESS"]).chain(of_source)
 }
 
 /// The options of every command that talks to a cluster.
