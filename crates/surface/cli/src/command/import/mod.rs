@@ -1,6 +1,7 @@
 //! `skep import`, `skep export instances` and `skep resume import`. The work is that of `skep_import`.
 
 mod display;
+mod from;
 
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -10,6 +11,7 @@ use serde_json::json;
 use skep_import::{Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Source};
 
 use self::display::{Display, summary_text};
+use self::from::{Engine, FromArgs};
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::hints::quoted;
@@ -30,8 +32,8 @@ Examples:
   skep import instances.ndjson --report report.ndjson
   skep import instances.ndjson --verify")]
 pub(crate) struct ImportArgs {
-    /// File in the import format, as `skep export instances` writes it; - for stdin
-    #[arg(value_name = "FILE")]
+    /// File in the import format, as `skep export instances` writes it; - for stdin. With --from, the URL
+    #[arg(value_name = "FILE|URL")]
     file: PathBuf,
 
     /// Validate and grade everything, and change nothing
@@ -42,7 +44,7 @@ pub(crate) struct ImportArgs {
     #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Name of the system that the instances come from [default: the name in the file]
+    /// Name of the system that the instances come from [default: the name in the file, or the value of --from]
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
 
@@ -53,6 +55,9 @@ pub(crate) struct ImportArgs {
     /// Write the outcome of each instance to this file, one JSON object a line
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+
+    #[command(flatten)]
+    remote: FromArgs,
 
     #[command(flatten)]
     rest: RestArgs,
@@ -107,6 +112,9 @@ fn cluster(rest: &RestArgs, connection: &ConnectionArgs) -> Result<Cluster, Fail
 
 impl ImportArgs {
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        if let Some(engine) = self.remote.from {
+            return self.read_engine(engine, connection, format);
+        }
         let is_input = |path: &PathBuf| {
             path.canonicalize()
                 .is_ok_and(|path| self.file.canonicalize().is_ok_and(|it| it == path))
@@ -116,6 +124,25 @@ impl ImportArgs {
         }
         let mut source = FileSource::open(&self.file, self.source.clone())?;
         self.read(&mut source, connection, format)
+    }
+
+    fn read_engine(
+        &self,
+        engine: Engine,
+        connection: &ConnectionArgs,
+        format: Format,
+    ) -> Result<(), Failure> {
+        let url = self.file.to_string_lossy();
+        let name = self.source.clone().unwrap_or_else(|| engine.name().to_owned());
+        let selection = self.remote.selection();
+        match engine {
+            Engine::Camunda8 => self.read_camunda8(&url, name, selection, connection, format),
+
+            Engine::Camunda7 => {
+                let _remote = self.remote.remote(&url, connection)?;
+                Err(Failure::Usage("this build cannot read Camunda 7".to_owned()))
+            }
+        }
     }
 
     fn read(
