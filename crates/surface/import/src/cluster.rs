@@ -78,7 +78,7 @@ impl Cluster {
         Ok(())
     }
 
-    fn call<T: DeserializeOwned>(
+    pub(crate) fn call<T: DeserializeOwned>(
         &self,
         request: (&str, &str),
         body: Option<&str>,

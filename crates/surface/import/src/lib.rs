@@ -11,6 +11,7 @@
 #![forbid(unsafe_code)]
 
 mod batches;
+mod camunda8;
 mod cluster;
 mod export;
 mod file;
@@ -25,6 +26,7 @@ mod tests;
 mod verify;
 
 pub use batches::Options;
+pub use camunda8::{Camunda8Source, IdentityMode, IdentityOutcome, import_identity};
 pub use cluster::Cluster;
 pub use export::{ExportOptions, export};
 pub use file::{DEFAULT_SOURCE, FileSource};

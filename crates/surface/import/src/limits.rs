@@ -34,3 +34,27 @@ pub(crate) const SOURCE_ERROR_RETRIES_MAX: u32 = 3;
 
 /// Characters of a source's error message that are shown: it may be a stack trace.
 pub(crate) const SHOWN_ERROR_CHARS_MAX: usize = 500;
+
+/// Results in one page of a search of Camunda 8. With truncated variables, a page stays under 20 MB.
+pub(crate) const CAMUNDA8_PAGE_ROWS: usize = 1_000;
+
+/// Process instances of Camunda 8 that are listed, and read together. It bounds the reader's memory.
+pub(crate) const CAMUNDA8_GROUP_INSTANCES: usize = 250;
+
+/// Bytes of the responses of one read of such a group. A larger group is halved, and a larger instance is blocked.
+pub(crate) const CAMUNDA8_GROUP_BYTES_MAX: usize = 128 * 1024 * 1024;
+
+/// Keys in one `$in` filter: half of what an Oracle database takes.
+pub(crate) const CAMUNDA8_IN_KEYS_MAX: usize = 500;
+
+/// Alternatives in one `$or` filter. Six searches find the children of so many scopes.
+pub(crate) const CAMUNDA8_OR_KEYS_MAX: usize = 63;
+
+/// Untruncated variables in one response. Each may have 4 MB, and twice that as escaped text.
+pub(crate) const CAMUNDA8_LONG_VARIABLES_MAX: usize = 6;
+
+/// Reads of an instance of Camunda 8. Two consecutive ones have to agree, or it is blocked.
+pub(crate) const CAMUNDA8_READS_MAX: u32 = 5;
+
+/// Pause before the second read of an instance that seems to lag. The n-th pause is n times as long.
+pub(crate) const CAMUNDA8_LAG_PAUSE: Duration = Duration::from_millis(400);

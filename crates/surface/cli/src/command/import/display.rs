@@ -93,7 +93,7 @@ fn failure_text(outcome: &Outcome) -> String {
 }
 
 /// As in "instances: 2 imported, 1 rejected".
-fn counts_text(what: &str, counts: &Counts) -> String {
+pub(super) fn counts_text(what: &str, counts: &Counts) -> String {
     let parts = [
         (counts.exported, "exported"),
         (counts.imported, "imported"),

@@ -1,0 +1,388 @@
+//! Turns the rows of a root instance into a hierarchy of the import format.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt::Display;
+
+use serde_json::value::RawValue;
+use skep_bpmn::model::{ElementKind, EventDefinition, Listening};
+use skep_rest_model::hierarchy::{
+    ElementState, Hierarchy, HierarchyElement, HierarchyJob, HierarchyMultiInstance,
+    HierarchyProcess, HierarchyTaskAttributes, HierarchyUserTask, RawObject,
+};
+
+use super::definitions::Definitions;
+use super::rows::{Job, Key, ProcessInstance};
+use super::snapshot::Snapshot;
+use super::tree::{Node, Role, Tree};
+use super::{Obstacle, Reading, compensation, incidents, subscriptions, tokens};
+use crate::cluster::{stored_tenant, to_json};
+use crate::source::Instance;
+
+pub(super) type Converted<T> = Result<T, Obstacle>;
+
+const IN_TASK_LISTENER: &str = "has a user task in the middle of a change, whose data the API does not return. Let \
+    its task listeners finish in the source";
+
+const HELD_JOB: &str = "a worker has activated one of its jobs and may have done the work; the job is offered again here";
+
+/// The conversion of one process instance.
+pub(super) struct Converter<'a> {
+    pub(super) snapshot: &'a Snapshot,
+    pub(super) tree: &'a Tree,
+    definitions: &'a Definitions,
+    derived: BTreeSet<String>,
+    warnings: BTreeSet<String>,
+}
+
+fn describe(node: &Node, what: impl Display) -> String {
+    format!("'{}' ({}) {what}", node.row.element_id, node.key)
+}
+
+pub(super) fn unsettled(node: &Node, what: impl Display) -> Obstacle {
+    Obstacle::Unsettled(describe(node, what))
+}
+
+pub(super) fn blocked(node: &Node, what: impl Display) -> Obstacle {
+    Obstacle::Blocked(describe(node, what))
+}
+
+pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Key) -> Reading {
+    let Some(root) = snapshot.roots.of(root).first() else {
+        return Err(Obstacle::Unsettled(
+            "the source has listed it, but does not return it".to_owned(),
+        ));
+    };
+    if !root.is_running() {
+        return Ok(None);
+    }
+    let (mut derived, mut warnings) = (BTreeSet::new(), BTreeSet::new());
+    let (mut elements, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut queue: VecDeque<&ProcessInstance> = VecDeque::from([root]);
+    while let Some(instance) = queue.pop_front() {
+        definitions.process(instance).map_err(Obstacle::Blocked)?;
+        let key = instance.process_instance_key;
+        let Some(tree) = snapshot.trees.get(&key).filter(|_| seen.insert(key)) else {
+            return Err(Obstacle::Unsettled(format!(
+                "the calls of instance {key} are inconsistent"
+            )));
+        };
+        if let Some(row) = tree.unknown.iter().find(|it| it.state == "ACTIVE") {
+            let reason = format!("the active element '{}' is not in its model", row.element_id);
+            return Err(Obstacle::Unsettled(reason));
+        }
+        let remarks = definitions.remarks(instance);
+        let mut converter = Converter {
+            snapshot,
+            tree,
+            definitions,
+            derived: remarks.derived,
+            warnings: remarks.warnings,
+        };
+        for node in tree.active() {
+            elements.push(converter.element(node)?);
+            queue.extend(snapshot.running_calls(node.key));
+        }
+        derived.extend(converter.derived);
+        warnings.extend(converter.warnings);
+    }
+    Ok(Some(Instance {
+        tenant_id: stored_tenant(&root.tenant_id),
+        hierarchy: Hierarchy { elements, ..Hierarchy::default() },
+        derived: derived.into_iter().collect(),
+        warnings: warnings.into_iter().collect(),
+    }))
+}
+
+/// Whether a worker does the work of this element.
+pub(super) fn has_job(kind: &ElementKind) -> bool {
+    matches!(
+        kind,
+        ElementKind::ServiceTask(_)
+            | ElementKind::SendTask(_)
+            | ElementKind::ScriptTaskJob(_)
+            | ElementKind::BusinessRuleTaskJob(_)
+            | ElementKind::UserTaskJob(_)
+            | ElementKind::IntermediateThrowEvent(EventDefinition::MessageJob(_))
+            | ElementKind::EndEvent(EventDefinition::MessageJob(_))
+    )
+}
+
+impl Converter<'_> {
+    /// Notes what was inferred, in the words of the engine's notes.
+    pub(super) fn derive(&mut self, what: &str, id: &str) {
+        self.derived.insert(format!("{what} of '{id}'"));
+    }
+
+    fn element(&mut self, node: &Node) -> Converted<HierarchyElement> {
+        let (tree, snapshot) = (self.tree, self.snapshot);
+        let mut element = HierarchyElement {
+            key: node.key.to_string(),
+            start_date: node.row.start_date.clone(),
+            variables: self.variables(node)?,
+            user_task: self.user_task(node)?,
+            ..HierarchyElement::default()
+        };
+        if node.key == tree.instance.process_instance_key {
+            element.process = Some(self.process()?);
+            if tree.instance.parent_element_instance_key != Key::NONE {
+                element.parent_key = tree.instance.parent_element_instance_key.to_string();
+            }
+        } else if tree.nodes.get(&node.parent).is_some_and(Node::is_active) {
+            (element.parent_key, element.element_id) = (node.parent.to_string(), tree.id(node));
+        } else {
+            return Err(unsettled(node, "is active, but its scope is not"));
+        }
+        if tree.is_iteration(node) {
+            element.loop_counter = self.loop_counter(node)?;
+        }
+        if let Some((job, state)) = self.job(node)? {
+            (element.job, element.state) = (Some(job), state);
+        }
+        let has_inside = tree.children(node.key).any(Node::is_active)
+            || snapshot.running_calls(node.key).next().is_some();
+        incidents::add(self, node, has_inside, &mut element)?;
+        if element.state == ElementState::Activated {
+            element.tokens = tokens::waiting(self, node)?;
+            element.multi_instance = self.progress(node)?;
+            element.subscriptions = subscriptions::of(self, node)?;
+            self.check_wait(node, has_inside, &element)?;
+        } else if has_inside {
+            return Err(unsettled(node, "is between two states, but has active elements inside"));
+        } else if element.state == ElementState::Activating && self.has_unread_trigger(node) {
+            let what = "is being started by an event whose variables the API does not return. Let its listeners \
+                        finish, or resolve its incident, in the source";
+            return Err(blocked(node, what));
+        }
+        Ok(element)
+    }
+
+    fn process(&mut self) -> Converted<HierarchyProcess> {
+        let (tree, snapshot) = (self.tree, self.snapshot);
+        let instance = &tree.instance;
+        let mut correlation_key = String::new();
+        if let Some(start) = subscriptions::message_start(tree) {
+            let mut rows = snapshot.correlations.of(instance.process_instance_key).iter();
+            match rows.find(|it| it.element_id == start.row.element_id) {
+                Some(row) => correlation_key.clone_from(&row.correlation_key),
+                None => self.derive("empty correlation key", &start.row.element_id),
+            }
+        }
+        let mut tags = instance.tags.clone();
+        tags.sort();
+        Ok(HierarchyProcess {
+            id: instance.process_definition_id.clone(),
+            version: instance.process_definition_version,
+            business_id: instance.business_id.clone(),
+            tags,
+            correlation_key,
+            suspended: instance.state == "SUSPENDED",
+            compensations: compensation::of(self)?,
+            ..HierarchyProcess::default()
+        })
+    }
+
+    /// The local variables, with each value as the source has written it.
+    pub(super) fn variables(&self, node: &Node) -> Converted<Option<RawObject>> {
+        let mut members: BTreeMap<&str, String> = BTreeMap::new();
+        for variable in self.snapshot.variables.of(node.key) {
+            let name = variable.name.as_str();
+            if variable.is_truncated || serde_json::from_str::<&RawValue>(&variable.value).is_err()
+            {
+                let what = format!(
+                    "has the variable '{name}', which the source returns only truncated or as invalid JSON. Set it \
+                     again in the source"
+                );
+                return Err(blocked(node, what));
+            }
+            if members.insert(name, format!("{}:{}", to_json(&name), variable.value)).is_some() {
+                return Err(unsettled(node, format!("has the variable '{name}' twice")));
+            }
+        }
+        if members.is_empty() {
+            return Ok(None);
+        }
+        let members: Vec<String> = members.into_values().collect();
+        let object = RawValue::from_string(format!("{{{}}}", members.join(",")));
+        let invalid =
+            |error: serde_json::Error| blocked(node, format!("has invalid variables: {error}"));
+        Ok(Some(RawObject(object.map_err(invalid)?)))
+    }
+
+    fn loop_counter(&self, node: &Node) -> Converted<u32> {
+        let variable =
+            self.snapshot.variables.of(node.key).iter().find(|it| it.name == "loopCounter");
+        let counter = variable.and_then(|it| it.value.parse::<u32>().ok()).filter(|it| *it > 0);
+        counter.ok_or_else(|| unsettled(node, "is an iteration without a valid loopCounter"))
+    }
+
+    /// The input collection is left to the engine: the API does not return it.
+    fn progress(&self, node: &Node) -> Converted<Option<HierarchyMultiInstance>> {
+        let marker = self.tree.element(node).multi_instance.as_deref();
+        let Some(marker) = marker.filter(|_| node.role == Role::Body) else { return Ok(None) };
+        let (mut started, mut completed) = (0_u32, 0_u32);
+        // Iterations start in order, so a counter that differs from the position shows a gap.
+        for child in self.tree.children(node.key) {
+            started += 1;
+            completed += u32::from(child.is_completed());
+            if child.is_active() && self.loop_counter(child)? != started {
+                return Err(unsettled(
+                    child,
+                    "has a loopCounter that is not its position in its body",
+                ));
+            }
+        }
+        Ok(Some(HierarchyMultiInstance {
+            count: (!marker.sequential).then_some(started),
+            started: Some(started),
+            completed: Some(completed),
+            ..HierarchyMultiInstance::default()
+        }))
+    }
+
+    /// Its open job, and the state that this puts it in.
+    fn job(&mut self, node: &Node) -> Converted<Option<(HierarchyJob, ElementState)>> {
+        let snapshot = self.snapshot;
+        let mut open = snapshot.jobs.of(node.key).iter().filter(|it| it.is_open());
+        let Some(row) = open.next() else { return Ok(None) };
+        if open.next().is_some() {
+            return Err(unsettled(node, "has several open jobs"));
+        }
+        let (state, event) = match (row.kind.as_str(), row.listener_event_type.as_str()) {
+            ("BPMN_ELEMENT" | "AD_HOC_SUB_PROCESS", _) => (ElementState::Activated, None),
+            (_, "CANCEL" | "CANCELING") => {
+                return Err(blocked(
+                    node,
+                    "is being terminated. Let its listeners finish in the source",
+                ));
+            }
+            ("TASK_LISTENER", _) => return Err(blocked(node, IN_TASK_LISTENER)),
+            (_, "START") => (ElementState::Activating, Some(Listening::Start)),
+            (_, "BEFORE_ALL") => (ElementState::Activating, Some(Listening::BeforeAll)),
+            (_, "END") => (ElementState::Completing, Some(Listening::End)),
+            (kind, _) => {
+                return Err(blocked(node, format!("has a job of the unknown kind '{kind}'")));
+            }
+        };
+        let incident = snapshot.incidents.of(node.key).iter().find(|it| it.job_key == row.job_key);
+        if incident.is_none() && (row.retries <= 0 || row.state == "ERROR_THROWN") {
+            return Err(unsettled(node, "has a job that cannot run, but no incident"));
+        }
+        let has_thrown = incident.is_some_and(|it| it.error_type == "UNHANDLED_ERROR_EVENT");
+        if has_thrown {
+            self.derive("absence of variables in the thrown error", &node.row.element_id);
+        } else if incident.is_none() && row.state == "FAILED" {
+            self.derive("end of the retry backoff", &node.row.element_id);
+        } else if row.state == "CREATED" && row.deadline.is_some() {
+            self.warnings.insert(HELD_JOB.to_owned());
+        }
+        let job = HierarchyJob {
+            key: row.job_key.to_string(),
+            r#type: Some(row.r#type.clone()),
+            retries: Some(row.retries),
+            priority: row.priority,
+            headers: row.custom_headers.clone(),
+            listener_index: event.and_then(|event| self.listener_index(node, row, event)),
+            error_message: row.error_message.clone(),
+            error_code: has_thrown.then(|| row.error_code.clone()),
+            incident: incident.map(incidents::convert),
+            ..HierarchyJob::default()
+        };
+        Ok(Some((job, state)))
+    }
+
+    /// The number of listeners that have finished, if the model confirms it. Otherwise the engine goes by the job type.
+    fn listener_index(&self, node: &Node, job: &Job, event: Listening) -> Option<u32> {
+        let is_done = |it: &&Job| {
+            it.state == "COMPLETED" && it.listener_event_type == job.listener_event_type
+        };
+        let done = self.snapshot.jobs.of(node.key).iter().filter(is_done).count();
+        let mut listeners = self.tree.element(node).listeners.iter().filter(|it| it.event == event);
+        let job_type = listeners.nth(done)?.job.job_type.as_static()?;
+        u32::try_from(done).ok().filter(|_| **job_type == *job.r#type)
+    }
+
+    fn user_task(&self, node: &Node) -> Converted<Option<HierarchyUserTask>> {
+        let mut rows = self.snapshot.tasks.of(node.key).iter();
+        let Some(row) = rows.find(|it| !matches!(it.state.as_str(), "COMPLETED" | "CANCELED"))
+        else {
+            return Ok(None);
+        };
+        if row.state != "CREATED" {
+            return Err(blocked(node, IN_TASK_LISTENER));
+        }
+        let (form_id, form_version) =
+            self.definitions.forms.get(&row.form_key).cloned().unwrap_or_default();
+        Ok(Some(HierarchyUserTask {
+            key: row.user_task_key.to_string(),
+            creation_date: row.creation_date.clone(),
+            attributes: HierarchyTaskAttributes {
+                assignee: row.assignee.clone(),
+                candidate_groups: row.candidate_groups.clone(),
+                candidate_users: row.candidate_users.clone(),
+                due_date: row.due_date.clone(),
+                follow_up_date: row.follow_up_date.clone(),
+                priority: row.priority,
+            },
+            headers: row.custom_headers.clone(),
+            form_id,
+            form_version,
+            external_form_reference: row.external_form_reference.clone(),
+            change: None,
+        }))
+    }
+
+    /// Whether an event has occurred that its activation has yet to take over.
+    fn has_unread_trigger(&self, node: &Node) -> bool {
+        let (process, element) = (&self.tree.process, self.tree.element(node));
+        let mut flows = element.incoming.iter().filter_map(|it| process.flow(*it));
+        match &element.kind {
+            ElementKind::Process(scope) => !scope.event_starts.is_empty(),
+            ElementKind::EventSubProcess(_) | ElementKind::BoundaryEvent(_) => true,
+            _ => flows.any(|flow| {
+                matches!(process.element(flow.source).kind, ElementKind::EventBasedGateway { .. })
+            }),
+        }
+    }
+
+    /// An activated element waits for something. The engine would derive a missing job or task, and so repeat its work.
+    fn check_wait(
+        &mut self,
+        node: &Node,
+        has_inside: bool,
+        element: &HierarchyElement,
+    ) -> Converted<()> {
+        let tree = self.tree;
+        let waits = match &tree.element(node).kind {
+            ElementKind::AdHocSubProcess(ad_hoc) if node.role == Role::Element => {
+                let has_ended = tree.children(node.key).any(Node::is_completed);
+                if has_ended
+                    && ad_hoc.completion_condition.is_some()
+                    && !ad_hoc.cancel_remaining_instances
+                {
+                    let what = "may have fulfilled its completion condition, which the API does not return. Let it \
+                                end in the source";
+                    return Err(blocked(node, what));
+                }
+                if ad_hoc.job.is_some() && has_inside {
+                    self.derive("unfulfilled completion condition", &node.row.element_id);
+                }
+                has_inside || ad_hoc.job.is_none() || element.job.is_some()
+            }
+            _ if tree.is_scope(node) => has_inside || !element.tokens.is_empty(),
+            ElementKind::CallActivity(_) => has_inside,
+            ElementKind::UserTask(_) => element.user_task.is_some(),
+            kind if has_job(kind) => element.job.is_some(),
+            kind if compensation::throws(kind) => tree.active().any(|it| tree.is_handler(it)),
+            ElementKind::IntermediateCatchEvent(_)
+            | ElementKind::ReceiveTask(_)
+            | ElementKind::EventBasedGateway { .. } => {
+                !node.row.has_incident && !self.has_unread_trigger(node)
+            }
+            _ => false,
+        };
+        if waits {
+            return Ok(());
+        }
+        Err(unsettled(node, "is active, but the source returns nothing that it waits for"))
+    }
+}
