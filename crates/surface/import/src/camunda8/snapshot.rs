@@ -141,7 +141,7 @@ impl Snapshot {
             tree.link(&parents);
             let path = format!("/v2/process-instances/{key}/sequence-flows");
             if tokens::needs_flows(tree) {
-                let flows: Flows = api.fetch(&path, None)?.json(&path)?;
+                let flows: Flows = api.remote.get(&path)?;
                 tree.flows = flows.items.into_iter().map(|it| it.element_id).collect();
             }
         }

@@ -41,7 +41,7 @@ pub(super) struct FromArgs {
     from_tenant: Vec<String>,
 
     #[command(flatten)]
-    connection: SourceConnectionArgs,
+    connection: Box<SourceConnectionArgs>,
 }
 
 impl FromArgs {

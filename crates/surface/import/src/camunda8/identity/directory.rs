@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value};
 use skep_protocol::DEFAULT_TENANT;
 use skep_terminal::failure::Failure;
@@ -11,6 +11,9 @@ use skep_terminal::failure::Failure;
 /// The roles that every cluster defines itself.
 const DEFAULT_ROLES: [&str; 6] =
     ["admin", "readonly-admin", "task-worker", "connectors", "app-integrations", "rpa"];
+
+/// All but the unreserved characters, whose encoded forms some servers reject.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// In the order of creation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,7 +77,7 @@ pub(super) struct Entity {
 }
 
 pub(super) fn encoded(segment: &str) -> String {
-    utf8_percent_encode(segment, NON_ALPHANUMERIC).to_string()
+    utf8_percent_encode(segment, ESCAPED).to_string()
 }
 
 impl Entity {

@@ -73,7 +73,8 @@ pub fn import_identity(
                 run.fail(subject, reason)?;
             }
             None => {
-                if !run.change(subject, creation(entity, fields), remark(entity.kind))? {
+                let change = creation(entity, fields);
+                if !run.change(subject, change, remark(entity.kind))? {
                     guard.distrust(entity, "could not be created");
                 }
             }
