@@ -74,7 +74,7 @@ impl Suite {
 /// The folder of the programs for official clients.
 const CLIENTS: &str = "tests/compat";
 
-const SUITES: [Suite; 12] = [
+const SUITES: [Suite; 13] = [
     Suite {
         name: "java-8.5",
         tools: &[("java", "-version"), ("mvn", "-v")],
@@ -150,6 +150,18 @@ const SUITES: [Suite; 12] = [
         searches: None,
         server_flags: &[],
         has_protected_server: true,
+        parent: CLIENTS,
+        is_worker: false,
+    },
+    Suite {
+        name: "camunda8",
+        tools: &[("python3", "-V"), ("curl", "--version")],
+        prepare: python_install,
+        run: python_run,
+        searches: None,
+        // It starts its servers from `SKEP_BINARY`, so it cannot run against an existing one.
+        server_flags: &["--in-memory"],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },

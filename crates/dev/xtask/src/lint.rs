@@ -20,7 +20,8 @@ const LANGUAGES: [Language; 4] = [
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 7] = [
+const PYTHON_TESTS: [&str; 8] = [
+    "tests/compat/camunda8",
     "tests/compat/connectors",
     "tests/compat/contract/commands.py",
     "tests/compat/contract/documents.py",

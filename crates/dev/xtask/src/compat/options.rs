@@ -7,7 +7,7 @@ use std::path::PathBuf;
 #[derive(clap::Args, Default)]
 pub(crate) struct Options {
     /// Which ones: java-8.5, java-8.9, spring-boot, connector-runtime, node, python, python-rest, go, contract, mcp,
-    /// java-worker, python-worker, node-worker, go-worker, rust-worker; all without a name
+    /// camunda8, java-worker, python-worker, node-worker, go-worker, rust-worker; all without a name
     #[arg(value_name = "CLIENT")]
     pub(super) clients: Vec<String>,
     /// Only create so many instances and search for each with the next request, which java-8.9, node and python-rest do
