@@ -11,12 +11,14 @@
 #![forbid(unsafe_code)]
 
 mod batches;
+mod camunda8;
 mod cluster;
 mod export;
 mod file;
 mod import;
 mod limits;
 mod rehearsal;
+mod remote;
 mod report;
 mod source;
 #[cfg(test)]
@@ -24,10 +26,12 @@ mod tests;
 mod verify;
 
 pub use batches::Options;
+pub use camunda8::{Camunda8Source, IdentityMode, IdentityOutcome, import_identity};
 pub use cluster::Cluster;
 pub use export::{ExportOptions, export};
 pub use file::{DEFAULT_SOURCE, FileSource};
 pub use import::{import, resume};
+pub use remote::{Remote, Selection};
 pub use report::{Counts, Grade, Grades, Kind, Observer, Outcome, Report, Status, Summary};
 pub use source::{Instance, Item, Source};
 pub use verify::verify;

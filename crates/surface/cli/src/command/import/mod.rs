@@ -1,6 +1,8 @@
 //! `skep import`, `skep export instances` and `skep resume import`. The work is that of `skep_import`.
 
+mod camunda8;
 mod display;
+mod from;
 
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -9,7 +11,9 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use skep_import::{Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Source};
 
+use self::camunda8::IdentityArgs;
 use self::display::{Display, summary_text};
+use self::from::{Engine, FromArgs};
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::hints::quoted;
@@ -22,16 +26,18 @@ The instances arrive suspended; `skep resume import` lets them run. An instance 
 not at all, and only once: after an interruption, run the same command again. With --tenant, entries
 without a tenant go to that tenant.
 
-Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 8
---verify found differences.
+Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 7
+the source or the cluster is unavailable; 8 --verify found differences.
 
 Examples:
   skep import instances.ndjson --dry-run
   skep import instances.ndjson --report report.ndjson
-  skep import instances.ndjson --verify")]
+  skep import instances.ndjson --verify
+  skep import --from camunda8 http://camunda:8080 --identity --dry-run
+  skep import --from camunda8 http://camunda:8080 --process order")]
 pub(crate) struct ImportArgs {
-    /// File in the import format, as `skep export instances` writes it; - for stdin
-    #[arg(value_name = "FILE")]
+    /// File in the import format, as `skep export instances` writes it; - for stdin. With --from, the URL
+    #[arg(value_name = "FILE|URL")]
     file: PathBuf,
 
     /// Validate and grade everything, and change nothing
@@ -42,7 +48,7 @@ pub(crate) struct ImportArgs {
     #[arg(long, conflicts_with = "dry_run")]
     verify: bool,
 
-    /// Name of the system that the instances come from [default: the name in the file]
+    /// Name of the system that the instances come from [default: the name in the file, or the value of --from]
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
 
@@ -53,6 +59,12 @@ pub(crate) struct ImportArgs {
     /// Write the outcome of each instance to this file, one JSON object a line
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+
+    #[command(flatten)]
+    remote: FromArgs,
+
+    #[command(flatten)]
+    identity: IdentityArgs,
 
     #[command(flatten)]
     rest: RestArgs,
@@ -107,6 +119,9 @@ fn cluster(rest: &RestArgs, connection: &ConnectionArgs) -> Result<Cluster, Fail
 
 impl ImportArgs {
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        if let Some(engine) = self.remote.from {
+            return self.read_engine(engine, connection, format);
+        }
         let is_input = |path: &PathBuf| {
             path.canonicalize()
                 .is_ok_and(|path| self.file.canonicalize().is_ok_and(|it| it == path))
@@ -116,6 +131,28 @@ impl ImportArgs {
         }
         let mut source = FileSource::open(&self.file, self.source.clone())?;
         self.read(&mut source, connection, format)
+    }
+
+    fn read_engine(
+        &self,
+        engine: Engine,
+        connection: &ConnectionArgs,
+        format: Format,
+    ) -> Result<(), Failure> {
+        if self.identity.identity && engine != Engine::Camunda8 {
+            return Err(Failure::Usage("--identity requires --from camunda8".to_owned()));
+        }
+        let url = self.file.to_string_lossy();
+        let name = self.source.clone().unwrap_or_else(|| engine.name().to_owned());
+        let selection = self.remote.selection();
+        match engine {
+            Engine::Camunda8 => self.read_camunda8(&url, name, selection, connection, format),
+
+            Engine::Camunda7 => {
+                let _remote = self.remote.remote(&url, connection)?;
+                Err(Failure::Usage("this build cannot read Camunda 7".to_owned()))
+            }
+        }
     }
 
     fn read(
