@@ -12,9 +12,10 @@ from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
-from checks import fixed_models, random_models
+from checks import fixed_models, imports, random_models
 from checks.random_models import PLANTS, Experiment
 from models.known_differences import DIFFERENCES
+from models.wait_states import SCENARIOS
 from support.engine import Engine
 from support.operaton import Operaton
 from support.servers import SUITE, run_operaton, run_skep
@@ -29,6 +30,8 @@ def parse_options() -> argparse.Namespace:
     add("--seed", type=int, default=1, help="seed of the first random model")
     add("--models", type=int, default=100, help="number of random models")
     add("--instances", type=int, default=250, help="instances of the wait state models")
+    add("--imported", type=int, default=50, help="instances that are imported and run to their end")
+    add("--sample", type=int, default=250, help="most of these that Operaton runs to their end")
     add("--only", default="", help="run the checks whose name has this text")
     add("--replay", type=Path, metavar="FOLDER", help="run only this saved model")
     add("--output", type=Path, default=SUITE.parents[2] / "target/compat/operaton")
@@ -39,6 +42,8 @@ def parse_options() -> argparse.Namespace:
         parser.error("set SKEP_BINARY to the path of skep")
     if options.replay and not (options.replay / "plan.json").is_file():
         parser.error(f"{options.replay} has no plan.json: name a folder that a failure saved")
+    if min(options.imported, options.sample) < len(SCENARIOS):
+        parser.error(f"--imported and --sample must be at least {len(SCENARIOS)}, one per scenario")
     return options
 
 
@@ -67,6 +72,11 @@ def checks(
     # Last, because Operaton takes long to delete many instances.
     count = options.instances
     yield "wait states", partial(fixed_models.check_population, operaton, binary, count, output)
+    bench = imports.Bench(operaton, binary.resolve(), output.resolve() / "import")
+    yield "import: cut-over", partial(imports.check_cut_over, bench)
+    yield "import: interrupted", partial(imports.check_interruption, bench)
+    sizes = options.imported, options.sample
+    yield "import: population", partial(imports.check_population, bench, *sizes)
 
 
 def attempt(name: str, check: Check) -> bool:

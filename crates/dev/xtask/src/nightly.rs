@@ -17,6 +17,9 @@ const SEEDS: u64 = 10_000;
 /// Random models that are compared with Operaton; each takes a second or two.
 const MODELS: u64 = 500;
 
+/// Instances that are imported from Operaton and run to their end.
+const IMPORTED: u64 = 10_000;
+
 /// A step, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Step {
@@ -58,7 +61,9 @@ impl Step {
             }
             Self::S3 => vec!["backup-test".to_owned()],
             Self::Login => vec!["login-test".to_owned()],
-            Self::Operaton => vec![format!("operaton-test --seed {seed} --models {MODELS}")],
+            Self::Operaton => {
+                vec![format!("operaton-test --seed {seed} --models {MODELS} --imported {IMPORTED}")]
+            }
             Self::Kubernetes => vec!["kube-test".to_owned()],
             Self::Fuzz => vec!["fuzz".to_owned()],
         }

@@ -11,6 +11,21 @@ pub(crate) const BATCH_JSON_BYTES_MAX: usize = 1024 * 1024;
 /// Bytes of one entry of a file: the largest request of an import, without room for the rest of that request.
 pub(crate) const FILE_ENTRY_BYTES_MAX: usize = 32 * 1024 * 1024 - 4096;
 
+/// Root instances that are read from Camunda 7 at once. Their ids are a filter, and Oracle takes 1 000 in a list.
+pub(crate) const CAMUNDA7_BATCH_INSTANCES: usize = 100;
+
+/// Rows in a page of Camunda 7. Its `queryMaxResultsLimit` must not be lower.
+pub(crate) const CAMUNDA7_PAGE_ROWS: usize = 500;
+
+/// Concurrent requests to Camunda 7: fewer than the ten database connections that it has by default.
+pub(crate) const CAMUNDA7_CONNECTIONS: usize = 8;
+
+/// Further reads of an instance that has moved while it was read, before it is blocked.
+pub(crate) const CAMUNDA7_REREADS_MAX: u32 = 3;
+
+/// Pages in a row without a new instance, before the source's paging counts as broken.
+pub(crate) const CAMUNDA7_STALLED_PAGES_MAX: usize = 20;
+
 /// Least time that a request may take: it carries hundreds of commands, and may wait for a leader.
 pub(crate) const IMPORT_TIMEOUT_MIN: Duration = Duration::from_secs(120);
 

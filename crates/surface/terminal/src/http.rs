@@ -3,6 +3,7 @@
 use std::net::{SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
+use futures::StreamExt;
 use serde_json::Value;
 use skep_client::{AccessProblem, Credentials};
 pub use skep_http::Response;
@@ -64,6 +65,23 @@ impl std::fmt::Display for NoResponse {
     }
 }
 
+/// Sends a request, and once more with a new token after a 401.
+async fn exchange(
+    client: &Client,
+    credentials: &Credentials,
+    request: &Request,
+) -> Result<Result<Response, skep_http::Error>, skep_client::Error> {
+    let send = |authorization: Option<HeaderValue>| {
+        let mut request = request.clone();
+        request.headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
+        client.send(request)
+    };
+    let is_unauthenticated = |outcome: &Result<Response, skep_http::Error>| {
+        outcome.as_ref().is_ok_and(|it| it.status == StatusCode::UNAUTHORIZED)
+    };
+    credentials.authorize(send, is_unauthenticated).await
+}
+
 impl Server {
     /// The status and body; `None` without a response.
     ///
@@ -97,16 +115,8 @@ impl Server {
         let client = Client::new(self.http_options(timeout)).map_err(|error| local(&error))?;
         let credentials = self.credentials.clone();
         let thread = skep_env::task::spawn_thread("http", move || {
-            let send = |authorization: Option<HeaderValue>| {
-                let mut request = request.clone();
-                request.headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
-                client.send(request)
-            };
-            let is_unauthenticated = |outcome: &Result<Response, skep_http::Error>| {
-                outcome.as_ref().is_ok_and(|it| it.status == StatusCode::UNAUTHORIZED)
-            };
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            runtime.map(|it| it.block_on(credentials.authorize(send, is_unauthenticated)))
+            runtime.map(|it| it.block_on(exchange(&client, &credentials, &request)))
         });
         let joined = thread.map_err(|error| local(&error))?.join();
         let outcome = joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
@@ -118,6 +128,38 @@ impl Server {
                 Some(problem) => Err(access::failure(problem.into(), error.to_string())),
             },
         }
+    }
+
+    /// Sends requests like [`Server::send`], concurrently and over persistent connections. Returns the responses in order,
+    /// up to the first request that gets none; sending that one alone tells why.
+    pub fn send_all<'a>(
+        &self,
+        requests: impl Iterator<Item = ((&'a str, &'a str), Option<&'a str>)>,
+        connections: usize,
+        timeout: Duration,
+    ) -> Vec<Response> {
+        let requests: Vec<Request> =
+            requests.map_while(|(request, body)| self.build(request, body).ok()).collect();
+        if requests.is_empty() {
+            return Vec::new();
+        }
+        let Ok(client) = Client::new(self.http_options(timeout)) else { return Vec::new() };
+        let credentials = self.credentials.clone();
+        let thread = skep_env::task::spawn_thread("http", move || {
+            let exchanges = futures::stream::iter(&requests)
+                .map(|request| exchange(&client, &credentials, request));
+            let collect = async {
+                let (mut exchanges, mut responses) = (exchanges.buffered(connections), Vec::new());
+                while let Some(Ok(Ok(response))) = exchanges.next().await {
+                    responses.push(response);
+                }
+                responses
+            };
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            runtime.map(|it| it.block_on(collect)).unwrap_or_default()
+        });
+        let Ok(thread) = thread else { return Vec::new() };
+        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
     /// Fails if this is a plaintext address of a port that performs a TLS handshake. It sends no credentials.

@@ -9,13 +9,13 @@ import difflib
 import json
 import random
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from .engine import Engine, Kind, Wait
-from .rest import concurrently
+from .rest import RestError, concurrently
 
 START = datetime(2030, 1, 7, 8, tzinfo=UTC)
 # A cycle must be longer: the engines differ on repetitions that are missed.
@@ -39,10 +39,19 @@ class Plan:
     start: datetime = START
 
 
-def drive(engine: Engine, plan: Plan, *, with_history: bool = True) -> Trace:
+def drive(
+    engine: Engine,
+    plan: Plan,
+    *,
+    with_history: bool = True,
+    follows: Callable[[str], str] = str,
+    records_errors: bool = False,
+) -> Trace:
     """Runs until nothing waits, or for `rounds_max` rounds. Round 0 only observes.
 
-    Leave out the history to compare with instances that started in another engine.
+    Leave out the history to compare with instances that started in another engine. A case makes
+    the choices of the one that it `follows`. With `records_errors`, a rejected request is a line
+    of its trace, and the other cases continue.
     """
     trace: Trace = defaultdict(list)
 
@@ -50,8 +59,14 @@ def drive(engine: Engine, plan: Plan, *, with_history: bool = True) -> Trace:
         case = waits[0].case
         trace[case].append(f"round {number} waits for {', '.join(map(str, waits))}")
         if 0 < number < plan.rounds_max:
-            choices = random.Random(f"{plan.seed}/{case}/{number}")
-            trace[case].append(f"round {number} {_trigger_one(engine, plan, waits, choices)}")
+            choices = random.Random(f"{plan.seed}/{follows(case)}/{number}")
+            try:
+                action = _trigger_one(engine, plan, waits, choices)
+            except RestError as error:
+                if not records_errors:
+                    raise
+                action = f"fails with {error}"
+            trace[case].append(f"round {number} {action}")
 
     for number in range(plan.rounds_max + 1):
         engine.set_clock(plan.start + number * TICK)

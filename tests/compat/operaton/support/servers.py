@@ -73,19 +73,22 @@ def run_skep(binary: Path, log: Path, tenants: Sequence[str] = ()) -> Iterator[S
         yield skep
 
 
+def inherited_environment() -> dict[str, str]:
+    """Without the caller's settings, which could point a child at another server."""
+    settings = ("SKEP_", "ZEEBE_", "CAMUNDA_", "OPERATON_", "SPRING_", "SERVER_")
+    return {k: v for k, v in os.environ.items() if not k.startswith(settings)}
+
+
 @contextmanager
 def _run(
     command: Sequence[str], log: Path, banner: str, env: Mapping[str, str]
 ) -> Iterator[re.Match[str]]:
     """Runs a server until the block ends, which starts when the output matches `banner`."""
-    # The caller's settings could point the child at another server.
-    settings = ("SKEP_", "ZEEBE_", "CAMUNDA_", "OPERATON_", "SPRING_", "SERVER_")
-    inherited = {k: v for k, v in os.environ.items() if not k.startswith(settings)}
     log.parent.mkdir(parents=True, exist_ok=True)
     ready: Future[re.Match[str]] = Future()
     process = subprocess.Popen(
         command,
-        env={**inherited, **env},
+        env={**inherited_environment(), **env},
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

@@ -21,7 +21,13 @@ pub(crate) struct Options {
     /// Instances of the models that have every kind of wait state
     #[arg(long, default_value_t = 250)]
     instances: u32,
-    /// Only checks with this in their name: `random`, `planted`, `known` or `wait`
+    /// Instances that are imported from Operaton, verified and run to their end
+    #[arg(long, default_value_t = 50)]
+    imported: u32,
+    /// Most of these that Operaton runs to their end; the others repeat the paths of that sample
+    #[arg(long, default_value_t = 250)]
+    sample: u32,
+    /// Only checks with this in their name: `random`, `planted`, `known`, `wait` or `import`
     #[arg(long, value_name = "NAME")]
     only: Option<String>,
     /// Run only the model that a failure saved in this folder
@@ -34,7 +40,7 @@ pub(crate) struct Options {
 
 /// Runs the suite with its output shown.
 pub(crate) fn run(options: &Options) -> Outcome {
-    let tools = [("python3", "-V"), ("java", "-version"), ("mvn", "-v")];
+    let tools = [("python3", "-V"), ("java", "-version"), ("mvn", "-v"), ("curl", "-V")];
     let missing = tools.into_iter().find(|(tool, flag)| !shell::is_installed(tool, flag));
     if let Some((tool, _)) = missing {
         return Err(format!("the Operaton test needs {tool}, which is not installed"));
@@ -50,6 +56,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
         .arg(format!("--seed={}", options.seed))
         .arg(format!("--models={}", options.models))
         .arg(format!("--instances={}", options.instances))
+        .arg(format!("--imported={}", options.imported))
+        .arg(format!("--sample={}", options.sample))
         .arg("--output")
         .arg(&places.made);
     if let Some(only) = &options.only {

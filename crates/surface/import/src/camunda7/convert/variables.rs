@@ -1,0 +1,75 @@
+//! The scope of each variable.
+
+use std::collections::BTreeMap;
+
+use serde_json::value::RawValue;
+use skep_rest_model::hierarchy::RawObject;
+
+use super::Converter;
+use crate::camunda7::api::{Fault, Read};
+use crate::cluster::to_json;
+
+/// The JSON text of each name.
+pub(super) type Variables = BTreeMap<String, String>;
+
+/// The variables of each execution.
+pub(super) type ByExecution<'a> = BTreeMap<&'a str, Variables>;
+
+pub(super) fn document(variables: &Variables) -> Read<Option<RawObject>> {
+    if variables.is_empty() {
+        return Ok(None);
+    }
+    let members: Vec<String> =
+        variables.iter().map(|(name, value)| format!("{}:{value}", to_json(name))).collect();
+    let raw = RawValue::from_string(format!("{{{}}}", members.join(",")));
+    let raw = raw.map_err(|error| Fault::Blocked(format!("its variables are no JSON: {error}")))?;
+    Ok(Some(RawObject(raw)))
+}
+
+/// A task and an execution have scopes of their own in Camunda 7, which merge in Skep.
+pub(super) fn insert(scope: &mut Variables, name: &str, value: String) -> Read<()> {
+    if *scope.entry(name.to_owned()).or_insert_with(|| value.clone()) == value {
+        return Ok(());
+    }
+    Err(Fault::Blocked(format!(
+        "it has two local variables '{name}' that would share a scope. Delete one in the source"
+    )))
+}
+
+impl<'a> Converter<'a> {
+    /// Returns the variables of the executions outside the tree, which keep completed scopes for compensation.
+    pub(super) fn place_variables(&mut self) -> Read<ByExecution<'a>> {
+        let snapshot = self.snapshot;
+        let mut detached = ByExecution::new();
+        let mut of_bodies: BTreeMap<usize, ByExecution<'a>> = BTreeMap::new();
+        for variable in &snapshot.variables {
+            let execution = variable.execution_id.as_deref().unwrap_or_default();
+            if self.finished.contains(execution) {
+                continue;
+            }
+            let Some(value) = self.value(variable)? else { continue };
+            let named = variable.activity_instance_id.as_deref().and_then(|id| self.by_id.get(id));
+            let outermost = self.nodes_of(variable.execution_id.as_ref()).first();
+            let at = outermost.map(|outermost| *named.unwrap_or(outermost));
+            let scope = match at {
+                None => detached.entry(execution).or_default(),
+                Some(at) if self.is_running_body(at) => {
+                    of_bodies.entry(at).or_default().entry(execution).or_default()
+                }
+                Some(at) => &mut self.nodes[at].variables,
+            };
+            insert(scope, &variable.name, value)?;
+        }
+        for at in 0..self.nodes.len() {
+            if self.is_running_body(at) {
+                self.add_progress(at, of_bodies.remove(&at).unwrap_or_default())?;
+            }
+        }
+        Ok(detached)
+    }
+
+    fn is_running_body(&self, at: usize) -> bool {
+        let node = &self.nodes[at];
+        node.is_body && node.continuation.is_none() && !node.is_dissolved
+    }
+}
