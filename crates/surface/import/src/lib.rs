@@ -11,6 +11,7 @@
 #![forbid(unsafe_code)]
 
 mod batches;
+mod camunda7;
 mod camunda8;
 mod cluster;
 mod export;
@@ -26,6 +27,7 @@ mod tests;
 mod verify;
 
 pub use batches::Options;
+pub use camunda7::{BinaryVariables, Camunda7Options, Camunda7Source, import_camunda7_identity};
 pub use camunda8::{Camunda8Source, IdentityMode, IdentityOutcome, import_identity};
 pub use cluster::Cluster;
 pub use export::{ExportOptions, export};

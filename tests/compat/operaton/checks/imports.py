@@ -85,6 +85,8 @@ class Bench:
     def execute(self, skep: Skep, command: Sequence[str]) -> subprocess.CompletedProcess[str]:
         env = inherited_environment() | {
             "SKEP_REST_ADDRESS": skep.url,
+            # No command here uses gRPC. Its default address may be that of another server.
+            "SKEP_ADDRESS": skep.url.removeprefix("http://"),
             "SKEP_USERNAME": "admin",
             "SKEP_PASSWORD": skep.admin_password or "",
             "CAMUNDA": self.operaton.rest.url,
@@ -144,7 +146,10 @@ def check_population(bench: Bench, count: int, sample: int) -> str:
     finish("fill")
     problems, missing = Problems(cases), set(cases)
     with bench.target() as skep:
-        for stage, status, options in ("import", "imported", ()), ("verify", "equal", ("--verify",)):
+        for stage, status, options in (
+            ("import", "imported", ()),
+            ("verify", "equal", ("--verify",)),
+        ):
             run = bench.run(skep, *OPTIONS, *options)
             finish(stage)
             if len(run.instances) != count or (run.code and run.count(status) == count):
@@ -174,7 +179,9 @@ def check_population(bench: Bench, count: int, sample: int) -> str:
         if "state COMPLETED" not in lines:
             problems.add("Operaton", case, "it did not complete")
         if case not in missing and lines != traces.get(case):
-            problems.add("trace", case, str(difference({case: lines}, {case: traces.get(case, [])})))
+            problems.add(
+                "trace", case, str(difference({case: lines}, {case: traces.get(case, [])}))
+            )
     problems.check()
     return f"{count} instances imported, verified and completed, on {sample} paths of Operaton"
 
@@ -222,7 +229,7 @@ def check_interruption(bench: Bench) -> str:
 def check_cut_over(bench: Bench) -> str:
     """The commands of the guide move instances, users, groups and tenants."""
     section = re.split(r"\n## ", GUIDE.read_text().partition("\n## Cut over\n")[2])[0]
-    blocks = re.findall(r"(?s)```sh\n(.*?)```", section)
+    blocks = re.findall(r"(?s)```sh\n(.*?) *```", section)
     assert blocks, f"{GUIDE.name} has no commands under `Cut over`"
     cases, rest = bench.fill(len(SCENARIOS)), bench.operaton.rest
     if not rest.call("GET", "user", id="ada"):

@@ -40,7 +40,7 @@ def run_proxy(url: str, admits: Callable[[str, str], bool]) -> Iterator[str]:
             self.end_headers()
             self.wfile.write(content)
 
-        do_GET = do_POST = do_PUT = do_DELETE = forward  # noqa: N815
+        do_GET = do_POST = do_PUT = do_DELETE = forward
 
         def log_message(self, format: str, *args: object) -> None:
             pass

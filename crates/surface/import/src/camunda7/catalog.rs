@@ -116,7 +116,8 @@ fn choose<'a>(
         let (missing, added) = differences(original, &it.process);
         match missing.first() {
             Some(id) if models.are_deployed || !is_numbered => nearest = Some((it, *id)),
-            _ => fitting.push(((is_numbered, it.tenant_id.is_some(), Reverse(added), it.version), it)),
+            _ => fitting
+                .push(((is_numbered, it.tenant_id.is_some(), Reverse(added), it.version), it)),
         }
     }
     fitting.sort_by_key(|it| Reverse(it.0));
@@ -133,7 +134,8 @@ fn choose<'a>(
         });
     };
     let is_rival = |it: &Converted| {
-        (&it.file.content, &it.file.content_base64) != (&best.file.content, &best.file.content_base64)
+        (&it.file.content, &it.file.content_base64)
+            != (&best.file.content, &best.file.content_base64)
     };
     match fitting.iter().find(|it| it.0 == rank && is_rival(it.1)) {
         Some((_, rival)) => {
@@ -160,9 +162,9 @@ fn in_use<'a>(
         rows.iter().partition(|row| is_latest(row));
     let mut deployments: BTreeSet<&str> =
         newest.into_iter().map(|it| it.deployment_id.as_str()).collect();
-    let paths = older.iter().map(|row| {
-        format!("/process-instance/count?processDefinitionId={}", escaped(&row.id))
-    });
+    let paths = older
+        .iter()
+        .map(|row| format!("/process-instance/count?processDefinitionId={}", escaped(&row.id)));
     let counts = api.each::<Count>(&paths.collect::<Vec<_>>())?;
     for (row, count) in older.into_iter().zip(counts) {
         if count?.count > 0 {

@@ -23,6 +23,7 @@ use skep_terminal::server::Server;
 
 use self::api::{Api, Fault, Read};
 use self::catalog::{Catalog, tenant_of};
+pub use self::identity::import_camunda7_identity;
 use self::models::Models;
 use self::roots::Roots;
 use self::rows::{ProcessDefinition, ProcessInstance};
@@ -115,7 +116,8 @@ impl Camunda7Source {
             return Err(Failure::Usage(format!("the source has no process '{id}'")));
         }
         if rows.is_empty() {
-            let advice = "Check --from-tenant, and that the source's user may read its process definitions.";
+            let advice =
+                "Check --from-tenant, and that the source's user may read its process definitions.";
             return Err(Failure::guided(4, "the source lists no process".to_owned(), advice));
         }
         let mut catalog = Catalog::load(&api, &rows, &models, &selection.process_ids)?;
@@ -138,7 +140,8 @@ impl Camunda7Source {
     fn queue(&mut self, id: &str, snapshots: &Snapshots) -> Read<()> {
         if snapshots.contains_key(id) {
             let binary_variables = self.options.binary_variables;
-            let (instance, used) = convert::hierarchy(id, snapshots, &self.catalog, binary_variables)?;
+            let (instance, used) =
+                convert::hierarchy(id, snapshots, &self.catalog, binary_variables)?;
             self.items.extend(used.iter().filter_map(|id| self.catalog.on_demand.remove(id)));
             self.items.push_back(Item::Instance(instance));
         }

@@ -145,8 +145,9 @@ impl Models {
                     let file = Rc::new(VersionedResource { name: file.name, ..Default::default() });
                     for process in processes {
                         let mut live = versions.iter().filter(|it| !it.deleted);
-                        let found = live
-                            .find(|it| it.r#type == DefinitionType::Process && it.id == *process.id);
+                        let found = live.find(|it| {
+                            it.r#type == DefinitionType::Process && it.id == *process.id
+                        });
                         self.processes.extend(found.map(|it| Converted {
                             file: Rc::clone(&file),
                             process: Rc::new(process),

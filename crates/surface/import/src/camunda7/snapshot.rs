@@ -94,7 +94,8 @@ impl Reader<'_> {
         // An unknown filter is ignored, and its name depends on the list.
         let query = (&json!({"processInstanceIds": ids}), can_split);
         let query_in = (&json!({"processInstanceIdIn": ids}), can_split);
-        let instances = self.bulk("/process-instance", query, |it: &ProcessInstance| Some(&it.id))?;
+        let instances =
+            self.bulk("/process-instance", query, |it: &ProcessInstance| Some(&it.id))?;
         let instances = instances.into_values().flatten().filter(|it| ids.contains(&it.id));
         let instances: Vec<ProcessInstance> = instances.collect();
         let paths = instances
@@ -107,9 +108,11 @@ impl Reader<'_> {
         let list = "/variable-instance?deserializeValues=false";
         let mut variables =
             self.bulk(list, query_in, |it: &Variable| it.process_instance_id.as_ref())?;
-        let mut external_tasks = self
-            .bulk("/external-task", query_in, |it: &ExternalTask| it.process_instance_id.as_ref())?;
-        let mut tasks = self.bulk("/task", query_in, |it: &Task| it.process_instance_id.as_ref())?;
+        let mut external_tasks = self.bulk("/external-task", query_in, |it: &ExternalTask| {
+            it.process_instance_id.as_ref()
+        })?;
+        let mut tasks =
+            self.bulk("/task", query_in, |it: &Task| it.process_instance_id.as_ref())?;
         let mut jobs = self.bulk("/job", query, |it: &Job| it.process_instance_id.as_ref())?;
 
         let mut snapshots = Snapshots::new();
@@ -216,7 +219,12 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn has_element(&self, it: &Snapshot, activity: &Activity, is: fn(&ElementKind) -> bool) -> bool {
+    fn has_element(
+        &self,
+        it: &Snapshot,
+        activity: &Activity,
+        is: fn(&ElementKind) -> bool,
+    ) -> bool {
         let definition = self.catalog.definition(&it.instance.definition_id).ok();
         let element = definition.and_then(|it| it.model.find(&activity.activity_id));
         element.is_some_and(|(_, element)| is(&element.kind))
@@ -238,10 +246,12 @@ impl Reader<'_> {
             }
         }
         for past in it.history.iter().filter(|past| callers.contains(&past.id)) {
-            it.calls.extend(past.called_process_instance_id.clone().map(|id| (past.id.clone(), id)));
+            it.calls
+                .extend(past.called_process_instance_id.clone().map(|id| (past.id.clone(), id)));
         }
         if callers.len() == 1 && it.calls.is_empty() {
-            let list = format!("/process-instance?superProcessInstance={}", escaped(&it.instance.id));
+            let list =
+                format!("/process-instance?superProcessInstance={}", escaped(&it.instance.id));
             let called = self.api.list::<ProcessInstance>(&list, None)?;
             if called.len() == 1 {
                 it.calls.extend(callers.into_iter().zip(called.into_iter().map(|it| it.id)));

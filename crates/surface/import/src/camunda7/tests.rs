@@ -234,7 +234,10 @@ fn variables_keep_their_values_and_scopes_and_binary_ones_need_a_decision() {
 
 #[test]
 fn a_user_task_keeps_its_people_and_names_what_it_loses() {
-    let xml = model("<userTask id=\"u\"><extensionElements><zeebe:userTask/></extensionElements></userTask>", "start-u");
+    let xml = model(
+        "<userTask id=\"u\"><extensionElements><zeebe:userTask/></extensionElements></userTask>",
+        "start-u",
+    );
     let mut responses = source(&xml, &["1"], &[activity("u:2", &["1"], &[])]);
     responses["/task"] = json!([{
         "id": "5", "processInstanceId": "1", "executionId": "1", "taskDefinitionKey": "u", "assignee": "ada",
@@ -257,11 +260,14 @@ fn the_items_of_parallel_external_tasks_are_matched_by_age() {
         <zeebe:loopCharacteristics inputCollection="=[1,2,3]" inputElement="item"/>
         </extensionElements></multiInstanceLoopCharacteristics>"#;
     let body = "a#multiInstanceBody:2";
-    let children = [activity("a:x", &["10"], &[]), activity("a:y", &["9"], &[]), transition("a", "4")];
+    let children =
+        [activity("a:x", &["10"], &[]), activity("a:y", &["9"], &[]), transition("a", "4")];
     let xml = model(&task("a", "", marker), "start-a");
     let mut responses = source(&xml, &["1"], &[activity(body, &["3", "5", "6"], &children)]);
     responses["/external-task"] = json!([external_task("a:x"), external_task("a:y")]);
-    let number = |name: &str, value: u32, execution: &str| variable(name, "Integer", json!(value), (body, execution));
+    let number = |name: &str, value: u32, execution: &str| {
+        variable(name, "Integer", json!(value), (body, execution))
+    };
     responses["/variable-instance"] = json!([
         number("nrOfInstances", 3, "3"),
         number("nrOfCompletedInstances", 1, "3"),
@@ -289,16 +295,24 @@ fn a_cycle_counts_its_firings_and_a_spent_timer_stays_closed() {
             <{kind}>{value}</{kind}></timerEventDefinition></boundaryEvent><endEvent id="{id}End"/>"#
         )
     };
-    let elements = [task("a", "", ""), timer("nag", "timeCycle", "R3/PT2H"), timer("once", "timeDuration", "PT1H")];
+    let elements = [
+        task("a", "", ""),
+        timer("nag", "timeCycle", "R3/PT2H"),
+        timer("once", "timeDuration", "PT1H"),
+    ];
     let mut responses = at_one_task();
     responses["/process-definition/d1/xml"]["bpmn20Xml"] =
         json!(model(&elements.concat(), "start-a nag-nagEnd once-onceEnd"));
-    responses["/job-definition"] = json!([job_definition("nag", "timer-transition", "CYCLE: R3/PT2H")]);
+    responses["/job-definition"] =
+        json!([job_definition("nag", "timer-transition", "CYCLE: R3/PT2H")]);
     responses["/job"] = json!([job("nag", "3")]);
     let without_history = responses.clone();
     // The first firing belongs to an earlier instance of the task.
-    responses["/history/activity-instance"] =
-        json!([past("a:2", NINE, None), past("nag:7", NINE, Some(NINE)), past("nag:8", NOON, Some(NOON))]);
+    responses["/history/activity-instance"] = json!([
+        past("a:2", NINE, None),
+        past("nag:7", NINE, Some(NINE)),
+        past("nag:8", NOON, Some(NOON))
+    ]);
     let expected = json!([
         {"elementId": "nag", "timer": {"dueDate": "2030-01-07T11:00:00.000Z", "firings": 1}},
         {"elementId": "once", "closed": true},
@@ -315,10 +329,17 @@ fn a_cycle_counts_its_firings_and_a_spent_timer_stays_closed() {
 fn tokens_at_a_join_and_in_continuations_keep_their_places() {
     let tasks = ["a", "b", "c", "d"].map(|id| task(id, "", "")).concat();
     let elements = format!(r#"<parallelGateway id="fork"/><parallelGateway id="join"/>{tasks}"#);
-    let xml = model(&elements, "start-fork fork-a fork-b fork-c fork-d a-join b-join c-join d-join");
-    let children = [activity("join:2", &["3"], &[]), transition("b", "4"), transition("c", "5"), transition("d", "6")];
+    let xml =
+        model(&elements, "start-fork fork-a fork-b fork-c fork-d a-join b-join c-join d-join");
+    let children = [
+        activity("join:2", &["3"], &[]),
+        transition("b", "4"),
+        transition("c", "5"),
+        transition("d", "6"),
+    ];
     let mut responses = source(&xml, &["1"], &children);
-    responses["/history/activity-instance"] = json!([past("a:7", NINE, Some(NOON)), past("join:2", NOON, None)]);
+    responses["/history/activity-instance"] =
+        json!([past("a:7", NINE, Some(NOON)), past("join:2", NOON, None)]);
     responses["/job-definition"] = json!([
         job_definition("b", "async-continuation", "async-after"),
         job_definition("c", "async-continuation", "async-before"),
@@ -330,8 +351,12 @@ fn tokens_at_a_join_and_in_continuations_keep_their_places() {
     let instance = read(responses);
     let tokens = json!([{"gatewayId": "join", "flowId": "a-join"}, {"gatewayId": "join", "flowId": "b-join"}]);
     assert_eq!(element(&instance, "1")["tokens"], tokens);
-    assert_eq!(json!(instance.hierarchy.steps), json!([{"type": "ACTIVATE", "elementKey": "job-c"}]));
-    let incident = json!({"errorType": "UNKNOWN", "message": "no such bean", "retry": {"type": "ACTIVATE"}});
+    assert_eq!(
+        json!(instance.hierarchy.steps),
+        json!([{"type": "ACTIVATE", "elementKey": "job-c"}])
+    );
+    let incident =
+        json!({"errorType": "UNKNOWN", "message": "no such bean", "retry": {"type": "ACTIVATE"}});
     assert_eq!(element(&instance, "job-d")["incident"], incident);
 }
 
@@ -372,7 +397,8 @@ fn a_running_handler_moves_from_its_completed_scope_to_the_throw_event() {
     let scope = activity("trip:2", &["4"], &[activity("undo:3", &["5"], &[])]);
     let mut responses = source(&trip(), &["1"], &[scope, activity("cancel:6", &["7"], &[])]);
     responses["/external-task"] = json!([external_task("undo:3")]);
-    responses["/variable-instance"] = json!([variable("seat", "Integer", json!(7), ("trip:2", "4"))]);
+    responses["/variable-instance"] =
+        json!([variable("seat", "Integer", json!(7), ("trip:2", "4"))]);
     let instance = read(responses);
     let expected = json!([{"elementId": "a", "throwEventKey": "cancel:6", "handlerKey": "undo:3"}]);
     assert_eq!(element(&instance, "1")["process"]["compensations"], expected);
@@ -462,6 +488,18 @@ fn shifted_pages_lose_no_instance_and_broken_ones_end_the_run() {
     assert_eq!(list_roots(|page, offset| if page == 0 { offset } else { offset + 200 }), all);
     assert_eq!(list_roots(|_, _| 0), (Vec::from_iter(0..CAMUNDA7_PAGE_ROWS), Err(5)));
     assert_eq!(list_roots(|_, offset| offset + 1).1, Err(5));
+}
+
+#[test]
+fn members_are_found_by_the_paths_of_camunda_8() {
+    let api = api(|path| {
+        let is_sales = path.starts_with("/user?memberOfGroup=sales%2Deu&");
+        is_sales
+            .then(|| json!([{"id": "ada", "firstName": "Ada", "lastName": null, "email": null}]))
+    });
+    let users = identity::search(&api, "/v2/groups/sales%2Deu/users/search").unwrap();
+    assert_eq!(users, [json!({"username": "ada", "name": "Ada", "email": null})]);
+    assert!(identity::search(&api, "/v2/roles/search").unwrap().is_empty());
 }
 
 #[test]

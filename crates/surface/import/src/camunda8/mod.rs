@@ -23,6 +23,7 @@ use skep_terminal::failure::Failure;
 
 use self::api::{Api, Problem, Read};
 use self::definitions::Definitions;
+pub(crate) use self::identity::import_directory;
 pub use self::identity::{IdentityMode, IdentityOutcome, import_identity};
 use self::roots::Roots;
 use self::rows::{Key, ProcessInstance};

@@ -10,16 +10,17 @@ use skep_import::{
 };
 
 use super::display::counts_text;
+use super::from::Engine;
 use super::{ImportArgs, cluster};
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, printable};
 
 #[derive(Debug, Args)]
-#[command(next_help_heading = "Importing identity data from Camunda 8")]
+#[command(next_help_heading = "Importing identity data")]
 pub(super) struct IdentityArgs {
     /// Import users, groups, roles, tenants, mapping rules, authorizations, cluster variables and global listeners, and
-    /// no instances
+    /// no instances; from Camunda 7, users, groups and tenants
     #[arg(long, requires = "from", conflicts_with_all = ["process", "from_tenant", "ignore_suspension"])]
     pub(super) identity: bool,
 
@@ -73,7 +74,7 @@ impl ImportArgs {
     }
 
     /// Every change is printed, so that a dry run shows who gets which access.
-    fn read_identity(
+    pub(super) fn read_identity(
         &self,
         remote: Remote,
         connection: &ConnectionArgs,
@@ -105,8 +106,11 @@ impl ImportArgs {
             print_line(&printable(&format!("{verb:<12} {}{note}", outcome.subject)))
         };
         let (cluster, merged) = (cluster(&self.rest, connection)?, self.identity.merge.as_slice());
-        let warnings =
-            skep_import::import_identity(&cluster, remote, (mode, merged), &mut observe)?;
+        let import = match self.remote.from {
+            Some(Engine::Camunda7) => skep_import::import_camunda7_identity,
+            _ => skep_import::import_identity,
+        };
+        let warnings = import(&cluster, remote, (mode, merged), &mut observe)?;
         for warning in &warnings {
             note!("warning: {}", printable(warning));
         }

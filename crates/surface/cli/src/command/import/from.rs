@@ -3,6 +3,7 @@
 use clap::{Args, ValueEnum};
 use skep_import::{Remote, Selection};
 use skep_terminal::connection::SourceConnectionArgs;
+use skep_terminal::server::Server;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
@@ -45,8 +46,12 @@ pub(super) struct FromArgs {
 }
 
 impl FromArgs {
+    pub(super) fn server(&self, url: &str) -> Result<Server, Failure> {
+        self.connection.server(url)
+    }
+
     pub(super) fn remote(&self, url: &str, connection: &ConnectionArgs) -> Result<Remote, Failure> {
-        Ok(Remote::new(self.connection.server(url)?, connection.options().request_timeout))
+        Ok(Remote::new(self.server(url)?, connection.options().request_timeout))
     }
 
     pub(super) fn selection(&self) -> Selection {

@@ -1,5 +1,6 @@
 //! `skep import`, `skep export instances` and `skep resume import`. The work is that of `skep_import`.
 
+mod camunda7;
 mod camunda8;
 mod display;
 mod from;
@@ -11,6 +12,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use skep_import::{Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Source};
 
+use self::camunda7::Camunda7Args;
 use self::camunda8::IdentityArgs;
 use self::display::{Display, summary_text};
 use self::from::{Engine, FromArgs};
@@ -26,15 +28,17 @@ The instances arrive suspended; `skep resume import` lets them run. An instance 
 not at all, and only once: after an interruption, run the same command again. With --tenant, entries
 without a tenant go to that tenant.
 
-Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 7
-the source or the cluster is unavailable; 8 --verify found differences.
+Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 5
+the source has changed; 7 the source or the cluster is unavailable; 8 --verify found
+differences.
 
 Examples:
   skep import instances.ndjson --dry-run
   skep import instances.ndjson --report report.ndjson
   skep import instances.ndjson --verify
   skep import --from camunda8 http://camunda:8080 --identity --dry-run
-  skep import --from camunda8 http://camunda:8080 --process order")]
+  skep import --from camunda8 http://camunda:8080 --process order
+  skep import --from camunda7 http://camunda:8080/engine-rest --models converted")]
 pub(crate) struct ImportArgs {
     /// File in the import format, as `skep export instances` writes it; - for stdin. With --from, the URL
     #[arg(value_name = "FILE|URL")]
@@ -65,6 +69,9 @@ pub(crate) struct ImportArgs {
 
     #[command(flatten)]
     identity: IdentityArgs,
+
+    #[command(flatten)]
+    camunda7: Camunda7Args,
 
     #[command(flatten)]
     rest: RestArgs,
@@ -139,19 +146,16 @@ impl ImportArgs {
         connection: &ConnectionArgs,
         format: Format,
     ) -> Result<(), Failure> {
-        if self.identity.identity && engine != Engine::Camunda8 {
-            return Err(Failure::Usage("--identity requires --from camunda8".to_owned()));
+        if self.camunda7.is_given() && engine != Engine::Camunda7 {
+            let message = "--models and --binary-variables require --from camunda7";
+            return Err(Failure::Usage(message.to_owned()));
         }
         let url = self.file.to_string_lossy();
         let name = self.source.clone().unwrap_or_else(|| engine.name().to_owned());
         let selection = self.remote.selection();
         match engine {
             Engine::Camunda8 => self.read_camunda8(&url, name, selection, connection, format),
-
-            Engine::Camunda7 => {
-                let _remote = self.remote.remote(&url, connection)?;
-                Err(Failure::Usage("this build cannot read Camunda 7".to_owned()))
-            }
+            Engine::Camunda7 => self.read_camunda7(&url, name, selection, connection, format),
         }
     }
 

@@ -37,7 +37,8 @@ fn throws_compensation(element: &Element) -> bool {
 
 /// The tree does not say which instance each handler belongs to.
 pub(super) fn of_multi_instance() -> Fault {
-    let reason = "a multi-instance activity is being compensated. Let the compensation end in the source";
+    let reason =
+        "a multi-instance activity is being compensated. Let the compensation end in the source";
     Fault::Blocked(reason.to_owned())
 }
 
@@ -61,7 +62,9 @@ impl<'a> Converter<'a> {
         for at in (1..self.nodes.len()).rev() {
             let children = &self.nodes[at].children;
             let is_compensated = !children.is_empty()
-                && children.iter().all(|it| self.nodes[*it].is_dissolved || self.compensates(*it).is_some());
+                && children
+                    .iter()
+                    .all(|it| self.nodes[*it].is_dissolved || self.compensates(*it).is_some());
             self.nodes[at].is_dissolved = is_compensated;
         }
     }
@@ -102,7 +105,9 @@ impl<'a> Converter<'a> {
         let mut candidates = Vec::new();
         for at in &self.nodes[scope].children {
             match self.nodes[*at].element.kind {
-                ElementKind::EventSubProcess(_) => candidates.extend_from_slice(&self.nodes[*at].children),
+                ElementKind::EventSubProcess(_) => {
+                    candidates.extend_from_slice(&self.nodes[*at].children)
+                }
                 _ => candidates.push(*at),
             }
         }
@@ -156,8 +161,10 @@ impl<'a> Converter<'a> {
         for (at, it) in all.iter().enumerate() {
             let id = &self.model.element(it.place.0).id;
             let execution = it.row.execution_id.as_deref().unwrap_or_default();
-            let mut active = self.nodes_of(it.row.execution_id.as_ref()).iter().map(|at| &self.nodes[*at]);
-            let active = active.find(|node| (node.index, node.is_body) == it.container && !node.is_dissolved);
+            let mut active =
+                self.nodes_of(it.row.execution_id.as_ref()).iter().map(|at| &self.nodes[*at]);
+            let active = active
+                .find(|node| (node.index, node.is_body) == it.container && !node.is_dissolved);
             let parent_key = match (active, owners.get(execution).copied()) {
                 (Some(node), _) => node.out.key.clone(),
                 (None, Some(owner)) => all[owner].row.id.clone(),
@@ -168,7 +175,8 @@ impl<'a> Converter<'a> {
                         self.output.derived.insert(format!("compensated scopes of '{id}'"));
                     }
                     owners.insert(execution, owner);
-                    entries[owner].variables = document(&detached.remove(execution).unwrap_or_default())?;
+                    entries[owner].variables =
+                        document(&detached.remove(execution).unwrap_or_default())?;
                     all[owner].row.id.clone()
                 }
             };
@@ -180,7 +188,9 @@ impl<'a> Converter<'a> {
         for (it, entry) in all.iter().zip(entries) {
             if it.is_one_of_many {
                 let id = &entry.element_id;
-                self.warn(format!("the handler of '{id}' will run once, not for each of its instances"));
+                self.warn(format!(
+                    "the handler of '{id}' will run once, not for each of its instances"
+                ));
             } else {
                 // Children have higher indexes than their parents.
                 kept.push(((it.row.created_date, Reverse(it.place.0), it.place.1), entry));

@@ -19,7 +19,8 @@ impl Converter<'_> {
         let node = &mut self.nodes[at];
         (node.is_dissolved, node.waits) = (true, true);
         let (scope, variables) = (node.parent.unwrap_or(0), std::mem::take(&mut node.variables));
-        let token = HierarchyToken { gateway_id: gateway.id.to_string(), flow_id: flow_id.to_owned() };
+        let token =
+            HierarchyToken { gateway_id: gateway.id.to_string(), flow_id: flow_id.to_owned() };
         self.nodes[scope].out.tokens.push(token);
         for name in variables.keys() {
             self.warn(format!("the variable '{name}' of a token at '{}' is left out", gateway.id));
@@ -129,7 +130,9 @@ impl Converter<'_> {
     fn warn_of_failure(&mut self, job: &Job, element: &Element) {
         if job.exception_message.is_some() || job.retries <= 0 {
             let id = &element.id;
-            self.warn(format!("the continuation at '{id}' has failed in the source, and runs again"));
+            self.warn(format!(
+                "the continuation at '{id}' has failed in the source, and runs again"
+            ));
         }
     }
 }

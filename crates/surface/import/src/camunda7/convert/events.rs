@@ -39,9 +39,10 @@ impl<'a> Converter<'a> {
     /// The node that waits for an event in this execution, and the event.
     fn subscriber(&mut self, execution: Option<&String>, id: &str) -> Read<(usize, &'a Element)> {
         let (index, event) = self.find(id)?;
-        let found = self.nodes_of(execution).iter().find_map(|at| {
-            Some((*at, self.events(*at).into_iter().find(|it| it.0 == index)?.1))
-        });
+        let found = self
+            .nodes_of(execution)
+            .iter()
+            .find_map(|at| Some((*at, self.events(*at).into_iter().find(|it| it.0 == index)?.1)));
         let (at, is_own) = found.ok_or_else(|| unmatched("an event subscription", id))?;
         self.nodes[at].waits |= is_own;
         Ok((at, event))
@@ -67,12 +68,18 @@ impl<'a> Converter<'a> {
             let definition = self.job_definition(job)?;
             let id = definition.activity_id.as_deref().unwrap_or_default();
             if job.suspended && !snapshot.instance.suspended {
-                self.warn(format!("the job of '{id}' is suspended in the source, and will run here"));
+                self.warn(format!(
+                    "the job of '{id}' is suspended in the source, and will run here"
+                ));
             }
             match definition.job_type.as_str() {
                 "async-continuation" => {}
-                "timer-task-listener" => self.warn(format!("the timeout listener of '{id}' is left out")),
-                "timer-transition" | "timer-intermediate-transition" | "timer-start-event-subprocess" => {
+                "timer-task-listener" => {
+                    self.warn(format!("the timeout listener of '{id}' is left out"))
+                }
+                "timer-transition"
+                | "timer-intermediate-transition"
+                | "timer-start-event-subprocess" => {
                     self.add_timer(job, id, definition.cycle())?;
                 }
                 kind => {
@@ -117,16 +124,17 @@ impl<'a> Converter<'a> {
         let node = &self.nodes[at];
         let around = event.scope.map(|scope| self.model.element(scope));
         let (trace, scope) = match (&event.kind, around, node.parent) {
-            (ElementKind::BoundaryEvent(it), _, Some(parent)) if !it.interrupting => (event, parent),
-            (ElementKind::StartEvent(_), Some(around), _)
-                if matches!(&around.kind, ElementKind::EventSubProcess(it) if !it.interrupting) =>
-            {
+            (ElementKind::BoundaryEvent(it), _, Some(parent)) if !it.interrupting => {
+                (event, parent)
+            }
+            (ElementKind::StartEvent(_), Some(around), _) if matches!(&around.kind, ElementKind::EventSubProcess(it) if !it.interrupting) => {
                 (around, at)
             }
             _ => return Ok(0),
         };
         let scope = &self.nodes[scope];
-        let has_twin = scope.children.iter().any(|it| *it != at && self.nodes[*it].index == node.index);
+        let has_twin =
+            scope.children.iter().any(|it| *it != at && self.nodes[*it].index == node.index);
         if has_twin || node.start_time.is_none() || self.snapshot.history.is_empty() {
             return Err(Fault::Blocked(format!(
                 "the source's history does not tell how often the timer '{}' has fired. Let it run on until that \
@@ -139,7 +147,8 @@ impl<'a> Converter<'a> {
                 && it.parent_activity_instance_id.as_deref() == Some(scope.id)
                 && Some(it.start_time) > node.start_time
         };
-        Ok(u32::try_from(self.snapshot.history.iter().filter(is_firing).count()).unwrap_or(u32::MAX))
+        Ok(u32::try_from(self.snapshot.history.iter().filter(is_firing).count())
+            .unwrap_or(u32::MAX))
     }
 
     /// A timer of the source's model that has no job has fired for the last time. The engine would start it again.

@@ -153,7 +153,8 @@ impl<'a> Converter<'a> {
         self.check_waits()?;
         self.describe_process(caller, compensations);
         let keys = self.emit()?;
-        let calls = keys.into_iter().filter_map(|key| Some((snapshot.calls.get(&key)?.clone(), key)));
+        let calls =
+            keys.into_iter().filter_map(|key| Some((snapshot.calls.get(&key)?.clone(), key)));
         Ok(calls.collect())
     }
 
@@ -180,7 +181,9 @@ impl<'a> Converter<'a> {
         let definitions = &self.catalog.job_definitions;
         job.job_definition_id.as_ref().and_then(|id| definitions.get(id)).ok_or_else(|| {
             let id = &job.id;
-            Fault::Blocked(format!("its job '{id}' has no job definition. Execute it in the source"))
+            Fault::Blocked(format!(
+                "its job '{id}' has no job definition. Execute it in the source"
+            ))
         })
     }
 
@@ -205,7 +208,12 @@ impl<'a> Converter<'a> {
         }
         let mut open: VecDeque<(&'a Activity, Option<usize>)> = [(&snapshot.tree, None)].into();
         while let Some((activity, parent)) = open.pop_front() {
-            let at = self.add_node(&activity.id, &activity.activity_id, parent, &activity.execution_ids)?;
+            let at = self.add_node(
+                &activity.id,
+                &activity.activity_id,
+                parent,
+                &activity.execution_ids,
+            )?;
             self.nodes[at].start_time = match parent {
                 None => snapshot.start_time,
                 Some(_) => starts.get(activity.id.as_str()).copied(),
@@ -222,8 +230,8 @@ impl<'a> Converter<'a> {
                         node.waits = true;
                     }
                     None if self.nodes[at].is_body => {
- self.finished.insert(execution);
-}
+                        self.finished.insert(execution);
+                    }
                     None => {
                         let cause = format!("it has a continuation at '{id}', but no job for that");
                         return Err(Fault::Changed(cause));
@@ -333,7 +341,12 @@ impl<'a> Converter<'a> {
             children.retain(|child| !self.nodes[*child].is_dissolved);
             children.sort_by_key(|child| {
                 let node = &self.nodes[*child];
-                (self.compensated_by(node.index).is_some(), node.out.loop_counter, node.start_time, node.id)
+                (
+                    self.compensated_by(node.index).is_some(),
+                    node.out.loop_counter,
+                    node.start_time,
+                    node.id,
+                )
             });
             let node = &mut self.nodes[at];
             let mut element = std::mem::take(&mut node.out);

@@ -20,9 +20,8 @@ impl Converter<'_> {
     /// `variables` are those that the source attributes to the body. Some of them belong to its iterations.
     pub(super) fn add_progress(&mut self, body: usize, mut variables: ByExecution<'_>) -> Read<()> {
         let (element, children) = (self.nodes[body].element, self.nodes[body].children.clone());
-        let contradiction = || {
-            Fault::Changed(format!("the counters of '{}' do not fit its instances", element.id))
-        };
+        let contradiction =
+            || Fault::Changed(format!("the counters of '{}' do not fit its instances", element.id));
         let own = variables.iter().find(|it| it.1.contains_key(COUNT)).map(|it| *it.0);
         let mut own = own.and_then(|id| variables.remove(id)).ok_or_else(contradiction)?;
         let mut take = |name: &str| own.remove(name).and_then(|it| it.parse::<u32>().ok());

@@ -34,7 +34,8 @@ impl Converter<'_> {
         error_type: &str,
         message: Option<&str>,
     ) -> HierarchyIncident {
-        let row = self.snapshot.incidents.iter().find(|it| it.configuration.as_deref() == Some(failed));
+        let row =
+            self.snapshot.incidents.iter().find(|it| it.configuration.as_deref() == Some(failed));
         let message = row.and_then(|it| it.incident_message.as_deref()).or(message);
         HierarchyIncident {
             error_type: error_type.to_owned(),
@@ -118,7 +119,8 @@ impl Converter<'_> {
                 continue;
             }
             let mut owners = self.nodes_of(task.execution_id.as_ref()).iter().rev().copied();
-            let at = owners.find(|at| *self.nodes[*at].element.id == *id && !self.nodes[*at].is_body);
+            let at =
+                owners.find(|at| *self.nodes[*at].element.id == *id && !self.nodes[*at].is_body);
             let at = at.ok_or_else(|| unmatched("a user task", id))?;
             if !matches!(self.nodes[at].element.kind, ElementKind::UserTask(_)) {
                 return Err(Fault::Blocked(format!(
@@ -143,7 +145,9 @@ impl Converter<'_> {
             self.warn(format!("the priority of '{id}' is limited to 0 to {TASK_PRIORITY_MAX}"));
         }
         if task.delegation_state.as_deref() == Some("PENDING") {
-            self.warn(format!("'{id}' is delegated; it stays with the delegate, and loses its owner"));
+            self.warn(format!(
+                "'{id}' is delegated; it stays with the delegate, and loses its owner"
+            ));
         } else if task.owner.is_some() {
             self.warn(format!("the owner of '{id}' is left out"));
         }

@@ -15,7 +15,9 @@ impl Converter<'_> {
     pub(super) fn value(&mut self, variable: &Variable) -> Read<Option<String>> {
         let (name, kind) = (&variable.name, variable.r#type.as_deref().unwrap_or("Null"));
         let blocked = |cause: &str| {
-            Fault::Blocked(format!("its variable '{name}' {cause}. Change or delete it in the source"))
+            Fault::Blocked(format!(
+                "its variable '{name}' {cause}. Change or delete it in the source"
+            ))
         };
         if let Some(error) = &variable.error_message {
             return Err(blocked(&format!("cannot be read: {error}")));
@@ -27,7 +29,9 @@ impl Converter<'_> {
             "Bytes" | "File" => return self.binary(variable, raw),
             _ if raw == "null" => raw.to_owned(),
             "Double" if raw.starts_with('"') => return Err(blocked("is no finite number")),
-            "String" | "Boolean" | "Short" | "Integer" | "Long" | "Double" | "Xml" => raw.to_owned(),
+            "String" | "Boolean" | "Short" | "Integer" | "Long" | "Double" | "Xml" => {
+                raw.to_owned()
+            }
             "Date" => json!(Date::try_from(text()?).map_err(|it| blocked(&it))?.text()).to_string(),
             "Json" | "Object" if kind == "Json" || format.contains("json") => {
                 let parsed = RawValue::from_string(text()?);

@@ -50,11 +50,24 @@ type Change = Result<(&'static str, String, Option<String>), String>;
 pub fn import_identity(
     cluster: &Cluster,
     remote: Remote,
-    (mode, merged): (IdentityMode, &[String]),
+    options: (IdentityMode, &[String]),
     observe: &mut dyn FnMut(&IdentityOutcome) -> Result<(), Failure>,
 ) -> Result<Vec<String>, Failure> {
     let (api, mut warnings) = (Api::new(remote), Vec::new());
-    let source = Directory::read(&mut |path| search_source(&api, path, &mut warnings))?;
+    let mut search = |path: &str| search_source(&api, path, &mut warnings);
+    let others = import_directory(cluster, &mut search, options, observe)?;
+    warnings.extend(others);
+    Ok(warnings)
+}
+
+/// Imports from a source whose `search` returns all results of a search path of Camunda 8's API.
+pub(crate) fn import_directory(
+    cluster: &Cluster,
+    search: &mut dyn FnMut(&str) -> Result<Vec<Value>, Failure>,
+    (mode, merged): (IdentityMode, &[String]),
+    observe: &mut dyn FnMut(&IdentityOutcome) -> Result<(), Failure>,
+) -> Result<Vec<String>, Failure> {
+    let (source, mut warnings) = (Directory::read(search)?, Vec::new());
     let target = Directory::read(&mut |path| search_target(cluster, path))?;
     if source.entities.is_empty() {
         let advice = "Check the URL, and that the source's credentials may read identity data.";

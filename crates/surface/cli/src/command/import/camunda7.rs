@@ -1,0 +1,72 @@
+//! `skep import --from camunda7`.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+use skep_import::{BinaryVariables, Camunda7Options, Camunda7Source, Selection};
+
+use super::{ImportArgs, cluster};
+use crate::connection::ConnectionArgs;
+use crate::failure::Failure;
+use crate::output::{Format, note, printable};
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Binary {
+    /// Reject their instances
+    Block,
+    /// Import them as Base64 text
+    Base64,
+    /// Leave them out
+    Omit,
+}
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Importing from Camunda 7")]
+pub(super) struct Camunda7Args {
+    /// Folder with the converted models; they are deployed with the source's version numbers [default: the models in the cluster]
+    #[arg(long, value_name = "FOLDER", requires = "from", conflicts_with = "identity")]
+    models: Option<PathBuf>,
+
+    /// What becomes of bytes, files and serialized Java objects [default: block]
+    #[arg(long, value_enum, value_name = "ACTION", requires = "from", conflicts_with = "identity")]
+    binary_variables: Option<Binary>,
+}
+
+impl Camunda7Args {
+    pub(super) fn is_given(&self) -> bool {
+        self.models.is_some() || self.binary_variables.is_some()
+    }
+}
+
+impl ImportArgs {
+    pub(super) fn read_camunda7(
+        &self,
+        url: &str,
+        name: String,
+        selection: Selection,
+        connection: &ConnectionArgs,
+        format: Format,
+    ) -> Result<(), Failure> {
+        if self.identity.identity {
+            return self.read_identity(self.remote.remote(url, connection)?, connection, format);
+        }
+        let options = Camunda7Options {
+            name,
+            selection,
+            models: self.camunda7.models.clone(),
+            tenant_id: connection.tenant(),
+            binary_variables: match self.camunda7.binary_variables {
+                None | Some(Binary::Block) => BinaryVariables::Block,
+                Some(Binary::Base64) => BinaryVariables::Base64,
+                Some(Binary::Omit) => BinaryVariables::Omit,
+            },
+        };
+        let (server, timeout) = (self.remote.server(url)?, connection.options().request_timeout);
+        let cluster = cluster(&self.rest, connection)?;
+        let mut source = Camunda7Source::open(server, timeout, &cluster, options)?;
+        for warning in source.notes() {
+            note!("warning: {}", printable(warning));
+        }
+        self.read(&mut source, connection, format)
+    }
+}
