@@ -20,7 +20,7 @@ const LANGUAGES: [Language; 4] = [
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 8] = [
+const PYTHON_TESTS: [&str; 9] = [
     "examples/agent/stand_in.py",
     "tests/compat/camunda8",
     "tests/compat/connectors",

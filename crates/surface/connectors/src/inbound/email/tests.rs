@@ -286,15 +286,27 @@ fn catch_event(port: u16, consumes: &str) -> Inbound {
 
 #[tokio::test]
 async fn a_message_start_event_is_marked_once_it_has_an_instance() {
-    for (responses, is_marked) in
-        [(vec![found(true)], true), (vec![found(false), accepted(), found(false)], false)]
-    {
-        let script = server(&[poll_of_one(is_marked)]).await;
+    let delayed = vec![found(false), accepted(), found(false), found(true)];
+    for responses in [vec![found(true)], delayed] {
+        let script = server(&[poll_of_one(true)]).await;
         let mut runtime = Runtime::new(inbound(script.account.port, &[]), &responses);
         runtime.poll().await.unwrap();
         script.finish().await;
-        assert_eq!(runtime.memory.problem().is_none(), is_marked);
+        assert_eq!(runtime.memory.problem(), None);
     }
+}
+
+#[tokio::test]
+async fn a_message_that_starts_no_instance_is_reported_and_not_repeated() {
+    let script = server(&[poll_of_one(false), poll_of_one(false)]).await;
+    let mut responses = vec![found(false), accepted()];
+    responses.extend(vec![found(false); crate::limits::MAIL_START_PAUSES.len() + 1]);
+    let mut runtime = Runtime::new(inbound(script.account.port, &[]), &responses);
+    for is_reported in [false, true] {
+        runtime.poll().await.unwrap();
+        assert_eq!(runtime.memory.problem().is_some(), is_reported);
+    }
+    script.finish().await;
 }
 
 #[tokio::test]

@@ -17,6 +17,7 @@ const ORDER: &str = r#"<message id="m" name="paid"><extensionElements><zeebe:sub
     <sequenceFlow id="f2" sourceRef="fork" targetRef="approve"/><sequenceFlow id="f3" sourceRef="fork" targetRef="wait"/>
     <sequenceFlow id="f4" sourceRef="fork" targetRef="join"/><sequenceFlow id="f5" sourceRef="pack" targetRef="join"/>
     <sequenceFlow id="f6" sourceRef="approve" targetRef="join"/><sequenceFlow id="f7" sourceRef="wait" targetRef="join"/>
+    <sequenceFlow id="f8" sourceRef="late" targetRef="stop"/><endEvent id="stop"><terminateEventDefinition/></endEvent>
     </process>"#;
 
 const OTHER: &str = r#"<process id="other" isExecutable="true"><startEvent id="start"/></process>"#;
