@@ -327,6 +327,8 @@ impl Context<'_> {
     /// All instances have ended: their outputs propagate like any result.
     pub(super) fn complete_body(&mut self, body: &Current) -> Outcome {
         self.flush_outputs();
+        // A boundary timer may have failed to repeat.
+        self.resolve_incident_of(body.key);
         self.write(body, ProcessInstanceIntent::ElementCompleting);
         if let Some(output) = &marker(body)?.output {
             let instances = self.state.multi_instances.get(&body.key).unwrap_or_default().instances;

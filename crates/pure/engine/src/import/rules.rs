@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use skep_bpmn::model::{ElementKind, EventDefinition};
 use skep_protocol::hierarchy::{ElementState, Process, Step, StepKind, TaskTransition};
 
-use super::place::{Relation, Role};
+use super::place::{Event, Relation, Role};
 use super::plan::{Node, Plan};
 use super::{Checked, check_name};
 use crate::behavior::creation::none_start;
@@ -30,6 +30,12 @@ pub(super) fn check(plan: &Plan<'_>, node: &Node<'_>) -> Checked {
         check_step(node, retry)?;
     }
     if node.is(ElementState::Activated) && node.transition().is_none() {
+        require(
+            node,
+            node.given.incident.as_ref().is_none_or(|it| it.retry.is_some()),
+            "is activated, so resolving its incident would repeat nothing. Make it activating or completing, or \
+             move the incident to its job",
+        )?;
         check_wait(plan, node)
     } else {
         check_transition(node)
@@ -172,7 +178,9 @@ fn check_step(node: &Node<'_>, step: &Step) -> Checked {
             event().is_some_and(|it| matches!(it.definition, EventDefinition::Conditional(_)))
         }
         StepKind::RepeatTimer => {
-            event().is_some_and(|it| matches!(it.definition, EventDefinition::Timer(_)))
+            let repeats = |it: Event<'_>| it.relation != Relation::Own;
+            event()
+                .is_some_and(|it| matches!(it.definition, EventDefinition::Timer(_)) && repeats(it))
                 && step.timer.is_some_and(|it| it.due_ms.is_some() && it.repetitions.is_some())
         }
         StepKind::ThrowError => job.is_some_and(|job| job.error_code.is_some()),
