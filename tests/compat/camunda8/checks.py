@@ -49,7 +49,7 @@ def cut_over(sandbox: Sandbox, known: Contract, release: int) -> None:
     equal(6, len(blocks))
     derived = DERIVED | ({} if release >= 10 else {"timer": "due date of 'wait'"})
     for block in blocks:
-        if "/suspension" in block and release < 10:
+        if "post suspension" in block and release < 10:
             continue
         result = sandbox.run(target, ["sh", "-ec", block], CAMUNDA=proxy.url).exits(0)
         if "--dry-run --report" not in block:

@@ -123,6 +123,8 @@ def observe(server: Server) -> list[str]:
             for key in ("jobKey", "taskKey"):
                 item.get("details", {}).pop(key, None)
             values = json.dumps([item[field] for field in fields.split()], sort_keys=True)
+            # A wait state has a date as the model wrote it, and the reader gets it with milliseconds.
+            values = values.replace(".000Z", "Z")
             found.append(f"{cases.get(item['processInstanceKey'])} {kind} {values}")
     return sorted(found)
 
