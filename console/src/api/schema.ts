@@ -21,6 +21,8 @@ export type AnySchema =
   | BrokerAddress
   | BrokerOverview
   | BrokerPartitions
+  | BrokerRestoreStatus
+  | BufferedMessage
   | CallHierarchyEntry
   | Caller
   | Checkpoint
@@ -56,6 +58,7 @@ export type AnySchema =
   | DecisionInstance
   | DecisionInstanceDetail
   | DecisionRequirements
+  | DefinitionVersion
   | DeployedDecision
   | DeployedDecisionRequirements
   | DeployedForm
@@ -64,6 +67,7 @@ export type AnySchema =
   | Deployment
   | DeploymentConfiguration
   | DeploymentEntry
+  | DeploymentPage
   | DiskSpace
   | DocumentBatch
   | DocumentLink
@@ -78,19 +82,41 @@ export type AnySchema =
   | EvaluatedDecision
   | EvaluatedInput
   | EvaluatedOutput
+  | ExportedHierarchy
   | ExporterLag
   | ExporterOverview
   | ExportingStatus
   | ExpressionEvaluation
   | ExpressionWarning
   | FailedDocument
+  | FiredTimer
   | Form
   | GlobalTaskListener
   | GrantedIds
   | Group
   | GroupMember
+  | Hierarchy
+  | HierarchyCompensation
+  | HierarchyElement
+  | HierarchyIncident
+  | HierarchyJob
+  | HierarchyMultiInstance
+  | HierarchyPage
+  | HierarchyProcess
+  | HierarchyStep
+  | HierarchySubscription
+  | HierarchyTaskAttributes
+  | HierarchyTaskChange
+  | HierarchyTimer
+  | HierarchyToken
+  | HierarchyUserTask
   | HistoryBackup
   | HistorySnapshot
+  | ImportResult
+  | ImportStatus
+  | ImportedDefinition
+  | ImportedDeployment
+  | ImportedKey
   | Incident
   | IncidentsByCauseStatistic
   | IncidentsByDefinitionStatistic
@@ -103,7 +129,10 @@ export type AnySchema =
   | JobActivity
   | JobBasedUserTask
   | JobErrorsStatistic
+  | JobLimit
+  | JobLimitValue
   | JobMetricsConfiguration
+  | JobRate
   | JobSeriesStatistic
   | JobTotals
   | JobTypeDemand
@@ -120,17 +149,22 @@ export type AnySchema =
   | Logout
   | MappingRule
   | MatchedRule
+  | MessageExplanation
+  | MessageReason
+  | MessageRecipient
   | MessageSubscription
   | MessageSubscriptionsStatistic
+  | ModeOperation
   | OwnAuthorizations
   | OwnerType
   | Page
   | Partition
   | PartitionBalance
-  | PartitionRestore
+  | PartitionRestoreStatus
   | PermissionDecision
   | PermissionType
-  | PlannedChange
+  | PlannedModeChange
+  | PlannedRestore
   | Problem
   | ProcessAnalytics
   | ProcessDefinition
@@ -150,6 +184,9 @@ export type AnySchema =
   | ResourceDeletion
   | ResourceMetadata
   | ResourceType
+  | RestoreOperation
+  | RestoreStatus
+  | ResumedImports
   | Rights
   | Role
   | RunningRebalance
@@ -165,16 +202,19 @@ export type AnySchema =
   | StepCoverage
   | StoredToken
   | Tenant
-  | TenantChange
   | TenantHistoryBackup
+  | TenantModeChange
+  | TenantRestore
   | TenantRuntimeBackup
   | TenantRuntimeBackupState
   | TenantScheduledHistoryBackup
   | TenantScheduledRuntimeBackup
   | TenantTopology
+  | Timer
   | Topology
   | UnresolvedSecret
   | UpdatedAgentInstance
+  | UpdatedTimer
   | UpgradeReadiness
   | Usage
   | UsageMetrics
@@ -186,6 +226,8 @@ export type AnySchema =
   | Variable
   | VariableDetail
   | VariableNamesStatistic
+  | VersionedDeployment
+  | VersionedResource
   | ViewLag
   | WaitCount
   | WaitDetails
@@ -315,9 +357,23 @@ export type ElementType =
   | "AD_HOC_SUB_PROCESS_INNER_INSTANCE"
   | "UNKNOWN";
 /**
+ * The instance that waited for it, or that a start event has created.
+ */
+export type Key2 = string;
+/**
  * `"*"` for all, or a list of ids.
  */
 export type GrantedIds = "*" | string[];
+/**
+ * `VALID`: a dry run would import it. `DUPLICATE`: an earlier request has imported it. `MISSING_DEFINITION`: it is
+ * rejected, because a process, form or resource is not deployed. `RETRY`: send it again.
+ */
+export type ImportStatus =
+  "IMPORTED" | "VALID" | "DUPLICATE" | "REJECTED" | "MISSING_DEFINITION" | "RETRY";
+/**
+ * Each repetition of a cycle has a new key.
+ */
+export type Key3 = string;
 
 export interface ActivatedJob {
   type: string;
@@ -678,6 +734,51 @@ export interface ViewLag {
 export interface BrokerPartitions {
   brokerId: string;
   partitions: Partition[];
+}
+export interface BrokerRestoreStatus {
+  brokerId: string;
+  partitionsRestored: number;
+  partitionsToRestore: number;
+  partitions: PartitionRestoreStatus[];
+  /**
+   * Why the broker makes no progress.
+   */
+  problem: string | null;
+}
+export interface PartitionRestoreStatus {
+  partitionId: number;
+  /**
+   * `PENDING`, `RESTORING`, or `RESTORED` once it is verified.
+   */
+  state: string;
+  backupIds: number[];
+  completedAt: string | null;
+}
+export interface BufferedMessage {
+  messageKey: Key;
+  name: string;
+  correlationKey: string | null;
+  messageId: string | null;
+  businessId: string | null;
+  /**
+   * At least one process has taken it. It stays buffered for others until it expires.
+   */
+  isCorrelated: boolean;
+  /**
+   * Null if the time to live is too large to tell.
+   */
+  publicationDate: string | null;
+  /**
+   * Null if it does not expire before the year 9999.
+   */
+  expirationDate: string | null;
+  tenantId: string;
+  /**
+   * Only in the response for one message.
+   */
+  variables?: {
+    [k: string]: unknown;
+  };
 }
 export interface CallHierarchyEntry {
   processInstanceKey: Key;
@@ -1146,6 +1247,32 @@ export interface DecisionRequirements {
   resourceName: string;
   tenantId: string;
 }
+export interface DefinitionVersion {
+  type: "PROCESS" | "DECISION_REQUIREMENTS" | "DECISION" | "FORM" | "RESOURCE";
+  id: string;
+  version: number;
+  /**
+   * The process has a later version, so this one opens no start events.
+   */
+  superseded?: boolean;
+  /**
+   * The source keeps this version of a process only for its running instances.
+   */
+  deleted?: boolean;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | "PROCESS"
+    | "DECISION_REQUIREMENTS"
+    | "DECISION"
+    | "FORM"
+    | "RESOURCE"
+    | string
+    | number
+    | boolean
+    | undefined;
+}
 export interface DeployedDecision {
   decisionDefinitionId: string;
   version: number;
@@ -1202,6 +1329,48 @@ export interface DeploymentEntry {
   decisionRequirements: DeployedDecisionRequirements | null;
   form: DeployedForm | null;
   resource: DeployedResource | null;
+}
+export interface DeploymentPage {
+  /**
+   * The oldest first. It may be empty although more follows.
+   */
+  items: VersionedDeployment[];
+  /**
+   * Null on the last page.
+   */
+  next: Key | null;
+  minItems?: 0;
+}
+/**
+ * Files that were deployed together, and the version numbers of their definitions.
+ */
+export interface VersionedDeployment {
+  resources: VersionedResource[];
+  /**
+   * Only these definitions are deployed.
+   */
+  versions: DefinitionVersion[];
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | VersionedResource[]
+    | DefinitionVersion[];
+}
+export interface VersionedResource {
+  name: string;
+  content?: string | null;
+  /**
+   * Instead of `content`, for a file that is not UTF-8.
+   */
+  contentBase64?: string | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | undefined;
 }
 export interface DocumentBatch {
   createdDocuments: DocumentReference[];
@@ -1315,6 +1484,403 @@ export interface ElementMetrics {
    */
   duration: Durations | null;
 }
+export interface ExportedHierarchy {
+  /**
+   * Of the root; null for a source key that was not imported.
+   */
+  processInstanceKey: Key | null;
+  /**
+   * Null in an export.
+   */
+  sourceKey: string | null;
+  hierarchy: Hierarchy | null;
+  /**
+   * Why there is no hierarchy, or what it leaves out.
+   */
+  reason: string | null;
+}
+/**
+ * A root process instance and the instances that it has called. Its keys are those of the source.
+ */
+export interface Hierarchy {
+  /**
+   * The root process instance first, and each parent before its children.
+   */
+  elements: HierarchyElement[];
+  /**
+   * What runs when the instances are resumed, in order.
+   */
+  steps?: HierarchyStep[];
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | HierarchyElement[]
+    | HierarchyStep[]
+    | undefined;
+}
+/**
+ * An active element instance, or with `process` a process instance.
+ */
+export interface HierarchyElement {
+  key: string;
+  /**
+   * Its flow scope, or the call activity of a called instance.
+   */
+  parentKey?: string;
+  elementId?: string;
+  process?: HierarchyProcess | null;
+  state?: "ACTIVATED" | "ACTIVATING" | "COMPLETING";
+  startDate?: string | null;
+  /**
+   * Its local variables.
+   */
+  variables?: {
+    [k: string]: unknown;
+  } | null;
+  /**
+   * Of an iteration of a multi-instance body, from 1.
+   */
+  loopCounter?: number;
+  multiInstance?: HierarchyMultiInstance | null;
+  /**
+   * Those that wait at the joins of this scope.
+   */
+  tokens?: HierarchyToken[];
+  /**
+   * The completion condition of an ad-hoc sub-process is fulfilled.
+   */
+  fulfilled?: boolean;
+  subscriptions?: HierarchySubscription[];
+  job?: HierarchyJob | null;
+  userTask?: HierarchyUserTask | null;
+  incident?: HierarchyIncident | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | HierarchyProcess
+    | null
+    | "ACTIVATED"
+    | "ACTIVATING"
+    | "COMPLETING"
+    | number
+    | HierarchyMultiInstance
+    | HierarchyToken[]
+    | boolean
+    | HierarchySubscription[]
+    | HierarchyJob
+    | HierarchyUserTask
+    | HierarchyIncident
+    | undefined;
+}
+export interface HierarchyProcess {
+  id: string;
+  /**
+   * Default: the latest.
+   */
+  version?: number;
+  businessId?: string;
+  tags?: string[];
+  /**
+   * Of the message that started the instance.
+   */
+  correlationKey?: string;
+  /**
+   * It stays suspended when the import is resumed.
+   */
+  suspended?: boolean;
+  terminateAfter?: string[];
+  /**
+   * In the order in which the activities completed.
+   */
+  compensations?: HierarchyCompensation[];
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | number
+    | string[]
+    | boolean
+    | HierarchyCompensation[]
+    | undefined;
+}
+/**
+ * A completed activity that can be compensated, or a completed scope around one.
+ */
+export interface HierarchyCompensation {
+  elementId: string;
+  key?: string;
+  /**
+   * An active element instance, or a later compensation.
+   */
+  parentKey?: string;
+  variables?: {
+    [k: string]: unknown;
+  } | null;
+  throwEventKey?: string;
+  handlerKey?: string;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | undefined;
+}
+export interface HierarchyMultiInstance {
+  count?: number | null;
+  /**
+   * The evaluated input collection.
+   */
+  items?: unknown[] | null;
+  started?: number | null;
+  completed?: number | null;
+  /**
+   * The output collection so far.
+   */
+  outputs?: unknown[] | null;
+  minItems?: 0;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | number
+    | null
+    | unknown[]
+    | 0
+    | undefined;
+}
+export interface HierarchyToken {
+  gatewayId: string;
+  flowId?: string;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | undefined;
+}
+/**
+ * A timer, or a message, signal or conditional subscription.
+ */
+export interface HierarchySubscription {
+  /**
+   * The catch event or receive task.
+   */
+  elementId: string;
+  key?: string;
+  /**
+   * The element no longer waits for this event.
+   */
+  closed?: boolean;
+  name?: string | null;
+  correlationKey?: string | null;
+  timer?: HierarchyTimer | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | boolean
+    | null
+    | HierarchyTimer
+    | undefined;
+}
+export interface HierarchyTimer {
+  dueDate?: string | null;
+  /**
+   * The firings that are left; -1 for no end.
+   */
+  repetitions?: number | null;
+  /**
+   * The date from which a cycle of months or years is counted.
+   */
+  anchorDate?: string | null;
+  /**
+   * The firings so far, from which an absent due date and absent repetitions are derived.
+   */
+  firings?: number;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | number
+    | undefined;
+}
+export interface HierarchyJob {
+  key?: string;
+  type?: string | null;
+  retries?: number | null;
+  priority?: number | null;
+  headers?: {
+    [k: string]: string;
+  } | null;
+  /**
+   * Among the listeners of the event that is in progress, from 0.
+   */
+  listenerIndex?: number | null;
+  errorMessage?: string;
+  /**
+   * Of the BPMN error that it has thrown.
+   */
+  errorCode?: string | null;
+  /**
+   * The end of its retry backoff.
+   */
+  retryDate?: string | null;
+  incident?: HierarchyIncident | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | number
+    | {
+        [k: string]: string;
+      }
+    | HierarchyIncident
+    | undefined;
+}
+export interface HierarchyIncident {
+  errorType: string;
+  key?: string;
+  message?: string;
+  creationDate?: string | null;
+  variableScopeKey?: string;
+  /**
+   * What its resolution repeats.
+   */
+  retry?: HierarchyStep | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | HierarchyStep
+    | undefined;
+}
+/**
+ * Work of an element instance that has not run yet.
+ */
+export interface HierarchyStep {
+  type:
+    | "ACTIVATE"
+    | "REACTIVATE"
+    | "RUN_LISTENER"
+    | "COMPLETE"
+    | "RESUME_COMPLETION"
+    | "TRIGGER"
+    | "FIRE_CONDITION"
+    | "THROW_ERROR"
+    | "REPEAT_TIMER"
+    | "SUBSCRIBE"
+    | "START_AT";
+  elementKey?: string;
+  elementId?: string;
+  variables?: {
+    [k: string]: unknown;
+  } | null;
+  listenerIndex?: number;
+  timer?: HierarchyTimer | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | "ACTIVATE"
+    | "REACTIVATE"
+    | "RUN_LISTENER"
+    | "COMPLETE"
+    | "RESUME_COMPLETION"
+    | "TRIGGER"
+    | "FIRE_CONDITION"
+    | "THROW_ERROR"
+    | "REPEAT_TIMER"
+    | "SUBSCRIBE"
+    | "START_AT"
+    | string
+    | null
+    | number
+    | HierarchyTimer
+    | undefined;
+}
+export interface HierarchyUserTask {
+  key?: string;
+  creationDate?: string | null;
+  attributes?: HierarchyTaskAttributes;
+  headers?: {
+    [k: string]: string;
+  } | null;
+  formId?: string;
+  formVersion?: number;
+  externalFormReference?: string;
+  change?: HierarchyTaskChange | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | HierarchyTaskAttributes
+    | {
+        [k: string]: string;
+      }
+    | number
+    | HierarchyTaskChange
+    | undefined;
+}
+export interface HierarchyTaskAttributes {
+  assignee?: string;
+  candidateGroups?: string[];
+  candidateUsers?: string[];
+  dueDate?: string;
+  followUpDate?: string;
+  priority?: number | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | string[]
+    | number
+    | null
+    | undefined;
+}
+/**
+ * A change of a user task that waits for its listeners.
+ */
+export interface HierarchyTaskChange {
+  transition: "CREATING" | "ASSIGNING" | "CLAIMING" | "UPDATING" | "COMPLETING";
+  /**
+   * What the task becomes.
+   */
+  attributes?: HierarchyTaskAttributes | null;
+  action?: string;
+  changedAttributes?: string[];
+  variables?: {
+    [k: string]: unknown;
+  } | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | "CREATING"
+    | "ASSIGNING"
+    | "CLAIMING"
+    | "UPDATING"
+    | "COMPLETING"
+    | HierarchyTaskAttributes
+    | null
+    | string
+    | string[]
+    | undefined;
+}
 export interface ExportingStatus {
   /**
    * `MIXED` while brokers differ.
@@ -1336,6 +1902,10 @@ export interface ExpressionWarning {
 export interface ReferencedSecret {
   storeId: string;
   secretName: string;
+}
+export interface FiredTimer {
+  timerKey: Key;
+  processInstanceKey: Key2;
 }
 export interface Form {
   tenantId: string;
@@ -1364,11 +1934,65 @@ export interface Group {
 export interface GroupMember {
   groupId: string;
 }
+export interface HierarchyPage {
+  /**
+   * It may be empty although more follows.
+   */
+  items: ExportedHierarchy[];
+  /**
+   * Null on the last page.
+   */
+  next: Key | null;
+  minItems?: 0;
+}
 export interface HistoryBackup {
   backupId: number;
   state: "IN_PROGRESS" | "COMPLETED" | "FAILED" | "INCOMPLETE";
   failureReason: string | null;
   details: HistorySnapshot[];
+}
+export interface ImportResult {
+  sourceKey: string;
+  status: ImportStatus;
+  /**
+   * The key of the root process instance here.
+   */
+  processInstanceKey: Key | null;
+  /**
+   * Why it was not imported.
+   */
+  reason: string | null;
+  /**
+   * The absent values that the engine has derived from the model.
+   */
+  derived: string[];
+  warnings: string[];
+}
+export interface ImportedDefinition {
+  type: "PROCESS" | "DECISION_REQUIREMENTS" | "DECISION" | "FORM" | "RESOURCE";
+  id: string;
+  version: number;
+  /**
+   * Null for a new definition in a dry run.
+   */
+  key: Key | null;
+  /**
+   * This version was deployed already, with the same content.
+   */
+  isDuplicate: boolean;
+}
+export interface ImportedDeployment {
+  warnings: string[];
+  $defs?: ImportedDefinition[];
+}
+export interface ImportedKey {
+  key: Key;
+  type: "PROCESS_INSTANCE" | "ELEMENT_INSTANCE" | "JOB" | "USER_TASK" | "INCIDENT";
+  source: string;
+  sourceKey: string;
+  processInstanceKey: Key;
+  processDefinitionId: string;
+  tenantId: string;
 }
 export interface Incident {
   incidentKey: Key;
@@ -1778,6 +2402,57 @@ export interface JobErrorsStatistic {
   errorMessage: string;
   workers: number;
 }
+export interface JobLimit {
+  jobType: string;
+  tenantId: string;
+  maxActive: number | null;
+  rate: JobRate | null;
+  perHeader: string | null;
+  paused: boolean;
+  /**
+   * Jobs that workers have.
+   */
+  active: number;
+  /**
+   * Jobs that could be activated without the limit.
+   */
+  waiting: number;
+  /**
+   * That of the entry in `values` with the most waiting jobs.
+   */
+  reason: string | null;
+  /**
+   * Partitions that are still applying the last change or did not respond. The counts may lack their jobs.
+   */
+  pendingPartitions: number[];
+  /**
+   * The header values that have jobs, in ascending order.
+   */
+  values: JobLimitValue[];
+  /**
+   * The `from` of the next page of `values`; null on the last one.
+   */
+  nextValue: string | null;
+}
+/**
+ * At most `count` activations in any `periodMs` milliseconds.
+ */
+export interface JobRate {
+  count: number;
+  periodMs: number;
+}
+export interface JobLimitValue {
+  /**
+   * Null for the jobs without the header, and for all jobs of a limit that names none.
+   */
+  value: string | null;
+  active: number;
+  waiting: number;
+  /**
+   * Why jobs wait: PAUSED, MAX_ACTIVE, RATE, PARTITIONS or WORKER; null if none does.
+   */
+  reason: string | null;
+}
 export interface JobSeriesStatistic {
   time: string;
   created: JobActivity;
@@ -1840,6 +2515,59 @@ export interface MappingRule {
   claimName: string;
   claimValue: string;
 }
+export interface MessageExplanation {
+  message: BufferedMessage;
+  /**
+   * The most specific first.
+   */
+  reasons: MessageReason[];
+  /**
+   * The caller may not read every process of every tenant, and the reasons cover only those that it may.
+   */
+  isRestricted: boolean;
+  /**
+   * What could not be checked, such as a partition without a leader.
+   */
+  problems: string[];
+}
+export interface MessageReason {
+  /**
+   * Such as SIMILAR_CORRELATION_KEY. Later versions may add codes.
+   */
+  code: string;
+  /**
+   * The cause and the remedy, for the first example.
+   */
+  description: string;
+  /**
+   * The number of subscriptions and start events that it applies to.
+   */
+  count: number;
+  /**
+   * The first few of them.
+   */
+  examples: MessageRecipient[];
+}
+/**
+ * A subscription or a start event.
+ */
+export interface MessageRecipient {
+  processDefinitionId: string;
+  /**
+   * The instance that waits, has taken the message, or blocks the start event.
+   */
+  processInstanceKey: Key | null;
+  isSuspended: boolean;
+  elementId: string | null;
+  messageName: string;
+  correlationKey: string | null;
+  businessId: string | null;
+  tenantId: string;
+  /**
+   * How a similar name or key differs: WHITESPACE, QUOTES, CASE, NUMBER_FORMAT or SEPARATORS.
+   */
+  differences: string[];
+}
 export interface MessageSubscriptionsStatistic {
   processDefinitionId: string;
   tenantId: string;
@@ -1847,23 +2575,15 @@ export interface MessageSubscriptionsStatistic {
   processInstancesWithActiveSubscriptions: number;
   activeSubscriptions: number;
 }
+export interface ModeOperation {
+  operation: string;
+  mode: string;
+}
 export interface OwnAuthorizations {
   items: Authorization[];
   page: Page;
   authorizationsEnabled: boolean;
   minItems?: 0;
-}
-/**
- * One replica that `skep restore` creates.
- */
-export interface PartitionRestore {
-  operation: string;
-  brokerId: string;
-  partitionId: number;
-  /**
-   * The backups that it reads.
-   */
-  backupIds: number[];
 }
 export interface PermissionDecision {
   allowed: boolean;
@@ -1871,16 +2591,41 @@ export interface PermissionDecision {
   authorizationKeys: Key[];
   reasons: string[];
 }
-export interface PlannedChange {
+export interface PlannedModeChange {
   /**
-   * The last completed change, or `-1`: the request starts none.
+   * The change. If the cluster has that mode already, it is the last completed one, or `-1`.
    */
   changeId: string;
-  plannedChanges: TenantChange[];
+  plannedChanges: TenantModeChange[];
 }
-export interface TenantChange {
+export interface TenantModeChange {
   physicalTenantId: string;
-  operations: PartitionRestore[];
+  operations: ModeOperation[];
+}
+export interface PlannedRestore {
+  changeId: string;
+  plannedChanges: TenantRestore[];
+  /**
+   * The time of the state that is restored.
+   */
+  restorePoint: string;
+}
+export interface TenantRestore {
+  physicalTenantId: string;
+  operations: RestoreOperation[];
+}
+/**
+ * A step on one broker. Its kind decides which fields it has.
+ */
+export interface RestoreOperation {
+  operation: string;
+  brokerId: string;
+  partitionId?: number | null;
+  /**
+   * The full backup that it reads, and an incremental one that builds on it.
+   */
+  backupIds?: number[] | null;
+  mode?: string | null;
 }
 /**
  * A problem detail (RFC 9457): the body of every error.
@@ -2075,6 +2820,30 @@ export interface ResourceMetadata {
   tenantId: string;
   resourceKey: Key;
 }
+export interface RestoreStatus {
+  /**
+   * `IN_PROGRESS`, `FAILED` or `CANCELLED`. A completed restore has no status.
+   */
+  status: string;
+  changeId: string;
+  startedAt: string;
+  brokers: BrokerRestoreStatus[];
+  /**
+   * The time of the state that is restored.
+   */
+  restorePoint: string;
+  /**
+   * Whether the brokers replace their data. Until then it is unchanged, and the restore can be cancelled.
+   */
+  isCommitted: boolean;
+  failureReason: string | null;
+}
+export interface ResumedImports {
+  /**
+   * The call hierarchies that this request has resumed. Repeat it until that is 0.
+   */
+  resumed: number;
+}
 export interface Rights {
   tenants: GrantedIds;
   groups: string[];
@@ -2138,6 +2907,57 @@ export interface StepCoverage {
 export interface StoredToken {
   value: string | null;
 }
+export interface Timer {
+  timerKey: Key3;
+  dueDate: string;
+  /**
+   * The due date that the model gave it; null unless it was changed.
+   */
+  originalDueDate: string | null;
+  /**
+   * How often it still fires, this time included; -1 for a cycle without end.
+   */
+  repetitions: number;
+  /**
+   * START_EVENT, CATCH_EVENT, BOUNDARY_EVENT, EVENT_SUB_PROCESS or EVENT_BASED_GATEWAY.
+   */
+  eventType: string;
+  /**
+   * DATE, DURATION or CYCLE.
+   */
+  timerType: string;
+  /**
+   * The text in the model; an expression begins with `=`.
+   */
+  timerDefinition: string;
+  /**
+   * Firing terminates an activity, or the content of a scope.
+   */
+  isInterrupting: boolean;
+  /**
+   * The timer event.
+   */
+  elementId: string;
+  elementName: string;
+  /**
+   * What waits: the catch event, or the activity, scope or gateway of the event. Null for a start event.
+   */
+  elementInstanceKey: Key | null;
+  processInstanceKey: Key | null;
+  rootProcessInstanceKey: Key | null;
+  processDefinitionId: string;
+  processDefinitionKey: Key;
+  processDefinitionVersion: number;
+  /**
+   * Its process instance is suspended.
+   */
+  isSuspended: boolean;
+  /**
+   * The incident of a start event whose next due date cannot be computed. `dueDate` is then the next attempt.
+   */
+  incidentKey: Key | null;
+  tenantId: string;
+}
 export interface Topology {
   brokers: Broker[];
   clusterId: string | null;
@@ -2152,6 +2972,10 @@ export interface Topology {
 }
 export interface UpdatedAgentInstance {
   createdHistory: CreatedHistoryItem[];
+}
+export interface UpdatedTimer {
+  timerKey: Key;
+  dueDate: string;
 }
 export interface UpgradeReadiness {
   status: "MIGRATED" | "MIGRATION_IN_PROGRESS" | "UNKNOWN";
