@@ -90,6 +90,18 @@ impl Installer<'_, '_> {
         self.note_derived("input collection", &node.element().id);
         let evaluated = self.context.evaluate_list(&marker.input_collection, self.key(node));
         let is_all_started = |count: &u32| started.is_none_or(|it| it == *count);
+        // Items that have not started look like those that were added to the variable later.
+        if let (Ok(list), None, Some(started)) = (&evaluated, count, started)
+            && !marker.sequential
+            && list.len() != started as usize
+        {
+            return Err(node.invalid(format!(
+                "has started {started} parallel instances, but its input collection has {} items now. It was \
+                 stopped while it started them, or the collection has changed. Let it run on in the source and \
+                 read it while it is not suspended, or state its count",
+                list.len()
+            )));
+        }
         let count = match (evaluated, count) {
             (Ok(list), count) if count.is_none_or(|it| it as usize == list.len()) => {
                 return Ok(expression::encode(&Value::List(list)));

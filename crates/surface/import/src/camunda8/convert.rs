@@ -231,8 +231,10 @@ impl Converter<'_> {
                 ));
             }
         }
+        // A suspension can stop a parallel body while it creates iterations. The engine then checks its collection.
+        let is_all_started = !marker.sequential && self.tree.instance.state != "SUSPENDED";
         Ok(Some(HierarchyMultiInstance {
-            count: (!marker.sequential).then_some(started),
+            count: is_all_started.then_some(started),
             started: Some(started),
             completed: Some(completed),
             ..HierarchyMultiInstance::default()

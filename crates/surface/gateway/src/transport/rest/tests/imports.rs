@@ -230,3 +230,34 @@ async fn definitions_keep_their_versions_and_only_the_latest_starts_instances() 
     let latest = json!({"processDefinitionId": "p", "isLatestVersion": true});
     assert_eq!(find(&engine, "process-definitions", latest).await["version"], 7);
 }
+
+#[tokio::test]
+async fn a_parallel_body_never_loses_items_that_have_not_started() {
+    let process = r#"<process id="p" isExecutable="true"><startEvent id="start"/>
+        <sequenceFlow id="f" sourceRef="start" targetRef="each"/>
+        <serviceTask id="each"><extensionElements><zeebe:taskDefinition type="each"/></extensionElements>
+        <multiInstanceLoopCharacteristics><extensionElements>
+        <zeebe:loopCharacteristics inputCollection="=items" inputElement="item"/>
+        </extensionElements></multiInstanceLoopCharacteristics></serviceTask></process>"#;
+    let engine = Engine::with(process).await;
+    let body = |key: &str, items: Value, progress: Value| {
+        json!({"elements": [
+            {"key": key, "process": {"id": "p"}, "variables": {"items": items}},
+            {"key": "body", "parentKey": key, "elementId": "each", "multiInstance": progress},
+            {"key": "first", "parentKey": "body", "elementId": "each", "loopCounter": 1},
+        ]})
+    };
+    let hierarchies = json!([
+        body("whole", json!([1]), json!({"started": 1})),
+        body("unknown", json!([1, 2, 3]), json!({"started": 1})),
+        body("counted", json!([1, 2, 3]), json!({"started": 1, "count": 3})),
+    ]);
+    let results = import(&engine, hierarchies, false).await;
+    assert_eq!(each(&results, "status"), ["IMPORTED", "REJECTED", "IMPORTED"], "{results}");
+    assert!(each(&results, "reason")[1].contains("has 3 items now"), "{results}");
+    for _ in 0..2 {
+        ok(&engine, "/v2/imports/resumption", json!({"source": "old"})).await;
+    }
+    engine.broker.quiesce().await;
+    assert_eq!(ok(&engine, "/v2/jobs/search", json!({})).await["page"]["totalItems"], 4);
+}
