@@ -142,6 +142,7 @@ rows! {
         parent_task_id: Option<String>,
         assignee: Option<String>,
         owner: Option<String>,
+        description: Option<String>,
         delegation_state: Option<String>,
         created: Option<Date>,
         due: Option<Date>,

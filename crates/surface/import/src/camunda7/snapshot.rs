@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 use skep_bpmn::model::ElementKind;
 use skep_terminal::failure::Failure;
@@ -37,6 +38,8 @@ pub(super) struct Snapshot {
     pub(super) history: Vec<HistoricActivity>,
     /// The called instance of each call activity instance.
     pub(super) calls: BTreeMap<String, String>,
+    /// Warnings about its comments and attachments, which are not imported.
+    pub(super) left_out: Vec<String>,
 }
 
 /// By the id of the process instance. One that has ended is missing.
@@ -139,6 +142,7 @@ impl Reader<'_> {
                 incidents: Vec::new(),
                 history: Vec::new(),
                 calls: BTreeMap::new(),
+                left_out: Vec::new(),
             };
             snapshots.insert(id, Ok(snapshot));
         }
@@ -211,10 +215,42 @@ impl Reader<'_> {
             apply(snapshots, &id, links, |it, links| drop(it.links.insert(task, links)))?;
         }
 
+        self.add_left_out(snapshots)?;
+
         for id in snapshots.keys().cloned().collect::<Vec<_>>() {
             let Some(Ok(snapshot)) = snapshots.get_mut(&id) else { continue };
             let outcome = self.add_calls(snapshot).and_then(|()| self.add_contents(snapshot));
             settle(snapshots, &id, outcome)?;
+        }
+        Ok(())
+    }
+
+    /// Looks for comments and attachments. They are history, which an older release or a restricted user may not return.
+    fn add_left_out(&self, snapshots: &mut Snapshots) -> Result<(), Failure> {
+        let (mut subjects, mut paths) = (Vec::new(), Vec::new());
+        for it in snapshots.values().flatten() {
+            let id = &it.instance.id;
+            subjects.push((id.clone(), "the comments of a process instance".to_owned()));
+            paths.push(format!("/process-instance/{}/comment", escaped(id)));
+            for task in &it.tasks {
+                let element = task.task_definition_key.as_deref().unwrap_or("a subtask");
+                for list in ["comment", "attachment"] {
+                    subjects.push((id.clone(), format!("the {list}s of '{element}'")));
+                    paths.push(format!("/task/{}/{list}", escaped(&task.id)));
+                }
+            }
+        }
+        let lists = self.api.each::<Vec<IgnoredAny>>(&paths)?;
+        for ((id, subject), rows) in subjects.into_iter().zip(lists) {
+            let warning = match rows {
+                Ok(rows) if rows.is_empty() => continue,
+                Ok(_) => format!("{subject} are left out"),
+                Err(Fault::Fatal(failure)) => return Err(failure),
+                Err(_) => format!("{subject} cannot be read; any are left out"),
+            };
+            if let Some(Ok(snapshot)) = snapshots.get_mut(&id) {
+                snapshot.left_out.push(warning);
+            }
         }
         Ok(())
     }

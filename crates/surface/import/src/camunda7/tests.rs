@@ -209,6 +209,15 @@ fn an_external_task_without_retries_becomes_a_job_with_its_incident() {
 }
 
 #[test]
+fn the_details_of_a_failure_are_named_as_left_out() {
+    let mut responses = at_one_task();
+    responses["/external-task"][0]["retries"] = json!(2);
+    responses["/external-task"][0]["errorMessage"] = json!("down");
+    let warnings = ["the stack trace or error details of a failure are left out"];
+    assert_eq!(read(responses).warnings, warnings);
+}
+
+#[test]
 fn variables_keep_their_values_and_scopes_and_binary_ones_need_a_decision() {
     let mut responses = at_one_task();
     responses["/variable-instance"] = json!([
@@ -241,8 +250,11 @@ fn a_user_task_keeps_its_people_and_names_what_it_loses() {
     let mut responses = source(&xml, &["1"], &[activity("u:2", &["1"], &[])]);
     responses["/task"] = json!([{
         "id": "5", "processInstanceId": "1", "executionId": "1", "taskDefinitionKey": "u", "assignee": "ada",
-        "owner": "grace", "priority": 500, "due": NOON,
+        "owner": "grace", "priority": 500, "due": NOON, "description": "Call first",
     }]);
+    for list in ["/task/5/comment", "/task/5/attachment", "/process-instance/1/comment"] {
+        responses[list] = json!([{"id": "6"}]);
+    }
     responses["/task/5/identity-links"] =
         json!([{"type": "candidate", "groupId": "sales"}, {"type": "assignee", "userId": "ada"}]);
     let instance = read(responses);
@@ -250,7 +262,14 @@ fn a_user_task_keeps_its_people_and_names_what_it_loses() {
         "assignee": "ada", "candidateGroups": ["sales"], "dueDate": "2030-01-07T11:00:00.000Z", "priority": 100,
     });
     assert_eq!(element(&instance, "u:2")["userTask"]["attributes"], attributes);
-    let warnings = ["the owner of 'u' is left out", "the priority of 'u' is limited to 0 to 100"];
+    let warnings = [
+        "the attachments of 'u' are left out",
+        "the comments of 'u' are left out",
+        "the comments of a process instance are left out",
+        "the description of 'u' is left out",
+        "the owner of 'u' is left out",
+        "the priority of 'u' is limited to 0 to 100",
+    ];
     assert_eq!(instance.warnings, warnings);
 }
 

@@ -132,6 +132,10 @@ impl Converter<'_> {
         } else {
             return Err(unsettled(node, "is active, but its scope is not"));
         }
+        if tree.element(node).agent.is_some() {
+            let id = &node.row.element_id;
+            self.warnings.insert(format!("the agent instance and conversation of '{id}' are left out"));
+        }
         if tree.is_iteration(node) {
             element.loop_counter = self.loop_counter(node)?;
         }

@@ -103,7 +103,7 @@ pub(super) fn hierarchy(
             )));
         }
         used.insert(snapshot.instance.definition_id.clone());
-        output.warnings.extend(definition.warnings.iter().cloned());
+        output.warnings.extend(definition.warnings.iter().chain(&snapshot.left_out).cloned());
         let converter = Converter {
             snapshot,
             catalog,

@@ -46,9 +46,14 @@ impl Converter<'_> {
         }
     }
 
-    /// Names the incidents that an application has created. Those of called instances are imported there.
+    /// Names stack traces, and the incidents that an application has created. Those of called instances are imported there.
     pub(super) fn note_other_incidents(&mut self) {
         let snapshot = self.snapshot;
+        if snapshot.jobs.iter().any(|it| it.exception_message.is_some())
+            || snapshot.external_tasks.iter().any(|it| it.error_message.is_some())
+        {
+            self.warn("the stack trace or error details of a failure are left out".to_owned());
+        }
         for incident in &snapshot.incidents {
             let kind = incident.incident_type.as_str();
             let is_own = incident.cause_incident_id.as_ref().is_none_or(|id| *id == incident.id);
@@ -150,6 +155,9 @@ impl Converter<'_> {
             ));
         } else if task.owner.is_some() {
             self.warn(format!("the owner of '{id}' is left out"));
+        }
+        if task.description.as_ref().is_some_and(|it| !it.is_empty()) {
+            self.warn(format!("the description of '{id}' is left out"));
         }
         let mut attributes = HierarchyTaskAttributes {
             assignee: task.assignee.clone().unwrap_or_default(),
