@@ -169,6 +169,9 @@ pub struct Timer {
     /// How often it has fired.
     #[prost(uint32, tag = "4")]
     pub firings: u32,
+    /// The due date before a client changed it.
+    #[prost(int64, optional, tag = "5")]
+    pub original_due_ms: Option<i64>,
 }
 
 /// A list that can be absent.

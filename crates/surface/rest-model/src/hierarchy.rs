@@ -153,6 +153,8 @@ documents! {
 
     HierarchyTimer {} {
         due_date: Option<Time>,
+        /// The due date before a client changed it. A cycle continues from it.
+        original_due_date: Option<Time>,
         /// The firings that are left; -1 for no end.
         repetitions: Option<i32>,
         /// The date from which a cycle of months or years is counted.

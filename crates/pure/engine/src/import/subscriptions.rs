@@ -233,6 +233,7 @@ impl Installer<'_, '_> {
             repetitions,
             tenant_id: instance.tenant_id.clone(),
             counted_from_ms: timer.counted_from_ms,
+            original_due_date_ms: timer.original_due_ms.filter(|it| *it != due_date_ms),
             root_process_instance_key: instance.root_process_instance_key,
             ..TimerRecord::default()
         });
@@ -290,6 +291,6 @@ impl Installer<'_, '_> {
                 "the derived due date of '{id}' has passed, so it fires when the instance is resumed"
             ));
         }
-        Ok(Timer { due_ms, repetitions, counted_from_ms, firings: given.firings })
+        Ok(Timer { due_ms, repetitions, counted_from_ms, ..given })
     }
 }

@@ -164,6 +164,7 @@ impl Reader<'_> {
                 repetitions: Some(it.repetitions),
                 counted_from_ms: it.counted_from_ms,
                 firings: 0,
+                original_due_ms: it.original_due_date_ms,
             });
             open.push((timer_key, Subscription { timer, ..of(&it.target_element_id) }));
         }

@@ -253,6 +253,7 @@ fn timer(given: &HierarchyTimer) -> Decoded<engine::Timer> {
         repetitions: given.repetitions,
         counted_from_ms: optional(&given.anchor_date, date)?,
         firings: given.firings,
+        original_due_ms: optional(&given.original_due_date, date)?,
     })
 }
 

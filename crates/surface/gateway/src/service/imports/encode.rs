@@ -232,6 +232,7 @@ fn timer(stored: engine::Timer) -> HierarchyTimer {
         repetitions: stored.repetitions,
         anchor_date: stored.counted_from_ms.map(time),
         firings: stored.firings,
+        original_due_date: stored.original_due_ms.map(time),
     }
 }
 

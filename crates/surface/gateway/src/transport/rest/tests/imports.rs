@@ -261,3 +261,21 @@ async fn a_parallel_body_never_loses_items_that_have_not_started() {
     engine.broker.quiesce().await;
     assert_eq!(ok(&engine, "/v2/jobs/search", json!({})).await["page"]["totalItems"], 4);
 }
+
+#[tokio::test]
+async fn a_changed_timer_keeps_both_due_dates() {
+    let (source, target) = (Engine::with(ORDER).await, Engine::with(ORDER).await);
+    source.create(json!({"variables": {"id": "a"}})).await;
+    source.broker.quiesce().await;
+    let before = find(&source, "timers", json!({})).await;
+    let path = format!("/v2/timers/{}", before["timerKey"].as_str().unwrap());
+    let change = json!({"dueDate": "2100-01-01T00:00:00.000Z"});
+    let (status, response) = call(&source.router, "PATCH", &path, Some(change.clone())).await;
+    assert!(status.is_success(), "{response}");
+    let exported = pages(&source, "/v2/exports/instances", json!({})).await.remove(0);
+    import(&target, json!([exported["hierarchy"]]), false).await;
+    target.broker.quiesce().await;
+    let copy = find(&target, "timers", json!({})).await;
+    assert_eq!(copy["dueDate"], change["dueDate"]);
+    assert_eq!(copy["originalDueDate"], before["dueDate"]);
+}
