@@ -140,6 +140,19 @@ impl Context<'_> {
         });
     }
 
+    /// An imported root is on the partition of its correlation key, which may not be that of its id. It does not wait.
+    pub(crate) fn claim_for_import(&mut self, root: &ProcessInstanceRecord) {
+        if self.is_remote_id(&root.business_id) {
+            self.request_claim(BusinessIdClaimRecord {
+                bpmn_process_id: root.bpmn_process_id.clone(),
+                business_id: root.business_id.clone(),
+                process_instance_key: root.process_instance_key,
+                tenant_id: root.tenant_id.clone(),
+                ..BusinessIdClaimRecord::default()
+            });
+        }
+    }
+
     fn request_claim(&mut self, record: BusinessIdClaimRecord) {
         let record = BusinessIdClaimRecord { claim_key: self.next_key(), ..record };
         self.write_claim(Intent::Requested, &record);

@@ -196,6 +196,8 @@ impl Installer<'_, '_> {
         }
         self.install_steps();
         let root = plan.node(0);
+        let record = self.current(root)?.instance.record.into_owned();
+        self.context.claim_for_import(&record);
         let process = root.given.process.as_ref();
         Ok(ProcessInstanceImportRecord {
             source: self.source.to_owned(),

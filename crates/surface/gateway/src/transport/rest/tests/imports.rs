@@ -279,3 +279,22 @@ async fn a_changed_timer_keeps_both_due_dates() {
     assert_eq!(copy["dueDate"], change["dueDate"]);
     assert_eq!(copy["originalDueDate"], before["dueDate"]);
 }
+
+#[tokio::test]
+async fn a_business_id_is_held_although_the_correlation_key_chooses_the_partition() {
+    let engine = Engine::with_partitions(3, ORDER, &[]).await;
+    let partition = |name: &str| key::partition_of_correlation_key(name, 3);
+    let id = ["a", "b", "c"].into_iter().find(|id| partition(id) != partition("k")).unwrap();
+    let mut hierarchy = packing("1");
+    hierarchy["elements"][0]["process"] = json!({"id": "p", "businessId": id, "correlationKey": "k"});
+    let imported = import(&engine, json!([hierarchy]), false).await;
+    assert_eq!(each(&imported, "status"), ["IMPORTED"], "{imported}");
+    engine.broker.quiesce().await;
+    let rival = json!({"processDefinitionId": "p", "businessId": id, "variables": {"id": "x"}});
+    assert_eq!(engine.post("/v2/process-instances", rival.clone()).await.0, 409);
+
+    let instance = each(&imported, "processInstanceKey")[0];
+    ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
+    engine.broker.quiesce().await;
+    ok(&engine, "/v2/process-instances", rival).await;
+}
