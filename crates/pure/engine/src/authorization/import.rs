@@ -21,6 +21,8 @@ impl Check<'_, '_> {
             ProcessInstanceImportIntent::Import => {
                 self.member_of(&value.tenant_id)?;
                 self.on_any(IMPORT)?;
+                // It states job types, headers and mapped inputs, so it can send a secret anywhere, as a model can.
+                self.on_all(permission!(Resource: Create))?;
                 let hierarchy = Hierarchy::from_bytes(&value.hierarchy).unwrap_or_default();
                 hierarchy.processes().try_for_each(|process| self.on_named(IMPORT, &process.id))
             }

@@ -182,7 +182,7 @@ operations! {
     ExplainMessage "explain_message" PerResource(Message: Read),
     DeleteMessage "delete_message" PerResource(Message: Delete),
     // Imports and exports.
-    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore),
+    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore, Resource: Create),
     ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create),
     ResumeImports "resume_imports" Global(ProcessDefinition: Restore),
     ReadImports "read_imports" Global(ProcessDefinition: ReadProcessInstance),

@@ -72,6 +72,7 @@ impl Scope {
         for process in request.hierarchies.iter().flat_map(Hierarchy::processes) {
             self.require(IMPORT, &process.id)?;
         }
+        self.require_on_all(permission!(Resource: Create))?;
         check_source(&request.source)?;
         check_count("hierarchies", request.hierarchies.len())?;
         let partitions = self.gateway().hash_partitions()?;
