@@ -1,6 +1,6 @@
 //! The file of `skep export instances`: a header, deployments and hierarchies, and an end, each a JSON object.
 //!
-//! An entry begins with `{` in the first column. So a damaged one costs no other, and a pretty-printed file can be read.
+//! An entry begins with `{` in the first column. So a damaged hierarchy costs no other, and a pretty-printed file can be read.
 
 #[cfg(test)]
 mod tests;
@@ -89,6 +89,13 @@ impl RawEntry {
             true => "it is incomplete".to_owned(),
             false => format!("{error} of the entry"),
         })
+    }
+
+    /// Whether its text names a deployment before any other kind of entry.
+    fn is_deployment(&self) -> bool {
+        let text = String::from_utf8_lossy(&self.bytes);
+        let kind = text.split('"').find(|it| matches!(*it, "deployment" | "hierarchy" | "blocked"));
+        kind == Some("deployment")
     }
 
     /// An entry that cannot be read, under the first key in its text.
@@ -223,6 +230,13 @@ impl Source for FileSource {
                         let line = raw.line;
                         return Err(incomplete(format!(
                             "line {line} begins a file of another source, or follows a truncated one"
+                        )));
+                    }
+                    // Its instances would run on any model that the cluster has under their versions.
+                    Err(_) if raw.is_deployment() => {
+                        let line = raw.line;
+                        return Err(incomplete(format!(
+                            "the file is truncated or damaged: the deployment at line {line} cannot be read: {cause}"
                         )));
                     }
                     Err(_) => return Ok(Some(raw.blocked(&cause))),

@@ -96,3 +96,11 @@ fn another_kind_of_file_is_rejected_with_the_cause() {
         assert!(error.contains(cause), "{error}");
     }
 }
+
+#[test]
+fn no_instance_follows_a_damaged_deployment() {
+    let damaged = r#"{"deployment":{"resources":[{"name":"p.bp"#;
+    let found = read([HEADER, damaged, hierarchy("a").as_str(), END].join("\n"));
+    assert_eq!(found.len(), 1, "{found:?}");
+    assert!(found[0].contains("the deployment at line 2 cannot be read"), "{found:?}");
+}
