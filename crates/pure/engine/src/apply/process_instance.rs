@@ -137,7 +137,11 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
             .update(&value.parent_element_instance_key, |caller| caller.called_instance_key = key);
     }
     if !value.business_id.is_empty() && value.parent_element_instance_key == NO_KEY {
-        state.business_ids.insert(business_id_of(value), key);
+        // An import may bring an id that is in use. Its end must not free the id of another instance.
+        let id = business_id_of(value);
+        if !state.business_ids.contains(&id) {
+            state.business_ids.insert(id, key);
+        }
     }
 }
 

@@ -134,7 +134,8 @@ impl Converter<'_> {
         }
         if tree.element(node).agent.is_some() {
             let id = &node.row.element_id;
-            self.warnings.insert(format!("the agent instance and conversation of '{id}' are left out"));
+            self.warnings
+                .insert(format!("the agent instance and conversation of '{id}' are left out"));
         }
         if tree.is_iteration(node) {
             element.loop_counter = self.loop_counter(node)?;

@@ -235,7 +235,8 @@ impl Reader<'_> {
             Step::RepeatTimer { element_id, due_date_ms, repetitions, counted_from_ms, .. } => {
                 let (due_ms, repetitions) = (Some(due_date_ms), Some(repetitions));
                 exported.element_id = element_id;
-                exported.timer = Some(Timer { due_ms, repetitions, counted_from_ms, ..Timer::default() });
+                exported.timer =
+                    Some(Timer { due_ms, repetitions, counted_from_ms, ..Timer::default() });
                 StepKind::RepeatTimer
             }
             Step::Subscribe { .. } => StepKind::Subscribe,

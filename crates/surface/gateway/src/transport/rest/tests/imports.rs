@@ -286,7 +286,8 @@ async fn a_business_id_is_held_although_the_correlation_key_chooses_the_partitio
     let partition = |name: &str| key::partition_of_correlation_key(name, 3);
     let id = ["a", "b", "c"].into_iter().find(|id| partition(id) != partition("k")).unwrap();
     let mut hierarchy = packing("1");
-    hierarchy["elements"][0]["process"] = json!({"id": "p", "businessId": id, "correlationKey": "k"});
+    hierarchy["elements"][0]["process"] =
+        json!({"id": "p", "businessId": id, "correlationKey": "k"});
     let imported = import(&engine, json!([hierarchy]), false).await;
     assert_eq!(each(&imported, "status"), ["IMPORTED"], "{imported}");
     engine.broker.quiesce().await;
@@ -297,4 +298,19 @@ async fn a_business_id_is_held_although_the_correlation_key_chooses_the_partitio
     ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
     engine.broker.quiesce().await;
     ok(&engine, "/v2/process-instances", rival).await;
+}
+
+#[tokio::test]
+async fn an_import_does_not_take_the_business_id_of_an_active_instance() {
+    let engine = Engine::with(ORDER).await;
+    let creation = json!({"processDefinitionId": "p", "businessId": "b", "variables": {"id": "x"}});
+    engine.create(creation.clone()).await;
+    let mut hierarchy = packing("1");
+    hierarchy["elements"][0]["process"]["businessId"] = json!("b");
+    let imported = import(&engine, json!([hierarchy]), false).await;
+    assert!(imported[0]["warnings"].to_string().contains("the same business id"), "{imported}");
+    let instance = each(&imported, "processInstanceKey")[0];
+    ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
+    engine.broker.quiesce().await;
+    assert_eq!(engine.post("/v2/process-instances", creation).await.0, 409);
 }
