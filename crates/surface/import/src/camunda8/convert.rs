@@ -132,6 +132,11 @@ impl Converter<'_> {
         } else {
             return Err(unsettled(node, "is active, but its scope is not"));
         }
+        if tree.element(node).agent.is_some() {
+            let id = &node.row.element_id;
+            self.warnings
+                .insert(format!("the agent instance and conversation of '{id}' are left out"));
+        }
         if tree.is_iteration(node) {
             element.loop_counter = self.loop_counter(node)?;
         }
@@ -231,8 +236,10 @@ impl Converter<'_> {
                 ));
             }
         }
+        // A suspension can stop a parallel body while it creates iterations. The engine then checks its collection.
+        let is_all_started = !marker.sequential && self.tree.instance.state != "SUSPENDED";
         Ok(Some(HierarchyMultiInstance {
-            count: (!marker.sequential).then_some(started),
+            count: is_all_started.then_some(started),
             started: Some(started),
             completed: Some(completed),
             ..HierarchyMultiInstance::default()

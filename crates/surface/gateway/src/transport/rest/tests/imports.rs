@@ -230,3 +230,87 @@ async fn definitions_keep_their_versions_and_only_the_latest_starts_instances() 
     let latest = json!({"processDefinitionId": "p", "isLatestVersion": true});
     assert_eq!(find(&engine, "process-definitions", latest).await["version"], 7);
 }
+
+#[tokio::test]
+async fn a_parallel_body_never_loses_items_that_have_not_started() {
+    let process = r#"<process id="p" isExecutable="true"><startEvent id="start"/>
+        <sequenceFlow id="f" sourceRef="start" targetRef="each"/>
+        <serviceTask id="each"><extensionElements><zeebe:taskDefinition type="each"/></extensionElements>
+        <multiInstanceLoopCharacteristics><extensionElements>
+        <zeebe:loopCharacteristics inputCollection="=items" inputElement="item"/>
+        </extensionElements></multiInstanceLoopCharacteristics></serviceTask></process>"#;
+    let engine = Engine::with(process).await;
+    let body = |key: &str, items: Value, progress: Value| {
+        json!({"elements": [
+            {"key": key, "process": {"id": "p"}, "variables": {"items": items}},
+            {"key": "body", "parentKey": key, "elementId": "each", "multiInstance": progress},
+            {"key": "first", "parentKey": "body", "elementId": "each", "loopCounter": 1},
+        ]})
+    };
+    let hierarchies = json!([
+        body("whole", json!([1]), json!({"started": 1})),
+        body("unknown", json!([1, 2, 3]), json!({"started": 1})),
+        body("counted", json!([1, 2, 3]), json!({"started": 1, "count": 3})),
+    ]);
+    let results = import(&engine, hierarchies, false).await;
+    assert_eq!(each(&results, "status"), ["IMPORTED", "REJECTED", "IMPORTED"], "{results}");
+    assert!(each(&results, "reason")[1].contains("has 3 items now"), "{results}");
+    for _ in 0..2 {
+        ok(&engine, "/v2/imports/resumption", json!({"source": "old"})).await;
+    }
+    engine.broker.quiesce().await;
+    assert_eq!(ok(&engine, "/v2/jobs/search", json!({})).await["page"]["totalItems"], 4);
+}
+
+#[tokio::test]
+async fn a_changed_timer_keeps_both_due_dates() {
+    let (source, target) = (Engine::with(ORDER).await, Engine::with(ORDER).await);
+    source.create(json!({"variables": {"id": "a"}})).await;
+    source.broker.quiesce().await;
+    let before = find(&source, "timers", json!({})).await;
+    let path = format!("/v2/timers/{}", before["timerKey"].as_str().unwrap());
+    let change = json!({"dueDate": "2100-01-01T00:00:00.000Z"});
+    let (status, response) = call(&source.router, "PATCH", &path, Some(change.clone())).await;
+    assert!(status.is_success(), "{response}");
+    let exported = pages(&source, "/v2/exports/instances", json!({})).await.remove(0);
+    import(&target, json!([exported["hierarchy"]]), false).await;
+    target.broker.quiesce().await;
+    let copy = find(&target, "timers", json!({})).await;
+    assert_eq!(copy["dueDate"], change["dueDate"]);
+    assert_eq!(copy["originalDueDate"], before["dueDate"]);
+}
+
+#[tokio::test]
+async fn a_business_id_is_held_although_the_correlation_key_chooses_the_partition() {
+    let engine = Engine::with_partitions(3, ORDER, &[]).await;
+    let partition = |name: &str| key::partition_of_correlation_key(name, 3);
+    let id = ["a", "b", "c"].into_iter().find(|id| partition(id) != partition("k")).unwrap();
+    let mut hierarchy = packing("1");
+    hierarchy["elements"][0]["process"] =
+        json!({"id": "p", "businessId": id, "correlationKey": "k"});
+    let imported = import(&engine, json!([hierarchy]), false).await;
+    assert_eq!(each(&imported, "status"), ["IMPORTED"], "{imported}");
+    engine.broker.quiesce().await;
+    let rival = json!({"processDefinitionId": "p", "businessId": id, "variables": {"id": "x"}});
+    assert_eq!(engine.post("/v2/process-instances", rival.clone()).await.0, 409);
+
+    let instance = each(&imported, "processInstanceKey")[0];
+    ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
+    engine.broker.quiesce().await;
+    ok(&engine, "/v2/process-instances", rival).await;
+}
+
+#[tokio::test]
+async fn an_import_does_not_take_the_business_id_of_an_active_instance() {
+    let engine = Engine::with(ORDER).await;
+    let creation = json!({"processDefinitionId": "p", "businessId": "b", "variables": {"id": "x"}});
+    engine.create(creation.clone()).await;
+    let mut hierarchy = packing("1");
+    hierarchy["elements"][0]["process"]["businessId"] = json!("b");
+    let imported = import(&engine, json!([hierarchy]), false).await;
+    assert!(imported[0]["warnings"].to_string().contains("the same business id"), "{imported}");
+    let instance = each(&imported, "processInstanceKey")[0];
+    ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
+    engine.broker.quiesce().await;
+    assert_eq!(engine.post("/v2/process-instances", creation).await.0, 409);
+}
