@@ -2,6 +2,7 @@
 
 use skep_protocol::ImportedKind;
 
+use super::state::InstanceState;
 use super::{Access, Column, Entity, choice, key, tenant, tenant_of, text};
 
 /// They are kept as long as the history of their process instance.
@@ -23,6 +24,8 @@ const COLUMNS: &[Column] = &[
     text("source", "k.source"),
     text("sourceKey", "k.source_key").lookup(),
     key("processInstanceKey", "k.instance").lookup(),
+    // A copy that was canceled and imported again has left its keys behind.
+    choice("processInstanceState", "p.state", InstanceState::NAMES),
     text("processDefinitionId", "d.id"),
     tenant(tenant_of!("p.definition")),
 ];

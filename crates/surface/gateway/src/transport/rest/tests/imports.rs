@@ -102,7 +102,9 @@ async fn an_instance_moves_to_another_cluster_and_ends_there() {
     for field in ["startDate", "tags", "processDefinitionVersion"] {
         assert_eq!(instance[field], old_instance[field], "{field}");
     }
-    let by_old_key = json!({"type": "USER_TASK", "sourceKey": old_task["userTaskKey"]});
+    let by_old_key = json!({
+        "type": "USER_TASK", "sourceKey": old_task["userTaskKey"], "processInstanceState": {"$neq": "TERMINATED"},
+    });
     let task_key = find(&target, "imported-keys", by_old_key).await["key"].take();
     let task = find(&target, "user-tasks", json!({"userTaskKey": task_key})).await;
     for field in ["assignee", "creationDate"] {
