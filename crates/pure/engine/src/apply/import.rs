@@ -71,7 +71,11 @@ pub(super) fn note_resumption(state: &mut State, key: Key) {
         .import_origins
         .read(&(root, root), |it| (TenantName::new(&it.tenant_id, &it.source), root));
     if let Some(id) = id.filter(|id| state.imports_waiting.contains(id)) {
-        state.imports_waiting.update(&id, |it| it.has_run = true);
+        state.imports_waiting.update(&id, |it| {
+            it.has_run = true;
+            // A later suspension is not the import's.
+            it.resumed_keys.retain(|waiting| *waiting != key);
+        });
     }
 }
 

@@ -111,6 +111,9 @@ fn check(intent: Intent, request: &JobLimitRecord) -> Result<(), String> {
     if !is_name(&request.job_type) {
         return Err(format!("Expected a job type of 1 to {JOB_LIMIT_NAME_CHARS_MAX} characters"));
     }
+    if request.job_type == "*" && matches!(intent, Intent::Update | Intent::Pause) {
+        return Err("Expected one job type, but '*' is no wildcard here. Name each type".to_owned());
+    }
     if intent != Intent::Update {
         return Ok(());
     }

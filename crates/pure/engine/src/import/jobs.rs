@@ -204,6 +204,9 @@ impl Installer<'_, '_> {
     fn install_failure(&mut self, node: &Node<'_>, given: &Job, key: Key) -> Checked {
         let (has_incident, backs_off) = (given.incident.is_some(), given.retry_at_ms != 0);
         if given.error_code.is_none() && given.error_message.is_empty() && !backs_off {
+            if !has_incident && given.retries.is_some_and(|retries| retries < 0) {
+                return Err(node.invalid("has a job with negative retries, and no incident"));
+            }
             return Ok(());
         }
         let mut job = self.context.state.jobs.expect(&key).record;

@@ -15,7 +15,7 @@ pub(crate) struct Import {
 /// A hierarchy that waits for the resumption of its source.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct WaitingImport {
-    /// Its process instances that are not suspended in the source.
+    /// Its process instances that are not suspended in the source, and that nobody has resumed.
     #[prost(uint64, repeated, tag = "1")]
     pub(crate) resumed_keys: Vec<Key>,
     /// Somebody has resumed one of them by its key.

@@ -158,7 +158,9 @@ pub(super) fn warnings(resources: &Resources<'_>, record: &DeploymentRecord) -> 
             && start_timers(process).next().is_some()
     });
     let warning = |id: &str| {
-        format!("the timer start events of '{id}' are active from now on; stop them in the source")
+        format!(
+            "the timer start events of '{id}' become active with the import, and start their schedule anew; stop them in the source"
+        )
     };
     started.map(|((_, process), _)| warning(&process.id)).collect()
 }
