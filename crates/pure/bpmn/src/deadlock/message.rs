@@ -15,6 +15,8 @@ use crate::model::{Element, ElementIndex, ElementKind, FlowIndex};
 /// Elements at the start of a long path that are shown.
 const PATH_START: usize = 5;
 
+const ALREADY_TAKEN: &str = "the join has already taken the last one";
+
 fn warning(element: &Element, construct: &str, reason: String) -> Violation {
     let words: Vec<&str> = element.name.split_whitespace().collect();
     Violation {
@@ -43,8 +45,19 @@ pub(super) fn deadlock(
     stuck: &Stuck,
     is_dead: bool,
 ) -> Violation {
+    let cause = cause(search, state, stuck.join);
     let (construct, remedy) = if search.net.is_inclusive(stuck.join) {
         ("bpmn:inclusiveGateway", "Remove the cycle on which the joins wait for each other")
+    } else if cause.contains("` interrupts `") {
+        (
+            "bpmn:parallelGateway",
+            "Merge the path of the boundary event into its branch before the join, or join with an inclusive gateway",
+        )
+    } else if cause.ends_with(ALREADY_TAKEN) {
+        (
+            "bpmn:parallelGateway",
+            "Let a loop return to an exclusive gateway before the fork, and give an extra token its own end event",
+        )
     } else {
         (
             "bpmn:parallelGateway",
@@ -58,7 +71,6 @@ pub(super) fn deadlock(
     };
     let duration = if stuck.is_cancellable { "until its scope is cancelled" } else { "forever" };
     let path = path(search, state, stuck.join);
-    let cause = cause(search, state, stuck.join);
     let reason = format!("{lead} {path}, a token waits here {duration}: {cause}. {remedy}");
     warning(search.net.graph.element(stuck.join), construct, reason)
 }
@@ -130,11 +142,7 @@ fn cause(search: &Search<'_>, state: &State, join: ElementIndex) -> String {
         };
         return format!("{}, because {because}", none_on(awaited));
     }
-    let because = if has_fired {
-        "the join has already taken the last one"
-    } else {
-        "no token of this run can get there"
-    };
+    let because = if has_fired { ALREADY_TAKEN } else { "no token of this run can get there" };
     format!(
         "{}, because {because}",
         empty.first().map_or_else(|| "none comes".to_owned(), |it| none_on(*it))
