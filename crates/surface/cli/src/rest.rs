@@ -8,7 +8,7 @@ use serde_json::Value;
 use skep_client::{Credentials, ErrorKind};
 use skep_rest_model::Problem;
 use skep_terminal::access;
-use skep_terminal::http::Response;
+use skep_terminal::http::{NO_SUCH_PATH, Response};
 use skep_terminal::server::Server;
 
 use crate::connection::ConnectionArgs;
@@ -166,7 +166,12 @@ fn read(status: u16, text: &str) -> Result<Value, Failure> {
     let problem = json.and_then(|json| typed::<Problem>(&json).ok());
     let detail = problem.map(|it| it.detail).filter(|it| !it.is_empty());
     let message = detail.unwrap_or_else(|| format!("the REST API responded with status {status}"));
-    Err(Failure::guided(code, message, kind.advice()))
+    let advice = if message.starts_with(NO_SUCH_PATH) {
+        "The server may be of an older release that lacks this command, or this is not its REST port."
+    } else {
+        kind.advice()
+    };
+    Err(Failure::guided(code, message, advice))
 }
 
 #[cfg(test)]

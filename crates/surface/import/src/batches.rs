@@ -79,6 +79,22 @@ fn target_tenant(own: &str, options: &Options) -> Result<String, String> {
     }
 }
 
+/// Warns if an item changes its tenant. A later run without the option would import it a second time.
+fn note_tenant(item: &Item, options: &Options, report: &mut Report<'_>) {
+    let own = match item {
+        Item::Deployment { tenant_id, .. } => tenant_id,
+        Item::Instance(instance) => &instance.tenant_id,
+        Item::Blocked { .. } => return,
+    };
+    let given = stored_tenant(options.tenant_id.as_deref().unwrap_or_default());
+    if !given.is_empty() && stored_tenant(own).is_empty() {
+        report.summary.run_warnings.insert(format!(
+            "entries of the default tenant go to the tenant '{given}', because --tenant or SKEP_TENANT names it. \
+             Name it in every run: a run without it imports them a second time"
+        ));
+    }
+}
+
 fn prepare(mut instance: Instance, options: &Options) -> Result<Pending, String> {
     instance.tenant_id = target_tenant(&instance.tenant_id, options)?;
     if options.ignores_suspension {
@@ -106,7 +122,11 @@ pub(crate) fn read_all<S: Sink>(
     }
     let mut batches = Batches::default();
     let end = loop {
-        let (tenant_id, key, reason) = match source.read() {
+        let read = source.read();
+        if let Ok(Some(item)) = &read {
+            note_tenant(item, options, report);
+        }
+        let (tenant_id, key, reason) = match read {
             Ok(None) => break Ok(()),
             Err(failure) => break Err(failure),
             Ok(Some(Item::Blocked { tenant_id, key, reason })) => (tenant_id, key, reason),
@@ -146,6 +166,7 @@ pub(crate) fn read_all<S: Sink>(
         }
         report.add(&Outcome::of_instance(&tenant_id, &key, S::FAILED).because(reason))?;
     };
+    report.summary.run_warnings.extend(source.run_warnings());
     batches.flush(sink, report)?;
     report.progress(source.progress());
     end

@@ -13,6 +13,9 @@ use skep_terminal::server::Server;
 
 use crate::limits::{IMPORT_PAUSE_MAX, IMPORT_PAUSE_MIN, IMPORT_RETRIES_MAX, IMPORT_TIMEOUT_MIN};
 
+/// What the HTTP client adds when a new connection is closed. It misleads once the cluster has responded.
+const TLS_HINT: &str = "; if the server requires TLS, use https://";
+
 /// The status and the body of a response, or why there is none.
 pub(crate) type Attempt = Result<(u16, String), String>;
 
@@ -88,10 +91,14 @@ impl Cluster {
             let (status, text) = match (self.transport)(request, body)? {
                 Ok(response) => response,
                 Err(cause) if self.has_responded.get() => {
-                    self.back_off(&mut retries, cause)?;
+                    self.back_off(&mut retries, cause.replace(TLS_HINT, ""))?;
                     continue;
                 }
-                Err(cause) => return Err(Failure::Unreachable(cause)),
+                Err(cause) => {
+                    let advice = "Check that the cluster is up and that the address is correct. Then run the same \
+                        command again: nothing is done twice.";
+                    return Err(Failure::guided(7, cause, advice));
+                }
             };
             self.has_responded.set(true);
             if (200..300).contains(&status) {
@@ -134,7 +141,7 @@ impl Cluster {
         self.try_post(path, &to_json(body))?.map_err(Rejected::into_failure)
     }
 
-    fn get(&self, path: &str) -> Result<Value, Failure> {
+    pub(crate) fn get(&self, path: &str) -> Result<Value, Failure> {
         self.call(("GET", path), None)?.map_err(Rejected::into_failure)
     }
 

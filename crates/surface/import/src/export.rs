@@ -3,6 +3,7 @@
 use std::io::Write;
 
 use serde::Serialize;
+use skep_rest_model::hierarchy::DefinitionType;
 use skep_rest_model::imports::{
     DeploymentExport, DeploymentPage, ExportedHierarchy, HierarchyPage, InstanceExport,
 };
@@ -11,6 +12,7 @@ use skep_terminal::failure::Failure;
 use crate::cluster::{Cluster, to_json};
 use crate::file::{Blocked, Entry, Header};
 use crate::report::{Outcome, Report, Status};
+use crate::unmoved;
 
 /// What is exported.
 #[derive(Clone, Debug, Default)]
@@ -43,11 +45,18 @@ pub fn export(
 ) -> Result<(), Failure> {
     let tenants = cluster.tenants(options.tenant_id.as_deref())?;
     write(out, &Header::new(&options.source, options.process_id.is_some()))?;
+    let warnings = unmoved::warnings(cluster, &tenants);
+    let mut missing_process = options.process_id.as_deref();
     for tenant_id in tenants {
         let mut request = DeploymentExport { tenant_id: tenant_id.clone(), after: None };
         loop {
             let page: DeploymentPage = cluster.post("/v2/exports/deployments", &request)?;
             for deployment in page.items {
+                let mut processes =
+                    deployment.versions.iter().filter(|it| it.r#type == DefinitionType::Process);
+                if processes.any(|it| Some(it.id.as_str()) == missing_process) {
+                    missing_process = None;
+                }
                 report.add(&Outcome::of_deployment(&tenant_id, &deployment, Status::Exported))?;
                 let deployment = Some(deployment);
                 write(
@@ -77,7 +86,12 @@ pub fn export(
             }
         }
     }
-    write(out, &Entry { end: true, ..Entry::default() })?;
+    if let Some(id) = missing_process {
+        let advice = "Check --process and --tenant against `skep list definitions`.";
+        return Err(Failure::guided(4, format!("no process '{id}' is deployed"), advice));
+    }
+    report.summary.run_warnings.extend(warnings.iter().cloned());
+    write(out, &Entry { end: true, warnings, ..Entry::default() })?;
     out.flush().map_err(unwritable)
 }
 

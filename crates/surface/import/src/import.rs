@@ -20,6 +20,8 @@ use crate::source::{Instance, Source};
 const STAYS_SUSPENDED: &str = "it is suspended in the source, so it stays suspended when the import is resumed; \
     --ignore-suspension changes that";
 
+const NO_RETRIES: &str = "a job has no retries and no incident, so a worker still gets it; its next failure raises the incident";
+
 const DELETED: &str =
     "a version that is deleted in the source is deleted here too, and stays only for its instances";
 
@@ -163,6 +165,10 @@ impl Importer<'_> {
         warnings.extend(result.warnings);
         if hierarchy.processes().any(|it| it.suspended) {
             warnings.push(STAYS_SUSPENDED.to_owned());
+        }
+        let mut jobs = hierarchy.elements.iter().filter_map(|it| it.job.as_ref());
+        if jobs.any(|it| it.retries == Some(0) && it.incident.is_none()) {
+            warnings.push(NO_RETRIES.to_owned());
         }
         let grade = Some(if derived.is_empty() { Grade::Exact } else { Grade::Derived });
         Outcome { grade, derived, warnings, ..outcome }

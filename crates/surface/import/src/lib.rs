@@ -24,6 +24,7 @@ mod report;
 mod source;
 #[cfg(test)]
 mod tests;
+mod unmoved;
 mod verify;
 
 pub use batches::Options;

@@ -73,3 +73,6 @@ pub(crate) const CAMUNDA8_READS_MAX: u32 = 5;
 
 /// Pause before the second read of an instance that seems to lag. The n-th pause is n times as long.
 pub(crate) const CAMUNDA8_LAG_PAUSE: Duration = Duration::from_millis(400);
+
+/// Timer start events that the warning of an export names. It says when there may be more.
+pub(crate) const START_TIMERS_NAMED_MAX: usize = 100;

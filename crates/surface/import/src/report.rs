@@ -1,6 +1,6 @@
 //! The outcome of each item, and their counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use skep_protocol::tenant_or_default;
@@ -158,6 +158,9 @@ pub struct Summary {
     pub derived: BTreeMap<String, u64>,
     /// How many items have each warning.
     pub warnings: BTreeMap<String, u64>,
+    /// Warnings about the run as a whole.
+    #[serde(rename = "runWarnings")]
+    pub run_warnings: BTreeSet<String>,
 }
 
 /// Shows or stores the results of a run as they arrive.
@@ -186,7 +189,7 @@ impl<'a> Report<'a> {
     }
 
     pub(crate) fn add(&mut self, outcome: &Outcome) -> Result<(), Failure> {
-        let Summary { deployments, instances, grades, derived, warnings } = &mut self.summary;
+        let Summary { deployments, instances, grades, derived, warnings, .. } = &mut self.summary;
         let counts = if outcome.kind == Kind::Instance { instances } else { deployments };
         match outcome.status {
             Status::Exported => counts.exported += 1,

@@ -24,6 +24,11 @@ pub trait Source {
     fn is_partial(&self) -> bool {
         false
     }
+
+    /// What may not be intended, and concerns no single item. It is asked after the last one.
+    fn run_warnings(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// An item of a [`Source`]. An empty tenant id means that the source names none.

@@ -49,6 +49,7 @@ struct Run {
     result: Result<(), Failure>,
     outcomes: Vec<Outcome>,
     requests: Vec<Value>,
+    summary: Summary,
 }
 
 /// Imports the entries. `respond` gets the number of the request, from 0, and its body.
@@ -75,8 +76,10 @@ fn run(
     let cluster = Cluster::over(Box::new(transport), drop);
     let mut source = FileSource::of(Cursor::new(file), None, None).unwrap();
     let mut outcomes: Vec<Outcome> = Vec::new();
-    let result = import(&cluster, &mut source, options, &mut Report::new(&mut outcomes));
-    Run { result, outcomes, requests: requests.take() }
+    let mut report = Report::new(&mut outcomes);
+    let result = import(&cluster, &mut source, options, &mut report);
+    let summary = report.summary;
+    Run { result, outcomes, requests: requests.take(), summary }
 }
 
 fn statuses(run: &Run) -> Vec<Status> {
@@ -152,4 +155,22 @@ fn no_instance_changes_its_tenant() {
     let run = run([of_blue, instance("b", "pay")], &options, |_, it| results(it, |_| "IMPORTED"));
     assert_eq!(statuses(&run), [Status::Rejected, Status::Imported]);
     assert_eq!((run.requests.len(), &run.requests[0]["tenantId"]), (1, &json!("red")));
+    assert!(run.summary.run_warnings.iter().any(|it| it.contains("go to the tenant 'red'")));
+}
+
+#[test]
+fn a_job_without_retries_has_a_warning_and_negative_retries_are_rejected() {
+    let options = Options { is_dry_run: true, ..Options::default() };
+    let with_retries = |key: &str, retries: i32| {
+        let mut entry = instance(key, "pay");
+        entry["hierarchy"]["elements"][1]["job"] = json!({"retries": retries});
+        entry
+    };
+    let entries = [deployment(), with_retries("a", 0), with_retries("b", -1)];
+    let run = run(entries, &options, |number, request| match number {
+        0 => Ok((200, json!({"definitions": [{"id": "p", "version": 3}]}).to_string())),
+        _ => results(request, |_| "MISSING_DEFINITION"),
+    });
+    assert_eq!(statuses(&run), [Status::Valid, Status::Valid, Status::Rejected]);
+    assert!(run.outcomes[1].warnings.iter().any(|it| it.contains("no retries")));
 }

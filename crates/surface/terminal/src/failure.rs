@@ -105,6 +105,9 @@ impl Failure {
             Self::Answer(_) => "Check the variables against what the model expects.",
             Self::Different(_) => "Each difference is listed with its location in the tables.",
             Self::Unreachable(_) => "Check that the cluster is up and that the address is correct.",
+            Self::Cluster(error) if error.message().contains("Expected the entity '") => {
+                "The server is of an older release, which cannot list this. Upgrade it."
+            }
             Self::Cluster(error) => {
                 error.access_problem().and_then(crate::access::advice).unwrap_or(error.advice())
             }

@@ -1,6 +1,6 @@
 //! `skep job-limits`: limit and pause job types. Only the REST API has these operations.
 
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
@@ -52,9 +52,10 @@ pub(crate) struct TypeArgs {
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("limit").args(["max_active", "rate"]).required(true).multiple(true)))]
 pub(crate) struct SetArgs {
     /// Jobs that may be active at a time, in the whole cluster
-    #[arg(long, value_name = "N", required_unless_present = "rate", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     max_active: Option<u32>,
 
     /// Activations in any period, such as 10/s or 500/15m

@@ -78,3 +78,30 @@ fn instances_are_exported_imported_verified_and_resumed() {
     // Version 2 is deleted here too.
     assert_eq!(target.json(&["create", "instance", "order"])["processDefinitionVersion"], 1);
 }
+
+#[test]
+fn what_stays_behind_is_named_and_typos_fail() {
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    source.deploy("order", &task("start", "pay"));
+    let timer = r#"<startEvent id="hourly"><timerEventDefinition><timeCycle>R2/PT1H</timeCycle></timerEventDefinition></startEvent>"#;
+    source.deploy("report", &(task("start", "print") + timer));
+    source.create(&["order"]);
+    source.json(&["job-limits", "pause", "pay"]);
+    let path = source.folder().join("instances.ndjson");
+    let file = path.to_str().unwrap();
+    let exported = source.json(&["export", "instances", "--file", file]);
+    assert_eq!(source.exit_code(&["export", "instances", "--process", "typo", "--file", file]), 4);
+    let imported = target.json(&["import", file]);
+    for summary in [exported, imported, target.json(&["import", file, "--verify"])] {
+        let warnings = summary["runWarnings"].to_string();
+        assert!(warnings.contains("'pay' (paused)") && warnings.contains("2 left"), "{warnings}");
+    }
+
+    assert_eq!(target.exit_code(&["resume", "import", "typo"]), 4);
+    let copies = target.json(&["list", "instances", "--state", "suspended"]);
+    let copy = copies[0]["processInstanceKey"].as_str().unwrap();
+    target.json(&["resume", "instance", copy]);
+    target.json(&["suspend", "instance", copy]);
+    target.json(&["resume", "import", "skep"]);
+    assert_eq!(count(&target, "suspended"), 1);
+}

@@ -19,6 +19,7 @@ fn a_limit_and_a_pause_are_set_shown_and_survive_a_restart() {
     }
     assert_eq!(server.exit_code(&["job-limits", "set", "pay"]), 2);
     assert_eq!(server.exit_code(&["job-limits", "show", "pay"]), 4);
+    assert_eq!(server.exit_code(&["job-limits", "pause", "*"]), 3);
     let set =
         ["job-limits", "set", "pay", "--max-active", "1", "--rate", "9/h", "--per-header", "x"];
     assert_eq!(server.json(&set)["rate"], json!({"count": 9, "periodMs": 3_600_000}));

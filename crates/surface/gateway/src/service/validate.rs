@@ -111,7 +111,7 @@ pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64, GatewayError> {
     let ms = span.and_then(|it| i64::try_from(it.to_duration(days).ok()?.as_millis()).ok());
     ms.ok_or_else(|| {
         GatewayError::invalid(format!(
-            "Expected an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, but found '{}'",
+            "Expected an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, and shorter than 10 000 years, but found '{}'",
             excerpt(text)
         ))
     })

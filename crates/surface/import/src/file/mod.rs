@@ -5,14 +5,17 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use serde::{Deserialize, Serialize};
+use skep_protocol::fnv;
 use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
 use skep_terminal::failure::Failure;
 
+use crate::cluster::{stored_tenant, to_json};
 use crate::limits::FILE_ENTRY_BYTES_MAX;
 use crate::source::{Instance, Item, Source};
 
@@ -101,8 +104,13 @@ impl RawEntry {
     /// An entry that cannot be read, under the first key in its text.
     fn blocked(&self, cause: &str) -> Item {
         let text = String::from_utf8_lossy(&self.bytes);
-        let mut quoted = text.split_once("\"key\"").map_or("", |(_, rest)| rest).split('"');
-        let key = quoted.nth(1).filter(|_| quoted.next().is_some());
+        let rest = text.split_once("\"key\"").map_or("", |(_, rest)| rest);
+        let value = rest.trim_start().trim_start_matches(':').trim_start();
+        let key = match value.strip_prefix('"') {
+            Some(quoted) => quoted.split_once('"'),
+            None => value.split_once(|it: char| !it.is_ascii_digit()),
+        };
+        let key = key.map(|(key, _)| key).filter(|key| !key.is_empty());
         Item::Blocked {
             tenant_id: String::new(),
             key: key.map_or_else(|| format!("line {}", self.line), str::to_owned),
@@ -122,6 +130,9 @@ pub struct FileSource {
     lines: u64,
     bytes: u64,
     length: Option<u64>,
+    /// The hash of each hierarchy so far, by the hash of its tenant and key.
+    seen: BTreeMap<u64, u64>,
+    run_warnings: BTreeSet<String>,
 }
 
 impl FileSource {
@@ -156,12 +167,35 @@ impl FileSource {
             lines: 0,
             bytes: 0,
             length,
+            seen: BTreeMap::new(),
+            run_warnings: BTreeSet::new(),
         };
         let first = source.next_entry().map_err(|error| error.to_string())?.ok_or("it is empty")?;
         let header = header(&first)?;
         source.name = name.or(header.source.clone()).unwrap_or_else(|| DEFAULT_SOURCE.to_owned());
         (source.own_name, source.is_partial) = (header.source, header.partial);
         Ok(source)
+    }
+
+    /// `None` for an exact repetition. The cluster would report one that differs as already imported.
+    fn unless_repeated(&mut self, instance: Instance, line: u64) -> Option<Item> {
+        let key = instance.hierarchy.root_key().to_owned();
+        let id = fnv::hash(format!("{}/{key}", stored_tenant(&instance.tenant_id)).as_bytes());
+        let content = fnv::hash(to_json(&instance.hierarchy).as_bytes());
+        let Some(earlier) = self.seen.get(&id).copied() else {
+            self.seen.insert(id, content);
+            return Some(Item::Instance(instance));
+        };
+        if earlier == content {
+            let warning = "the file repeats instances; each counts once";
+            self.run_warnings.insert(warning.to_owned());
+            return None;
+        }
+        let reason = format!(
+            "the entry at line {line} has the key of an earlier one, and other content. Only the first is used; \
+             remove one, or change its key"
+        );
+        Some(Item::Blocked { tenant_id: instance.tenant_id, key, reason })
     }
 
     fn next_entry(&mut self) -> io::Result<Option<RawEntry>> {
@@ -246,13 +280,16 @@ impl Source for FileSource {
             return Ok(Some(match (deployment, hierarchy, blocked, end) {
                 (Some(deployment), None, None, false) => Item::Deployment { tenant_id, deployment },
                 (None, Some(hierarchy), None, false) => {
-                    Item::Instance(Instance { tenant_id, hierarchy, derived, warnings })
+                    let instance = Instance { tenant_id, hierarchy, derived, warnings };
+                    let Some(item) = self.unless_repeated(instance, raw.line) else { continue };
+                    item
                 }
                 (None, None, Some(Blocked { key, reason }), false) => {
                     Item::Blocked { tenant_id, key, reason }
                 }
                 (None, None, None, true) => {
                     self.has_ended = true;
+                    self.run_warnings.extend(warnings);
                     continue;
                 }
                 _ => raw.blocked("it needs exactly one of deployment, hierarchy, blocked and end"),
@@ -266,5 +303,9 @@ impl Source for FileSource {
 
     fn is_partial(&self) -> bool {
         self.is_partial
+    }
+
+    fn run_warnings(&self) -> Vec<String> {
+        self.run_warnings.iter().cloned().collect()
     }
 }

@@ -104,3 +104,18 @@ fn no_instance_follows_a_damaged_deployment() {
     assert_eq!(found.len(), 1, "{found:?}");
     assert!(found[0].contains("the deployment at line 2 cannot be read"), "{found:?}");
 }
+
+#[test]
+fn a_numeric_key_is_named() {
+    let numeric = hierarchy("17").replace("\"17\"", " 17");
+    let found = read([HEADER, numeric.as_str(), END].join("\n"));
+    assert!(found[0].starts_with("17: the entry at line 2"), "{found:?}");
+}
+
+#[test]
+fn a_repeated_key_counts_once_and_is_blocked_if_the_content_differs() {
+    let (first, other) = (hierarchy("a"), hierarchy("a").replace("größe", "other"));
+    let found = read([HEADER, first.as_str(), first.as_str(), other.as_str(), END].join("\n"));
+    assert_eq!(found.len(), 2, "{found:?}");
+    assert!(found[1].starts_with("a: the entry at line 4 has the key of"), "{found:?}");
+}

@@ -131,5 +131,6 @@ pub(super) fn summary_text(summary: &Summary) -> String {
             lines.push(format!("{:>8}  and {more} more, which --output json lists", ""));
         }
     }
+    lines.extend(summary.run_warnings.iter().map(|text| format!("warning: {text}")));
     lines.join("\n")
 }

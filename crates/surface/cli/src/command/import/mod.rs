@@ -84,7 +84,8 @@ pub(crate) enum ExportCommand {
 It changes nothing in the cluster, and covers all tenants of the caller unless --tenant names one.
 Instances that keep running are exported as they are when their turn comes.
 
-Exit codes: 3 an instance could not be exported; the file has all others.
+Exit codes: 3 an instance could not be exported; the file has all others. 4 --process names no
+deployed process.
 
 Examples:
   skep export instances --file instances.ndjson --source old-cluster
@@ -271,14 +272,16 @@ impl ResumeImportArgs {
             skep_import::resume(&cluster, source, connection.tenant().as_deref(), &mut progress);
         display.finish()?;
         let resumed = resumed?;
-        let text = match resumed {
-            0 => format!(
-                "no import from '{source}' waits for its resumption; check the name and --tenant"
-            ),
-            _ => format!(
-                "resumed {resumed} imports from '{source}'; what is suspended there stays suspended"
-            ),
-        };
+        if resumed == 0 {
+            return Err(Failure::guided(
+                4,
+                format!("no import from '{source}' waits for its resumption"),
+                "Check the name and --tenant, unless it has been resumed already.",
+            ));
+        }
+        let text = format!(
+            "resumed {resumed} imports from '{source}'; what is suspended there, or was suspended again here, stays suspended"
+        );
         format.done(&text, &json!({"source": source, "resumed": resumed}))
     }
 }

@@ -56,7 +56,7 @@ fn due_date_ms(update: &TimerUpdate, now_ms: i64) -> Result<i64, GatewayError> {
             Ok(timestamp) => timestamp.as_millisecond(),
             Err(_) => {
                 return Err(GatewayError::invalid(format!(
-                    "Expected an RFC 3339 timestamp with an offset for dueDate, like 2026-01-31T12:00:00Z, but found '{}'",
+                    "Expected an RFC 3339 timestamp with an offset for dueDate, like 2026-01-31T12:00:00Z, on a day that exists and before 9999-12-30, but found '{}'",
                     validate::excerpt(&date.0)
                 )));
             }
