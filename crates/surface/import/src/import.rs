@@ -157,7 +157,7 @@ impl Importer<'_> {
             ..Outcome::of_instance(&tenant_id, hierarchy.root_key(), status)
         };
         if matches!(status, Status::Duplicate | Status::Rejected) {
-            return outcome;
+            return Outcome { warnings: result.warnings, ..outcome };
         }
         derived.extend(result.derived);
         warnings.extend(result.warnings);

@@ -13,6 +13,9 @@ pub(super) fn apply(
     let key = record.key;
     if let Some(old) = state.claims.get(&key) {
         unindex(state, key, &old);
+        if matches!(intent, Intent::Released) {
+            super::shared_business_id::hand_over(state, &old.id());
+        }
     }
     if matches!(intent, Intent::Removed | Intent::Released) {
         return state.claims.remove(&key);

@@ -16,11 +16,16 @@ pub(super) fn apply(
         (TenantName::new(&value.tenant_id, &value.source), value.process_instance_key);
     match intent {
         ProcessInstanceImportIntent::Imported => {
-            let import = Import { process_instance_key: root, started_ms: value.started_ms };
+            let import = Import {
+                process_instance_key: root,
+                started_ms: value.started_ms,
+                bpmn_process_id: value.bpmn_process_id.clone(),
+            };
             state.imports.insert((source.clone(), value.source_key.clone()), import);
             let waiting =
                 WaitingImport { resumed_keys: value.resumed_keys.clone(), has_run: false };
             state.imports_waiting.insert_new((source, root), waiting);
+            super::shared_business_id::join(state, root);
             for element_id in &value.terminate_after_element_ids {
                 state.ends_behind.insert((root, element_id.clone()), ());
             }

@@ -32,6 +32,7 @@ mod process_message_subscription;
 mod purge;
 mod reader;
 mod scale;
+mod shared_business_id;
 mod signal_subscription;
 mod suspension;
 mod timer;

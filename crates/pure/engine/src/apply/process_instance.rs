@@ -9,7 +9,7 @@ use skep_protocol::{
     ProcessInstanceIntent, ProcessInstanceRecord, Record,
 };
 
-use super::suspension;
+use super::{shared_business_id, suspension};
 use crate::limits::OPERATION_REFERENCE_WINDOW_MS;
 use crate::state::{Count, Creation, ElementInstance, Lifecycle, State, TenantName};
 
@@ -218,6 +218,9 @@ fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
     if state.business_ids.get(&business_id) == Some(key) {
         state.business_ids.remove(&business_id);
         state.business_ids.insert(business_id_of(value), key);
+        shared_business_id::hand_over(state, &business_id);
+    } else if shared_business_id::leave(state, &business_id, key) {
+        shared_business_id::take_or_queue(state, business_id_of(value), key);
     }
 }
 
@@ -266,6 +269,9 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         let id = business_id_of(value);
         if state.business_ids.get(&id) == Some(key) {
             state.business_ids.remove(&id);
+            shared_business_id::hand_over(state, &id);
+        } else {
+            shared_business_id::leave(state, &id, key);
         }
     }
     if state.is_suspended(key) {

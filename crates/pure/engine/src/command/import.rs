@@ -17,6 +17,9 @@ use crate::state::TenantName;
 
 type Import = ProcessInstanceImportRecord;
 
+const UNDATED: &str = "it has no start date, so only its key and process show that it is the instance imported \
+    earlier. Compare them with --verify";
+
 fn payload(intent: Intent, value: Import) -> Payload {
     Payload::ProcessInstanceImport(intent, Box::new(value))
 }
@@ -82,9 +85,17 @@ fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rej
     };
     // Two clusters use the same keys, so one name for both must not hide instances.
     let started_ms = hierarchy.elements.first().map_or(0, |root| root.started_ms);
-    if started_ms != 0 && earlier.started_ms != 0 && started_ms != earlier.started_ms {
+    let process = hierarchy.elements.first().and_then(|root| root.process.as_ref());
+    let difference = if started_ms != earlier.started_ms {
+        Some("another start date")
+    } else if started_ms == 0 && process.is_none_or(|it| it.id != earlier.bpmn_process_id) {
+        Some("another process")
+    } else {
+        None
+    };
+    if let Some(difference) = difference {
         let reason = format!(
-            "an instance with this key and another start date was imported from '{}' as '{}'. Give each source a \
+            "an instance with this key and {difference} was imported from '{}' as '{}'. Give each source a \
              name of its own",
             value.source, earlier.process_instance_key
         );
@@ -96,6 +107,7 @@ fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rej
         process_instance_key: earlier.process_instance_key,
         tenant_id: value.tenant_id.clone(),
         is_duplicate: true,
+        warnings: if started_ms == 0 { vec![UNDATED.to_owned()] } else { Vec::new() },
         ..Import::default()
     })
 }

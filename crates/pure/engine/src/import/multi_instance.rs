@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use skep_bpmn::model::MultiInstance as Marker;
-use skep_feel::Value;
 use skep_feel::msgpack::{self, Head};
+use skep_feel::{List, Value};
 use skep_protocol::hierarchy::{MultiInstance, StepKind};
 use skep_protocol::{MultiInstanceIntent, MultiInstanceRecord, Payload};
 
@@ -102,6 +102,9 @@ impl Installer<'_, '_> {
                 list.len()
             )));
         }
+        if let (Ok(list), None, true) = (&evaluated, count, marker.sequential) {
+            self.check_active_item(node, marker, list)?;
+        }
         let count = match (evaluated, count) {
             (Ok(list), count) if count.is_none_or(|it| it as usize == list.len()) => {
                 return Ok(expression::encode(&Value::List(list)));
@@ -129,6 +132,36 @@ impl Installer<'_, '_> {
             }
         }
         Ok(list.into())
+    }
+
+    /// A collection that lacks the active item at its loop counter is not the one that the body has started with.
+    fn check_active_item(&self, node: &Node<'_>, marker: &Marker, list: &List) -> Checked {
+        let Some(name) = marker.input_element.as_deref() else { return Ok(()) };
+        let mut targets = node.element().inputs.iter().filter_map(|input| input.target.first());
+        if targets.any(|target| **target == *name) {
+            return Ok(());
+        }
+        for child in node.children.iter().map(|at| self.plan.node(*at)) {
+            let mut entries = document::entries(&child.given.variables).into_iter().flatten();
+            let Some((_, item)) = entries.find(|(other, _)| other.as_str() == name) else {
+                continue;
+            };
+            let listed = list.get(child.loop_counter.saturating_sub(1) as usize);
+            // A value has several encodings.
+            let is_same = listed.map(|it| expression::encode(&it)).is_some_and(|listed| {
+                listed == item
+                    || Value::from_msgpack(&listed).ok() == Value::from_msgpack(&item).ok()
+            });
+            if !is_same {
+                return Err(node.invalid(format!(
+                    "has an active instance whose '{name}' is not item {} of its input collection, so one of them \
+                     has changed and the remaining items are unknown. Restore the variable or let the activity \
+                     end in the source, or state its items",
+                    child.loop_counter
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// The output collection so far; empty if there is none.

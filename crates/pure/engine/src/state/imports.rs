@@ -10,6 +10,9 @@ pub(crate) struct Import {
     /// The start of the root in the source, epoch milliseconds; 0 if it is unknown.
     #[prost(int64, tag = "2")]
     pub(crate) started_ms: i64,
+    /// The process of the root. It tells instances apart that have no start date.
+    #[prost(string, tag = "3")]
+    pub(crate) bpmn_process_id: String,
 }
 
 /// A hierarchy that waits for the resumption of its source.

@@ -486,6 +486,8 @@ tables! {
     112 imports_waiting: (TenantName, Key) => WaitingImport,
     /// (element instance, itself or its job, user task or incident) to the key in the source.
     113 import_origins: (Key, Key) => skep_protocol::ImportedKeyRecord,
+    /// (process, business id, root): imported instances whose business id another instance holds.
+    114 business_ids_shared: (TenantName, String, Key) => (),
     /// Job type to its limit.
     116 job_limits: TenantName => job_limits::JobLimit,
     /// Jobs that are in a pool of a limit.

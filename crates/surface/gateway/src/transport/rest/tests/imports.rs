@@ -314,3 +314,62 @@ async fn an_import_does_not_take_the_business_id_of_an_active_instance() {
     engine.broker.quiesce().await;
     assert_eq!(engine.post("/v2/process-instances", creation).await.0, 409);
 }
+
+#[tokio::test]
+async fn a_shared_business_id_is_in_use_until_its_last_instance_ends() {
+    let engine = Engine::with(ORDER).await;
+    let mut hierarchies = json!([packing("1"), packing("2"), packing("3")]);
+    for hierarchy in hierarchies.as_array_mut().unwrap() {
+        hierarchy["elements"][0]["process"]["businessId"] = json!("b");
+    }
+    let imported = import(&engine, hierarchies, false).await;
+    let keys = each(&imported, "processInstanceKey");
+    let rival = json!({"processDefinitionId": "p", "businessId": "b", "variables": {"id": "x"}});
+    for instance in [keys[1], keys[0], keys[2]] {
+        assert_eq!(engine.post("/v2/process-instances", rival.clone()).await.0, 409);
+        ok(&engine, &format!("/v2/process-instances/{instance}/cancellation"), json!({})).await;
+        engine.broker.quiesce().await;
+    }
+    ok(&engine, "/v2/process-instances", rival).await;
+}
+
+#[tokio::test]
+async fn a_known_key_without_a_start_date_is_no_silent_duplicate() {
+    let engine = Engine::with(ORDER).await;
+    let undated = |key: &str| {
+        let mut hierarchy = packing(key);
+        hierarchy["elements"][0].as_object_mut().unwrap().remove("startDate");
+        hierarchy
+    };
+    let first = import(&engine, json!([packing("1"), undated("2"), undated("3")]), false).await;
+    assert_eq!(each(&first, "status"), ["IMPORTED"; 3], "{first}");
+    let mut other = undated("3");
+    other["elements"][0]["process"]["id"] = json!("other");
+    let again = import(&engine, json!([undated("1"), undated("2"), other]), false).await;
+    assert_eq!(each(&again, "status"), ["REJECTED", "DUPLICATE", "REJECTED"], "{again}");
+    assert!(again[1]["warnings"].to_string().contains("no start date"), "{again}");
+}
+
+#[tokio::test]
+async fn a_sequential_body_whose_collection_has_changed_is_rejected() {
+    let engine = Engine::with(
+        r#"<process id="p" isExecutable="true"><startEvent id="start"/>
+        <serviceTask id="each"><extensionElements><zeebe:taskDefinition type="each"/></extensionElements>
+            <multiInstanceLoopCharacteristics isSequential="true"><extensionElements>
+            <zeebe:loopCharacteristics inputCollection="=items" inputElement="item"/>
+            </extensionElements></multiInstanceLoopCharacteristics></serviceTask>
+        <sequenceFlow id="f" sourceRef="start" targetRef="each"/></process>"#,
+    )
+    .await;
+    let at_second = |key: &str, items: Value| {
+        json!({"elements": [
+            {"key": key, "process": {"id": "p"}, "variables": {"items": items}},
+            {"key": "b", "parentKey": key, "elementId": "each"},
+            {"key": "i", "parentKey": "b", "elementId": "each", "loopCounter": 2, "variables": {"item": 20}},
+        ]})
+    };
+    let hierarchies = json!([at_second("1", json!([10, 20, 30])), at_second("2", json!([20, 30]))]);
+    let results = import(&engine, hierarchies, false).await;
+    assert_eq!(each(&results, "status"), ["IMPORTED", "REJECTED"], "{results}");
+    assert!(each(&results, "reason")[1].contains("is not item 2"), "{results}");
+}
