@@ -142,7 +142,11 @@ rows! {
         parent_task_id: Option<String>,
         assignee: Option<String>,
         owner: Option<String>,
+        name: Option<String>,
         description: Option<String>,
+        /// Whether it has any; stated from Camunda 7.22.
+        comment: Option<bool>,
+        attachment: Option<bool>,
         delegation_state: Option<String>,
         created: Option<Date>,
         due: Option<Date>,

@@ -19,6 +19,10 @@ use super::rows::{
 };
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
 
+/// The API has no query for them, only two requests for each task in the history.
+const ENDED_TASKS: &str =
+    "the comments and attachments of ended tasks are not read; any are left out";
+
 /// One process instance, without those that it has called.
 pub(super) struct Snapshot {
     pub(super) instance: ProcessInstance,
@@ -114,8 +118,9 @@ impl Reader<'_> {
         let mut external_tasks = self.bulk("/external-task", query_in, |it: &ExternalTask| {
             it.process_instance_id.as_ref()
         })?;
-        let mut tasks =
-            self.bulk("/task", query_in, |it: &Task| it.process_instance_id.as_ref())?;
+        let task_query = json!({"processInstanceIdIn": ids, "withCommentAttachmentInfo": true});
+        let mut tasks = self
+            .bulk("/task", (&task_query, can_split), |it: &Task| it.process_instance_id.as_ref())?;
         let mut jobs = self.bulk("/job", query, |it: &Job| it.process_instance_id.as_ref())?;
 
         let mut snapshots = Snapshots::new();
@@ -228,15 +233,30 @@ impl Reader<'_> {
     /// Looks for comments and attachments. They are history, which an older release or a restricted user may not return.
     fn add_left_out(&self, snapshots: &mut Snapshots) -> Result<(), Failure> {
         let (mut subjects, mut paths) = (Vec::new(), Vec::new());
-        for it in snapshots.values().flatten() {
+        for it in snapshots.values_mut().flatten() {
             let id = &it.instance.id;
+            let definition = self.catalog.definition(&it.instance.definition_id).ok();
+            if definition.is_some_and(|definition| {
+                let mut elements = definition.model.elements.iter();
+                elements.any(|element| matches!(element.kind, ElementKind::UserTask(_)))
+            }) {
+                it.left_out.push(ENDED_TASKS.to_owned());
+            }
             subjects.push((id.clone(), "the comments of a process instance".to_owned()));
             paths.push(format!("/process-instance/{}/comment", escaped(id)));
             for task in &it.tasks {
                 let element = task.task_definition_key.as_deref().unwrap_or("a subtask");
-                for list in ["comment", "attachment"] {
-                    subjects.push((id.clone(), format!("the {list}s of '{element}'")));
-                    paths.push(format!("/task/{}/{list}", escaped(&task.id)));
+                for (list, has_any) in [("comment", task.comment), ("attachment", task.attachment)]
+                {
+                    let subject = format!("the {list}s of '{element}'");
+                    match has_any {
+                        Some(true) => it.left_out.push(format!("{subject} are left out")),
+                        Some(false) => {}
+                        None => {
+                            subjects.push((id.clone(), subject));
+                            paths.push(format!("/task/{}/{list}", escaped(&task.id)));
+                        }
+                    }
                 }
             }
         }

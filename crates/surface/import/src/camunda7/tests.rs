@@ -250,9 +250,10 @@ fn a_user_task_keeps_its_people_and_names_what_it_loses() {
     let mut responses = source(&xml, &["1"], &[activity("u:2", &["1"], &[])]);
     responses["/task"] = json!([{
         "id": "5", "processInstanceId": "1", "executionId": "1", "taskDefinitionKey": "u", "assignee": "ada",
-        "owner": "grace", "priority": 500, "due": NOON, "description": "Call first",
+        "owner": "grace", "priority": 500, "due": NOON, "description": "Call first", "name": "Call Bob",
+        "attachment": true,
     }]);
-    for list in ["/task/5/comment", "/task/5/attachment", "/process-instance/1/comment"] {
+    for list in ["/task/5/comment", "/process-instance/1/comment"] {
         responses[list] = json!([{"id": "6"}]);
     }
     responses["/task/5/identity-links"] =
@@ -264,9 +265,11 @@ fn a_user_task_keeps_its_people_and_names_what_it_loses() {
     assert_eq!(element(&instance, "u:2")["userTask"]["attributes"], attributes);
     let warnings = [
         "the attachments of 'u' are left out",
+        "the comments and attachments of ended tasks are not read; any are left out",
         "the comments of 'u' are left out",
         "the comments of a process instance are left out",
         "the description of 'u' is left out",
+        "the name of 'u' is left out; it gets that of the model",
         "the owner of 'u' is left out",
         "the priority of 'u' is limited to 0 to 100",
     ];

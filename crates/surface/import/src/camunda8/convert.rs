@@ -25,6 +25,16 @@ const IN_TASK_LISTENER: &str = "has a user task in the middle of a change, whose
 
 const HELD_JOB: &str = "a worker has activated one of its jobs and may have done the work; the job is offered again here";
 
+const RUNTIME_INSTRUCTIONS: &str = "the API does not show runtime instructions; if it was created with one, it is \
+    not terminated after that element here";
+
+const HELD_EVENTS: &str = "it is suspended, and the API does not show events that are held until it resumes; a \
+    message, signal or condition that has reached it since the suspension is left out";
+
+/// Ends the cause of a wait state that is over, but that a suspended instance has not left.
+const HOLDS_EVENT: &str = ". It is suspended, and may hold a result that the API does not return: resume it in the \
+    source until it has moved on";
+
 /// The conversion of one process instance.
 pub(super) struct Converter<'a> {
     pub(super) snapshot: &'a Snapshot,
@@ -113,6 +123,37 @@ impl Converter<'_> {
         self.derived.insert(format!("{what} of '{id}'"));
     }
 
+    /// Its wait state is over, but it is still active.
+    pub(super) fn stalled(&self, node: &Node, what: &str) -> Obstacle {
+        let remedy = if self.tree.instance.state == "SUSPENDED" { HOLDS_EVENT } else { "" };
+        unsettled(node, format!("{what}{remedy}"))
+    }
+
+    /// Names the events that a suspension may hold. A timer that has become due is imported as due, and fires.
+    fn note_held_events(&mut self, node: &Node) {
+        let (tree, snapshot) = (self.tree, self.snapshot);
+        if tree.instance.state != "SUSPENDED" {
+            return;
+        }
+        let events = subscriptions::events(tree, node);
+        if events.iter().any(|it| {
+            matches!(
+                it.definition,
+                EventDefinition::Message(_)
+                    | EventDefinition::Signal(_)
+                    | EventDefinition::Conditional(_)
+            )
+        }) {
+            self.warnings.insert(HELD_EVENTS.to_owned());
+        }
+        // The subscription of a non-interrupting event does not show whether its last message was delivered.
+        for row in snapshot.messages.of(node.key) {
+            if row.message_subscription_state == "CORRELATED" {
+                self.derive("delivery of the last message", &row.element_id);
+            }
+        }
+    }
+
     fn element(&mut self, node: &Node) -> Converted<HierarchyElement> {
         let (tree, snapshot) = (self.tree, self.snapshot);
         let mut element = HierarchyElement {
@@ -151,6 +192,7 @@ impl Converter<'_> {
             element.multi_instance = self.progress(node)?;
             element.subscriptions = subscriptions::of(self, node)?;
             self.check_wait(node, has_inside, &element)?;
+            self.note_held_events(node);
         } else if has_inside {
             return Err(unsettled(node, "is between two states, but has active elements inside"));
         } else if element.state == ElementState::Activating && self.has_unread_trigger(node) {
@@ -171,6 +213,8 @@ impl Converter<'_> {
                 Some(row) => correlation_key.clone_from(&row.correlation_key),
                 None => self.derive("empty correlation key", &start.row.element_id),
             }
+        } else if instance.parent_element_instance_key == Key::NONE {
+            self.warnings.insert(RUNTIME_INSTRUCTIONS.to_owned());
         }
         let mut tags = instance.tags.clone();
         tags.sort();
@@ -390,6 +434,6 @@ impl Converter<'_> {
         if waits {
             return Ok(());
         }
-        Err(unsettled(node, "is active, but the source returns nothing that it waits for"))
+        Err(self.stalled(node, "is active, but the source returns nothing that it waits for"))
     }
 }

@@ -126,9 +126,9 @@ fn message(
     let row = row.filter(|it| it.message_subscription_state != "DELETED" || is_suspended);
     match row {
         Some(row) if row.message_subscription_state == "CORRELATED" && event.is_interrupting => {
-            Err(unsettled(
+            Err(converter.stalled(
                 node,
-                format!("has received the message of '{}', but still waits", event.id),
+                &format!("has received the message of '{}', but still waits", event.id),
             ))
         }
         Some(row) => Ok(Some(HierarchySubscription {

@@ -132,6 +132,15 @@ impl Converter<'_> {
                     "'{id}' is no Camunda user task in the converted model. Add zeebe:userTask to it"
                 )));
             }
+            // A line break in the name of a model may have become a space.
+            let modeled = self.nodes[at].element.name.split_whitespace();
+            let is_renamed = task
+                .name
+                .as_deref()
+                .is_some_and(|name| !name.is_empty() && !name.split_whitespace().eq(modeled));
+            if is_renamed {
+                self.warn(format!("the name of '{id}' is left out; it gets that of the model"));
+            }
             let user_task = HierarchyUserTask {
                 key: task.id.clone(),
                 creation_date: task.created.map(Date::time),
