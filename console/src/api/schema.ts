@@ -1692,6 +1692,10 @@ export interface HierarchySubscription {
 export interface HierarchyTimer {
   dueDate?: string | null;
   /**
+   * The due date before a client changed it. A cycle continues from it.
+   */
+  originalDueDate?: string | null;
+  /**
    * The firings that are left; -1 for no end.
    */
   repetitions?: number | null;
@@ -1991,6 +1995,7 @@ export interface ImportedKey {
   source: string;
   sourceKey: string;
   processInstanceKey: Key;
+  processInstanceState: "ACTIVE" | "COMPLETED" | "TERMINATED" | "SUSPENDED";
   processDefinitionId: string;
   tenantId: string;
 }
