@@ -58,7 +58,7 @@ pub(super) fn filled(path: &str, mut with: impl FnMut(&str) -> String) -> String
 
 /// Methods and paths that a router serves. Axum lists its paths only in its debug output, and their methods in the `Allow`
 /// header of a 405.
-async fn served(router: &Router, listed: &BTreeSet<String>) -> BTreeSet<String> {
+async fn served(router: &Router) -> BTreeSet<String> {
     let debug = format!("{router:?}");
     let mut served = BTreeSet::new();
     for path in debug.split('"').filter(|text| text.starts_with('/')) {
@@ -66,12 +66,7 @@ async fn served(router: &Router, listed: &BTreeSet<String>) -> BTreeSet<String> 
         let refused = respond(router, "TRACE", &uri, &Value::Null).await;
         let allowed = refused.headers().get("allow").map_or("", |it| it.to_str().unwrap());
         for method in allowed.split(',').filter(|it| !["", "HEAD"].contains(it)) {
-            let route = format!("{method} {}", filled(path, |_| "{}".to_owned()));
-            if listed.contains(&route)
-                || respond(router, method, &uri, &Value::Null).await.status() != 501
-            {
-                served.insert(route);
-            }
+            served.insert(format!("{method} {}", filled(path, |_| "{}".to_owned())));
         }
     }
     served
@@ -79,10 +74,11 @@ async fn served(router: &Router, listed: &BTreeSet<String>) -> BTreeSet<String> 
 
 pub(super) async fn assert_all_are_read(engine: &Engine, reads: &[Read]) {
     let measured = reads.iter().map(|read| filled(&read.route, |_| "{}".to_owned()));
-    let listed = measured.chain(NOT_MEASURED.split(',').map(|it| it.trim().to_owned())).collect();
+    let listed: BTreeSet<String> =
+        measured.chain(NOT_MEASURED.split(',').map(|it| it.trim().to_owned())).collect();
     let mut all = BTreeSet::new();
     for router in routers(engine) {
-        all.extend(served(&router, &listed).await);
+        all.extend(served(&router).await);
     }
     // Identity data is read from the gateway's memory.
     let identity = "users groups roles tenants mapping-rules authorizations setup";
