@@ -50,7 +50,8 @@ const STEPS: [Step; 11] = [
 const SLOW_STEPS: [Step; 3] = [Step::Portable, Step::Doc, Step::ChaosCompat];
 
 /// The clients of a quick run: one for each language, the REST contract, and the connectors.
-const QUICK_CLIENTS: [&str; 6] = ["java-8.9", "node", "python", "go", "contract", "connectors"];
+const QUICK_CLIENTS: [&str; 7] =
+    ["java-8.9", "node", "python", "go", "contract", "mcp", "connectors"];
 
 /// Runs the steps but those to be skipped, and stops at the first that fails.
 pub(crate) fn run(skip: &[Step], quick: bool) -> Outcome {
