@@ -97,7 +97,7 @@ impl Feature {
     pub const ENDED_ITEM_AUDIT: Self = Self::v3("auditing a batch item that has ended");
     /// The view of an earlier release would drop the tool, so replicas would return different entries.
     pub const AUDITED_MCP_TOOL: Self = Self::v3("the MCP tool of an audit log entry");
-    /// PROCESS_INSTANCE_IMPORT and IMPORTED_KEY records. A leader at level 2 would number imported versions anew.
+    /// PROCESS_INSTANCE_IMPORT and IMPORTED_KEY records. A leader at level 2 would renumber imported versions.
     pub const IMPORT: Self = Self::v3("an import");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");

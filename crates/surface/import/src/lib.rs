@@ -2,7 +2,7 @@
 //!
 //! A [`Source`] is a stream of deployments and call hierarchies in the import format. [`import()`] sends it to a
 //! [`Cluster`] in batches, and [`verify()`] compares it with what the cluster has. Both hand each [`Outcome`] to an
-//! [`Observer`], and keep only counts. The cluster knows which source keys it has imported, so an interrupted run needs no
+//! [`Observer`], and keep no outcomes. The cluster knows which source keys it has imported, so an interrupted run needs no
 //! state of its own: it is run again.
 //!
 //! Not here: arguments and output, which belong to `skep_cli`, and the validation of a hierarchy, which is the engine's.

@@ -1,4 +1,4 @@
-//! What the importer needs from a file or from another engine.
+//! The interface of an import's source: a file or another engine.
 
 use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
 use skep_terminal::failure::Failure;

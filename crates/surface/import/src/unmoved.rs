@@ -1,4 +1,4 @@
-//! What an export leaves behind, although it changes how the moved instances run.
+//! Warnings for state that is not exported, although it changes how the moved instances run.
 
 use serde_json::{Value, json};
 use skep_terminal::failure::Failure;

@@ -1,4 +1,4 @@
-//! What the worker of an AI agent reports.
+//! Status and history reports from the worker of an AI agent.
 
 use serde_json::Value;
 use serde_json::value::RawValue;

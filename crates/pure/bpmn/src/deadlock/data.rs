@@ -1,4 +1,4 @@
-//! What a model shows about its variables: the terms that conditions test, and the elements that write them.
+//! Data-flow analysis of a model: the terms that conditions test, and the elements that write them.
 //!
 //! A term has one representative value for each class of values that the conditions can tell apart. The search assumes one
 //! when a gateway first needs it, and keeps it until the model overwrites it. What workers write is not in the model.

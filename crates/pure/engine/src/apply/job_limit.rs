@@ -11,7 +11,7 @@ use crate::state::job_limits::{JobLimit, JobPool, LimitPhase, first_pool, keys_i
 use crate::state::job_permits::{DUE_AT_ONCE, unenforced_key};
 use crate::state::{State, TenantName};
 
-/// UPDATED and DELETED begin a revision, for which all permits are counted anew.
+/// UPDATED and DELETED begin a revision, for which all permits are recounted.
 pub(super) fn apply(state: &mut State, value: &JobLimitRecord, now_ms: i64) {
     let name = TenantName::new(&value.tenant_id, &value.job_type);
     let before = state.job_limits.get(&name).unwrap_or_default().record;

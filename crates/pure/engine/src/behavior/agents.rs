@@ -1,4 +1,4 @@
-//! What happens to agent instances when their job ends, or their process instance ends or migrates (ADR 54).
+//! The lifecycle of agent instances: their job ends, or their process instance ends or migrates (ADR 54).
 
 use skep_protocol::{
     AgentHistoryIntent, AgentInstanceIntent, AgentInstanceRecord, AgentStatus, Key,

@@ -11,7 +11,7 @@ use crate::behavior::job::{JobProperties, headers};
 use crate::element::{Current, event_of, seen_by_listener, work_headers};
 
 /// Whether a header has the key of a form, a resource or a user task. Such a key is valid in one cluster only, so the header
-/// is never exported, and an import writes it anew.
+/// is never exported, and an import regenerates it.
 #[must_use]
 pub fn has_local_key(header: &Header) -> bool {
     match header.key.as_str() {

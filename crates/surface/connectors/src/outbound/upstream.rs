@@ -1,4 +1,4 @@
-//! What the agent and the MCP client share in calling a server: its timeout, its overload, and quotes of its text.
+//! Upstream calls of the agent and the MCP client: timeouts, backoff under overload, and excerpts of responses.
 
 use std::time::Duration;
 

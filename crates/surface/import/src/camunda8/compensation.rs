@@ -1,4 +1,4 @@
-//! What can still be compensated: the completed activities with a handler that has not run for them.
+//! Pending compensations: the completed activities with a handler that has not run for them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

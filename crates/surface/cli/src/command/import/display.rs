@@ -1,4 +1,4 @@
-//! What an import or export shows: progress and failed items on stderr, every outcome in a report, and a summary.
+//! The output of an import or export: progress and failed items on stderr, every outcome in a report, and a summary.
 
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal, Write};

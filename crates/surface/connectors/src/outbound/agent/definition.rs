@@ -1,4 +1,4 @@
-//! What the deployed model says about its agents.
+//! The agent settings of a deployed model.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What an explanation reveals, and the audit log of commands on timers and buffered messages.
+//! Access control of explanations, and the audit log of commands on timers and buffered messages.
 
 use super::super::buffered_messages::PROCESS;
 use super::*;
