@@ -88,6 +88,8 @@ pub(crate) struct Measurements {
     pub instance: Latency,
     pub started: u64,
     pub completed: u64,
+    /// The same, with the warm-up.
+    pub completed_total: u64,
     pub refusals: BTreeMap<String, u64>,
     pub first_refusal: Option<String>,
     pub seconds: Vec<Second>,
@@ -103,6 +105,7 @@ impl Measurements {
             instance: Latency::new(),
             started: 0,
             completed: 0,
+            completed_total: 0,
             refusals: BTreeMap::new(),
             first_refusal: None,
             seconds: Vec::new(),
@@ -125,6 +128,7 @@ impl Measurements {
 
     pub(crate) fn completed(&mut self, latency_us: u64) {
         self.completed += 1;
+        self.completed_total += 1;
         self.instance.record(latency_us);
     }
 
@@ -160,11 +164,11 @@ impl Measurements {
         self.seconds.last().expect("one was pushed just now")
     }
 
-    /// Forgets what the warm-up brought, except its seconds.
+    /// Forgets what the warm-up brought, except its seconds and the total.
     pub(crate) fn end_warm_up(&mut self) {
         let seconds = std::mem::take(&mut self.seconds);
-        let last_at_s = self.last_at_s;
-        *self = Self { seconds, last_at_s, ..Self::new() };
+        let Self { completed_total, last_at_s, .. } = *self;
+        *self = Self { completed_total, seconds, last_at_s, ..Self::new() };
     }
 }
 
@@ -198,5 +202,6 @@ mod tests {
         let second = measured.end_second(1.5, false);
         assert_eq!((second.completed_per_s, second.create_p50_ms), (1.0, None));
         assert_eq!(measured.seconds.len(), 2);
+        assert_eq!((measured.completed, measured.completed_total), (1, 2));
     }
 }

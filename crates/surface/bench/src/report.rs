@@ -35,6 +35,8 @@ pub struct Report {
     pub started: u64,
     /// Instances completed.
     pub completed: u64,
+    /// The same, with those of the warm-up and those that were in flight at the end of the measurement.
+    pub completed_total: u64,
     /// Instances that had not completed at the end.
     pub left_in_flight: usize,
     /// Throughput.

@@ -264,6 +264,7 @@ fn report(
         measured_s,
         started,
         completed,
+        completed_total: measured.completed_total,
         left_in_flight: load.in_flight(),
         instances_per_s: completed as f64 / measured_s.max(1e-6),
         create: measured.create.summary(),

@@ -20,9 +20,6 @@ pub(super) const FIRST_PORT: u16 = 20_000;
 /// The broker that is killed; clients use broker 0.
 const VICTIM: u16 = COUNT - 1;
 
-/// `USER_HZ`, the unit of CPU times in `/proc`.
-const CLOCK_TICK: Duration = Duration::from_millis(10);
-
 /// Pause between two looks at the topology: the resolution of a failover.
 const POLL: Duration = Duration::from_millis(5);
 
@@ -132,8 +129,8 @@ impl Brokers {
         &self.instances[0]
     }
 
-    pub(super) fn process_ids(&self) -> impl Iterator<Item = u32> {
-        self.instances.iter().filter_map(Instance::process_id)
+    pub(super) fn all(&self) -> &[Instance] {
+        &self.instances
     }
 
     pub(super) fn ports(&self) -> impl Iterator<Item = Ports> {
@@ -142,8 +139,8 @@ impl Brokers {
 
     /// The anonymous memory of the largest broker.
     pub(super) fn anonymous_mb(&self) -> Option<u64> {
-        let of = |instance| {
-            let status = std::fs::read_to_string(in_proc(instance, "status").ok()?).ok()?;
+        let of = |instance: &Instance| {
+            let status = std::fs::read_to_string(instance.in_proc("status").ok()?).ok()?;
             status.split_once("RssAnon:")?.1.split_whitespace().next()?.parse::<u64>().ok()
         };
         self.instances.iter().filter_map(of).max().map(|kb| kb / 1024)
@@ -151,17 +148,12 @@ impl Brokers {
 
     /// The CPU time of all brokers so far.
     pub(super) fn cpu_time(&self) -> Result<Duration, String> {
-        let of = |instance| {
-            let path = in_proc(instance, "stat")?;
-            let stat = std::fs::read_to_string(&path).unwrap_or_default();
-            cpu_time(&stat).ok_or_else(|| format!("cannot read the CPU time in {path}"))
-        };
-        self.instances.iter().map(of).sum()
+        self.instances.iter().map(Instance::cpu_time).sum()
     }
 
     /// The entries of a folder in `/proc/PID` of the first broker.
     pub(super) fn count_in_proc(&self, folder: &str) -> Result<usize, String> {
-        let path = in_proc(self.first(), folder)?;
+        let path = self.first().in_proc(folder)?;
         std::fs::read_dir(&path)
             .map(Iterator::count)
             .map_err(|error| format!("cannot list {path}: {error}"))
@@ -212,16 +204,6 @@ impl Brokers {
     }
 }
 
-fn in_proc(instance: &Instance, name: &str) -> Result<String, String> {
-    Ok(format!("/proc/{}/{name}", instance.process_id().ok_or("a broker has no process")?))
-}
-
-/// User and system time in a line of `/proc/PID/stat`. The program's name may contain spaces.
-pub(super) fn cpu_time(stat: &str) -> Option<Duration> {
-    let mut ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).map(str::parse::<u32>);
-    Some(CLOCK_TICK * (ticks.next()?.ok()? + ticks.next()?.ok()?))
-}
-
 /// How many partitions the selected brokers lead.
 fn leaders(topology: &Value, is_selected: impl Fn(u16) -> bool) -> usize {
     let brokers = topology["brokers"].as_array().into_iter().flatten();
@@ -229,16 +211,4 @@ fn leaders(topology: &Value, is_selected: impl Fn(u16) -> bool) -> usize {
         brokers.filter(|broker| (0..COUNT).any(|id| broker["nodeId"] == id && is_selected(id)));
     let replicas = selected.filter_map(|broker| broker["partitions"].as_array()).flatten();
     replicas.filter(|replica| replica["role"] == "leader").count()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cpu_time_is_user_plus_system() {
-        let stat = "7 (a b) c) S 1 7 7 0 -1 4194304 900 0 0 0 120 30 5 5 20 0 12";
-        assert_eq!(cpu_time(stat), Some(Duration::from_millis(1_500)));
-        assert_eq!(cpu_time(""), None);
-    }
 }

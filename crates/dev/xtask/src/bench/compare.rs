@@ -12,10 +12,10 @@ mod scenario;
 use std::path::Path;
 
 use super::Build;
-use super::load::{Load, Report};
+use super::load::Load;
 use crate::package::files;
 use contender::Contender;
-use results::{Results, Row, Sample, Samples};
+use results::{Results, Row, Samples};
 use scenario::{SCENARIOS, Scenario};
 
 /// The options of a comparison.
@@ -87,7 +87,7 @@ fn alternate(
         for index in (0..contenders.len()).map(|it| (it + round) % contenders.len()) {
             let Ok(samples) = &mut all[index] else { continue };
             let (name, contender) = (scenario.name, contenders[index]);
-            match scenario.run(contender, load, options).and_then(|it| sample(&it)) {
+            match scenario.run(contender, load, options) {
                 Ok(sample) => {
                     eprintln!("{name}, round {}, {}: {sample}", round + 1, contender.name());
                     samples.push(sample);
@@ -100,16 +100,4 @@ fn alternate(
         }
     }
     all
-}
-
-fn sample(report: &Report) -> Result<Sample, String> {
-    if report.number("completed")? == 0.0 {
-        return Err("no instance completed".to_owned());
-    }
-    Ok(Sample {
-        cpu_us: report.number("server.cpuUsPerInstance")?,
-        throughput: report.number("instancesPerS")?,
-        log_bytes: report.number("journal.bytesPerInstance").ok(),
-        has_rejections: report.has_rejections(),
-    })
 }

@@ -10,7 +10,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use skep_system_tests::http::Http;
 
-use super::brokers::{self, Brokers};
+use super::brokers::Brokers;
+use super::system;
 use crate::package::files;
 use crate::shell::Outcome;
 
@@ -181,7 +182,7 @@ fn skep(binary: &Path, server: &Brokers, arguments: &[&str]) -> Result<(Used, Va
     let used = observe(server, |used| {
         // Before it is waited for, a process that has ended still has its CPU time.
         let (stat, status) = (read("stat"), read("status"));
-        used.client_cpu = brokers::cpu_time(&stat).unwrap_or(used.client_cpu);
+        used.client_cpu = system::cpu_time(&stat).unwrap_or(used.client_cpu);
         let kb = status.split_once("RssAnon:").and_then(|(_, rest)| rest.split_whitespace().next());
         used.client_mb =
             used.client_mb.max(kb.and_then(|it| it.parse::<u64>().ok()).unwrap_or(0) / 1024);

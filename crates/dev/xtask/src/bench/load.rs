@@ -32,8 +32,6 @@ pub(super) struct Run {
     pub(super) rest: bool,
     /// Create exactly so many, instead of running for a time.
     pub(super) instances: Option<u64>,
-    /// Other brokers, whose CPU time counts too.
-    pub(super) more_process_ids: Vec<u32>,
     /// Environment variables with the TLS settings and credentials of a protected server.
     pub(super) login: Vec<(&'static str, String)>,
 }
@@ -50,7 +48,6 @@ impl Default for Run {
             seconds: 20,
             rest: false,
             instances: None,
-            more_process_ids: Vec::new(),
             login: Vec::new(),
         }
     }
@@ -83,7 +80,7 @@ impl Load {
         if run.rest {
             command.args(["--rest-address", &instance.rest_address()?]);
         }
-        for process_id in instance.process_id().iter().chain(&run.more_process_ids) {
+        if let Some(process_id) = instance.process_id() {
             command.args(["--pid", &process_id.to_string()]);
         }
         if let Some(url) = instance.metrics_url() {

@@ -1,6 +1,8 @@
 //! What is measured: Skep, or something that serves already.
 
 use super::load::Load;
+use serde_json::json;
+use skep_system_tests::http::Http;
 use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,6 +10,15 @@ use std::time::{Duration, Instant};
 
 /// How long a killed server may take until it creates again.
 const FIRST_CREATE_MAX: Duration = Duration::from_secs(300);
+
+/// How long the view may take to catch up.
+const CATCH_UP_MAX: Duration = Duration::from_secs(120);
+
+/// Pause after a search that was rejected because the view lags.
+const SEARCH_RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+/// `USER_HZ`, the unit of CPU times in `/proc`.
+const CLOCK_TICK: Duration = Duration::from_millis(10);
 
 /// The system under test.
 pub(super) enum System {
@@ -179,10 +190,35 @@ impl Instance {
         Ok(self.own()?.0.start_time())
     }
 
+    /// The path of an entry of `/proc/PID`.
+    pub(super) fn in_proc(&self, name: &str) -> Result<String, String> {
+        Ok(format!("/proc/{}/{name}", self.process_id().ok_or("give --against-pid")?))
+    }
+
+    /// The CPU time of the process so far.
+    pub(super) fn cpu_time(&self) -> Result<Duration, String> {
+        let path = self.in_proc("stat")?;
+        let stat = std::fs::read_to_string(&path).unwrap_or_default();
+        cpu_time(&stat).ok_or_else(|| format!("cannot read the CPU time in {path}"))
+    }
+
+    /// Returns once the view has written everything that is committed.
+    pub(super) fn await_history(&self) -> Result<(), String> {
+        let rest = Http::to(self.own()?.1.ports.rest, CATCH_UP_MAX);
+        let (started, page) = (Instant::now(), json!({"page": {"limit": 1}}));
+        // A search waits for the view, but for a few seconds only.
+        while let Err(error) = rest.post("/v2/process-instances/search", &page) {
+            if started.elapsed() > CATCH_UP_MAX || !rest.is_ok("/v2/topology") {
+                return Err(format!("the history did not catch up: {error}"));
+            }
+            std::thread::sleep(SEARCH_RETRY_PAUSE);
+        }
+        Ok(())
+    }
+
     /// Resident memory of the process, in megabytes.
     pub(super) fn memory_mb(&self) -> Result<u64, String> {
-        let process_id = self.process_id().ok_or("give --against-pid")?;
-        let path = format!("/proc/{process_id}/status");
+        let path = self.in_proc("status")?;
         let status = std::fs::read_to_string(&path)
             .map_err(|error| format!("cannot read {path}: {error}"))?;
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
@@ -207,5 +243,23 @@ impl Instance {
             }
             Kind::Foreign { .. } => Err("is not started or killed from here".to_owned()),
         }
+    }
+}
+
+/// User and system time in a line of `/proc/PID/stat`. The program's name may contain spaces.
+pub(super) fn cpu_time(stat: &str) -> Option<Duration> {
+    let mut ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).map(str::parse::<u32>);
+    Some(CLOCK_TICK * (ticks.next()?.ok()? + ticks.next()?.ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cpu_time_is_user_plus_system() {
+        let stat = "7 (a b) c) S 1 7 7 0 -1 4194304 900 0 0 0 120 30 5 5 20 0 12";
+        assert_eq!(cpu_time(stat), Some(Duration::from_millis(1_500)));
+        assert_eq!(cpu_time(""), None);
     }
 }

@@ -2,11 +2,14 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use super::contender::Contender;
+use super::results::Sample;
 use crate::bench::Options;
 use crate::bench::brokers::Brokers;
 use crate::bench::load::{Load, Report, Run};
+use crate::bench::system::Instance;
 use crate::package::files;
 use crate::{shell, workspace};
 
@@ -85,12 +88,12 @@ impl Scenario {
         contender: &Contender,
         load: &Load,
         options: &Options,
-    ) -> Result<Report, String> {
+    ) -> Result<Sample, String> {
         let folder = load.folder.join("compare");
         files::empty_folder(&folder)?;
         // The previous server's dirty pages would be written back at this one's expense.
         shell::run_quietly(&mut Command::new("sync"))?;
-        let mut run = Run {
+        let run = Run {
             workload: self.workload,
             payload: self.payload,
             has_result: self.has_result,
@@ -103,16 +106,42 @@ impl Scenario {
             (Setup::Cluster, Some(binary)) => {
                 let brokers = Brokers::start(binary, &folder, options.sizing.first_port, 3)?;
                 brokers.balance()?;
-                run.more_process_ids = brokers.process_ids().skip(1).collect();
-                load.run(brokers.first(), &run)
+                sample_with_history(brokers.all(), load, &run)
             }
-            (Setup::Floor, _) => load.run_on_null_server(None, &run),
-            (Setup::SlowFlush, _) => {
-                load.run(&contender.start(&folder, Some(&slow_flush(&load.folder)?))?, &run)
+            (Setup::Floor, _) => sample(&load.run_on_null_server(None, &run)?),
+            (setup, binary) => {
+                let preload = (setup == Setup::SlowFlush).then(|| slow_flush(&load.folder));
+                let server = contender.start(&folder, preload.transpose()?.as_deref())?;
+                match binary {
+                    Some(_) => sample_with_history(&[server], load, &run),
+                    None => sample(&load.run(&server, &run)?),
+                }
             }
-            _ => load.run(&contender.start(&folder, None)?, &run),
         }
     }
+}
+
+/// Loads the first server. The CPU time is that of all, from the start of the warm-up until their history is complete:
+/// the view has a lower priority, and the measured seconds alone would omit its backlog.
+fn sample_with_history(servers: &[Instance], load: &Load, run: &Run) -> Result<Sample, String> {
+    let cpu_time = || servers.iter().map(Instance::cpu_time).sum::<Result<Duration, _>>();
+    let before = cpu_time()?;
+    let report = load.run(&servers[0], run)?;
+    servers.iter().try_for_each(Instance::await_history)?;
+    let cpu_us = cpu_time()?.saturating_sub(before).as_secs_f64() * 1e6;
+    Ok(Sample { cpu_us: cpu_us / report.number("completedTotal")?, ..sample(&report)? })
+}
+
+fn sample(report: &Report) -> Result<Sample, String> {
+    if report.number("completed")? == 0.0 {
+        return Err("no instance completed".to_owned());
+    }
+    Ok(Sample {
+        cpu_us: report.number("server.cpuUsPerInstance")?,
+        throughput: report.number("instancesPerS")?,
+        log_bytes: report.number("journal.bytesPerInstance").ok(),
+        has_rejections: report.has_rejections(),
+    })
 }
 
 /// Compiles the library that delays flushes. A tracer would stop the server's other system calls too.
