@@ -6,16 +6,12 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
-
-use serde_json::json;
 
 use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
 use crate::package::files;
 use crate::shell::{self, Outcome};
-use skep_system_tests::http::Http;
 use skep_system_tests::server::Ports;
 
 /// Name, workload, payload and the instances of the shorter run. The longer one has three times as many.
@@ -31,8 +27,8 @@ const FLOOR: &str = "one task on a no-op server";
 /// Few enough that a server which runs fifty times slower rejects nothing.
 const IN_FLIGHT: u32 = 16;
 
-/// How long the view may take to catch up.
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
+/// A task that runs every second. It is not counted, because its share would grow with the machine's slowness.
+const PERIODIC: &str = "skep_server::node::metrics_upkeep::{{closure}}";
 
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
@@ -119,7 +115,8 @@ pub(super) fn check(measured: &str, published: &str) -> Outcome {
             ("instructions", now.instructions, before.instructions),
             ("allocations", now.allocations, before.allocations),
         ] {
-            if now * 100 > before * (100 + GROWTH_MAX_PERCENT) {
+            // Counts are rounded down, so the published one may have been almost 1 higher.
+            if now * 100 > (before + 1) * (100 + GROWTH_MAX_PERCENT) {
                 problems.push(format!("{workload}: {now} {what} instead of {before}"));
             }
         }
@@ -157,6 +154,8 @@ fn callgrind(folder: &Path) -> Result<Command, String> {
         "--compress-strings=no",
         "--separate-threads=yes",
     ]);
+    // In this order: the first flag alone would count nothing else.
+    valgrind.args([&format!("--toggle-collect={PERIODIC}"), "--collect-atstart=yes"]);
     valgrind.arg(format!("--callgrind-out-file={}", folder.join("thread").display()));
     Ok(valgrind)
 }
@@ -199,9 +198,7 @@ fn count(binary: &Path, load: &Load, run: &Run) -> Result<Layers, String> {
     if report.has_rejections() || Some(report.number("completed")? as u64) != run.instances {
         return Err(format!("not all instances completed; see {}", log.display()));
     }
-    // A search waits for the view, so that all of its work is counted.
-    let page = json!({"page": {"limit": 1}});
-    Http::to(ports.rest, SEARCH_TIMEOUT).post("/v2/process-instances/search", &page)?;
+    instance.await_history()?;
     instance.stop()?;
     layers(&profiles)
 }
@@ -243,9 +240,10 @@ mod tests {
         let published =
             "| workload | build | a | b |\n|---|---|---|---|\n| one | Skep | 1000 | 100 |\n";
         assert_eq!(check("| one | Skep | 1050 | 80 |", published), Ok(()));
+        assert_eq!(check("| one | Skep | 9 | 19 |", "| one | Skep | 9 | 18 |"), Ok(()));
         for (measured, problem) in [
-            ("| one | Skep | 1051 | 100 |", "1051 instructions instead of 1000"),
-            ("| one | Skep | 900 | 106 |", "106 allocations instead of 100"),
+            ("| one | Skep | 1052 | 100 |", "1052 instructions instead of 1000"),
+            ("| one | Skep | 900 | 107 |", "107 allocations instead of 100"),
             ("| ten | Skep | 1 | 1 |", "nothing is published"),
             ("", "no workload"),
         ] {
