@@ -341,7 +341,7 @@ impl<'a> Context<'a> {
             self.local_commands.push_back(command);
         } else {
             self.state.stamp(&mut command);
-            self.effect(Effect::Send { partition, command });
+            self.effect(Effect::Send { partition, command: Box::new(command) });
         }
     }
 

@@ -66,7 +66,6 @@ impl StringPool {
 
 /// Something that leaves the partition.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "sends are rare, and effects are moved once")]
 pub enum Effect {
     /// Answer a request. Not every request is answered by its own command: a result is awaited, a
     /// correlation is confirmed by another partition.
@@ -81,8 +80,8 @@ pub enum Effect {
     Send {
         /// Receiver.
         partition: PartitionId,
-        /// The command.
-        command: Command,
+        /// The command. Boxed, because it is several times as large as the other effects.
+        command: Box<Command>,
     },
     /// Jobs of this type can be activated.
     JobsAvailable {

@@ -132,7 +132,8 @@ impl Resending {
                 && let Some(mut command) = command_of(state, settings, id)
             {
                 state.stamp(&mut command);
-                effects.push(Effect::Send { partition: next.partition, command });
+                effects
+                    .push(Effect::Send { partition: next.partition, command: Box::new(command) });
                 next.pause_ms = (next.pause_ms * 2).min(RESEND_PAUSE_MAX_MS);
                 next.at_ms = now_ms.saturating_add(next.pause_ms);
             }

@@ -90,6 +90,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             match effect {
                 Effect::Respond { request, response } => self.respond(request.0, response),
                 Effect::Send { partition, command } => {
+                    let command = *command;
                     pass_crash_points(&command);
                     #[cfg(feature = "mutation")]
                     let command = if skep_engine::mutation::is("sends do not carry the checkpoint")

@@ -125,7 +125,7 @@ impl Receiver {
             self.in_flight.push_back((key, bytes));
             self.bytes += bytes;
             state.stamp(&mut command);
-            effects.push(Effect::Send { partition, command });
+            effects.push(Effect::Send { partition, command: Box::new(command) });
         }
     }
 

@@ -151,7 +151,9 @@ impl Cluster {
         for effect in effects {
             match effect {
                 Effect::Respond { response, .. } => last = Some(response),
-                Effect::Send { partition, command } => self.network.push_back((partition, command)),
+                Effect::Send { partition, command } => {
+                    self.network.push_back((partition, *command))
+                }
                 Effect::JobsAvailable { .. } => {
                     self.announced.insert(partition);
                 }

@@ -378,7 +378,7 @@ impl World {
                         self.print(format!("{which}: {line}"));
                     }
                 }
-                Effect::Send { partition, command } => self.send(partition, command),
+                Effect::Send { partition, command } => self.send(partition, *command),
                 Effect::JobsAvailable { job_type } if self.notifications => {
                     self.print(format!("jobs available: {job_type}"));
                 }

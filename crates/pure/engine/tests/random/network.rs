@@ -285,7 +285,7 @@ impl Network {
                     if self.faults && chance.percent(self.faults_percent) {
                         continue;
                     }
-                    let sent = (self.node(from).history.checkpoint_id, command);
+                    let sent = (self.node(from).history.checkpoint_id, *command);
                     let link = self.links.entry((from, partition)).or_default();
                     if self.faults && chance.percent(self.faults_percent) {
                         link.push_back(sent.clone());

@@ -183,7 +183,7 @@ impl StateMachine for Counter {
         if self.counts[&value.name].is_multiple_of(3) {
             let command =
                 Command::new(NO_KEY, Payload::Job(JobIntent::Yield, JobRecord::default()));
-            outcome.effects.push(Effect::Send { partition: 2, command });
+            outcome.effects.push(Effect::Send { partition: 2, command: Box::new(command) });
         }
     }
 

@@ -114,7 +114,7 @@ impl<'a> Cluster<'a> {
     fn release(&mut self, effects: Vec<Effect>) {
         for effect in effects {
             match effect {
-                Effect::Send { partition, command } => self.sent.push_back((partition, command)),
+                Effect::Send { partition, command } => self.sent.push_back((partition, *command)),
                 Effect::Respond { request, response: Response::Rejected { rejection, .. } } => {
                     let sender = self.senders[usize::try_from(request.0).unwrap()];
                     self.clients[sender].note(&format!("{rejection:?}"));
