@@ -54,6 +54,8 @@ pub struct Engine {
     feature_level: FeatureLevel,
     key_floor: u64,
     scheduler: schedule::Scheduler,
+    /// The result of [`Engine::next_due_ms`], until one of its inputs may have changed. A broker asks several times per round.
+    next_due: Option<Option<i64>>,
     stored_position: u64,
     checkpoint: Option<Arc<Checkpoint>>,
 }
@@ -77,6 +79,7 @@ impl Engine {
             feature_level: FeatureLevel::LATEST,
             key_floor: 0,
             scheduler: schedule::Scheduler::default(),
+            next_due: None,
             checkpoint: None,
         })
     }
@@ -94,6 +97,9 @@ impl Engine {
     /// Sets the level that commands are processed at; the default is the latest. Like the time, it is an input of the
     /// leader's decisions: [`Engine::replay`] does not depend on it.
     pub fn set_feature_level(&mut self, level: FeatureLevel) {
+        if level != self.feature_level {
+            self.next_due = None;
+        }
         self.feature_level = level;
     }
 
@@ -214,6 +220,7 @@ impl Engine {
         command: &Command,
         outcome: &'a mut Outcome,
     ) -> Context<'a> {
+        self.next_due = None;
         Context::new(
             &mut self.state,
             &mut self.definitions,
@@ -343,6 +350,7 @@ impl Engine {
     /// slices. At most a few times [`crate::limits::DUE_COMMANDS_MAX`]; ask again after processing
     /// them. Sends to repeat and answers that waited long enough come as effects.
     pub fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command> {
+        self.next_due = None;
         self.receivers.due(&self.state, self.partition_count(), now_ms, effects);
         self.resending.due(&self.state, self.settings, now_ms, effects);
         let waiting = &mut self.waiting.distributions;
@@ -364,6 +372,12 @@ impl Engine {
 
     /// When [`Engine::due`] has to be asked again at the latest, epoch milliseconds.
     pub fn next_due_ms(&mut self) -> Option<i64> {
+        let due_ms = self.next_due.unwrap_or_else(|| self.find_next_due_ms());
+        self.next_due = Some(due_ms);
+        due_ms
+    }
+
+    fn find_next_due_ms(&self) -> Option<i64> {
         let backfill = schedule::identity_backfill(&self.state, self.feature_level);
         let scheduled = backfill.map(|_| i64::MIN).or_else(|| schedule::next_due_ms(&self.state));
         let resend = self.resending.next_ms(&self.state);
@@ -378,6 +392,7 @@ impl Engine {
     /// sent again at once when it can (again, or the partition has another leader); no answer waits
     /// for it while it cannot. Without being told, the engine finds out by itself, a little later.
     pub fn set_reachable(&mut self, partition: PartitionId, reachable: bool) {
+        self.next_due = None;
         self.receivers.set_reachable(&self.state, partition, reachable);
         if reachable {
             self.resending.reachable(partition);

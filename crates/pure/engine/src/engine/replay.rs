@@ -32,6 +32,7 @@ impl Engine {
     ) -> Result<(), ReplayError> {
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(true);
+        self.next_due = None;
         let mut current = None;
         let replayed = catch_unwind(AssertUnwindSafe(|| {
             records.into_iter().try_for_each(|record| {

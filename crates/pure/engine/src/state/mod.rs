@@ -35,6 +35,8 @@ mod start_events;
 mod subscriptions;
 mod table;
 mod tenant_name;
+#[cfg(test)]
+mod tests;
 mod tree;
 mod versions;
 
@@ -96,6 +98,8 @@ macro_rules! tables {
             pub(crate) meta: Meta,
             meta_undo: Meta,
             used: table::UsedTables,
+            /// The sum over all tables, as of the last commit.
+            recent_bytes: usize,
             pub(crate) rows_read: RowMeter,
             /// Where to look for jobs. No state.
             job_heads: JobHeads,
@@ -129,6 +133,7 @@ macro_rules! tables {
                 let mut state = Self {
                     meta_undo: meta.clone(),
                     meta,
+                    recent_bytes: 0,
                     job_heads: JobHeads::default(),
                     jobs_by_process: RefCell::default(),
                     cluster_variable_cache: RefCell::default(),
@@ -158,10 +163,26 @@ macro_rules! tables {
             pub(crate) fn commit(&mut self) {
                 self.meta_undo.clone_from(&self.meta);
                 self.incident_counts_undo = self.incident_counts;
-                self.used.each(|number| match number {
-                    $($number => self.$name.commit(),)*
+                for number in self.used.take() {
+                    self.commit_table(number);
+                }
+                $(debug_assert!(self.$name.is_committed(), "table {} did not note a write", $number);)*
+            }
+
+            /// Not inlined: a loop around it would first compute the address of every table.
+            #[inline(never)]
+            fn commit_table(&mut self, number: u8) {
+                match number {
+                    $($number => {
+                        self.$name.commit();
+                        self.$name.recount(&mut self.recent_bytes);
+                    })*
                     _ => {}
-                });
+                }
+            }
+
+            fn recount(&mut self) {
+                $(self.$name.recount(&mut self.recent_bytes);)*
             }
 
             /// Undoes everything since the last commit.
@@ -196,17 +217,15 @@ macro_rules! tables {
             }
 
             pub(crate) fn recent_bytes(&self) -> usize {
-                let mut bytes = 0;
-                self.used.each(|number| match number {
-                    $($number => bytes += self.$name.recent_bytes(),)*
-                    _ => {}
-                });
-                bytes
+                self.recent_bytes
             }
 
             pub(crate) fn freeze(&mut self) -> Checkpoint {
-                let mut sections = Vec::new();
-                $(sections.extend(self.$name.freeze());)*
+                let mut sections: Vec<(u8, Box<dyn backing::CheckpointSection>)> = Vec::new();
+                $(sections.extend(self.$name.freeze().map(|section| ($number, section)));)*
+                self.recount();
+                sections.sort_by_key(|(number, _)| *number);
+                let sections = sections.into_iter().map(|(_, section)| section).collect();
                 Checkpoint { position: self.meta.last_position, meta: self.meta.encode_to_vec(), sections }
             }
 
@@ -218,18 +237,21 @@ macro_rules! tables {
             }
 
             pub(crate) fn take_failure(&self) -> Option<BackingError> {
-                let mut failure = None;
-                self.used.each(|number| match number {
-                    _ if failure.is_some() => {}
-                    $($number => failure = self.$name.take_failure(),)*
-                    _ => {}
-                });
-                failure
+                self.used.failed().find_map(|number| self.take_failure_of(number))
+            }
+
+            #[cold]
+            fn take_failure_of(&self, number: u8) -> Option<BackingError> {
+                match number {
+                    $($number => self.$name.take_failure(),)*
+                    _ => None,
+                }
             }
 
             /// Takes back the last freeze.
             pub(crate) fn unfreeze(&mut self) {
                 $(self.$name.unfreeze();)*
+                self.recount();
             }
 
             pub(crate) fn watch(&mut self) {

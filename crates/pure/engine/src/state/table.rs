@@ -58,7 +58,7 @@ impl<K: TableKey> LastKey<K> {
 /// A typed ordered table.
 pub(crate) struct Table<K, V, L = Tree<K, V>> {
     id: u8,
-    /// Has `id` once anything was written, remembered or has failed.
+    /// Has `id` while there is anything to commit, and after a failure.
     used: UsedTables,
     meter: RowMeter,
     recent: L,
@@ -77,6 +77,8 @@ pub(crate) struct Table<K, V, L = Tree<K, V>> {
     empty_ranges: RefCell<EmptyRanges<K>>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
+    /// What the state's total has of them.
+    counted_bytes: usize,
     /// Estimates the bytes that a value has on the heap.
     heap_bytes: fn(&V) -> usize,
     /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
@@ -109,13 +111,14 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             head: RefCell::new(Some(K::smallest())),
             empty_ranges: RefCell::new(EmptyRanges::new()),
             recent_bytes: 0,
+            counted_bytes: 0,
             heap_bytes: V::encoded_len,
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
         })
     }
 
-    /// Notes its first use in this set, and its reads in this meter.
+    /// Notes its use in this set, and its reads in this meter.
     pub(crate) fn noting(self, used: &UsedTables, meter: &RowMeter) -> Self {
         Self { used: used.clone(), meter: meter.clone(), ..self }
     }
@@ -211,7 +214,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     }
 
     fn fail(&self, error: BackingError) {
-        self.used.add(self.id);
+        self.used.add_failed(self.id);
         self.failure.borrow_mut().get_or_insert(error);
     }
 
@@ -290,6 +293,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Accounts for a slot that has left `recent`: its weight, its undo entry, and a tombstone unless it is fresh.
     #[inline]
     fn note_removal(&mut self, key: K, old: Slot<V>) {
+        self.used.add(self.id);
         self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
         if !old.fresh {
             let weight = Self::weight(self.heap_bytes, None);
@@ -302,6 +306,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Changes a row that is there.
     pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
         if let Some(slot) = self.recent.slot_mut(key).filter(|slot| slot.value.is_some()) {
+            self.used.add(self.id);
             // A rollback restores the earlier copy anyway, and a growing row would be copied with every change.
             if self.undo.iter().rev().take(UNDO_SEARCHED_MAX).all(|(other, _)| other != key) {
                 self.undo.push((key.clone(), Some(slot.clone())));
@@ -449,6 +454,17 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Estimated bytes of changes since the last checkpoint.
     pub(crate) fn recent_bytes(&self) -> usize {
         self.recent_bytes + self.recent.overhead_bytes()
+    }
+
+    /// Updates this table's share in a total of [`Table::recent_bytes`].
+    pub(crate) fn recount(&mut self, total: &mut usize) {
+        let bytes = self.recent_bytes();
+        *total = *total + bytes - std::mem::replace(&mut self.counted_bytes, bytes);
+    }
+
+    /// Whether nothing can be undone.
+    pub(crate) fn is_committed(&self) -> bool {
+        self.undo.is_empty()
     }
 
     /// Moves the recent changes into the frozen layer and hands it out for writing.
