@@ -11,6 +11,7 @@ use skep_protocol::{
 
 use crate::apply;
 use crate::budget::Budget;
+use crate::buffers::StringPool;
 use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::{self, DistributionWaiter, Receivers};
@@ -174,7 +175,7 @@ impl<'a> Context<'a> {
             request,
             operation_reference: command.operation_reference,
             caller: command.caller.with_rights(None),
-            steps: VecDeque::new(),
+            steps: std::mem::take(&mut outcome.steps),
             parked: BTreeMap::new(),
             callers: BTreeMap::new(),
             entered_scopes: BTreeMap::new(),
@@ -248,7 +249,10 @@ impl<'a> Context<'a> {
     }
 
     /// The command is done: what it wrote and what state knows are the same.
-    pub(crate) fn end(&self) {
+    pub(crate) fn end(&mut self) {
+        self.steps.clear();
+        self.steps.shrink_to(SLICE_STEPS_MAX);
+        self.outcome.steps = std::mem::take(&mut self.steps);
         let (last, meta) = (self.outcome.records.last(), &self.state.meta);
         assert!(
             last.is_none_or(|record| record.position == meta.last_position),
@@ -269,6 +273,32 @@ impl<'a> Context<'a> {
         self.push(key, RecordType::Event, None, payload);
     }
 
+    /// [`Context::event`] for the most frequent ones. A record has hundreds of bytes; this builds it where it stays.
+    #[inline(always)]
+    pub(crate) fn event_with(
+        &mut self,
+        key: Key,
+        payload: impl FnOnce(&mut StringPool) -> Payload,
+    ) {
+        assert!(self.source_position != 0, "an event without the command that caused it");
+        let (position, source_position) = (self.state.meta.last_position + 1, self.source_position);
+        let (timestamp_ms, operation_reference) = (self.now_ms, self.operation_reference);
+        let (caller, strings) = (&self.caller, &mut self.outcome.strings);
+        // Unlike `push`, this makes room before it makes the value.
+        self.outcome.records.extend(std::iter::once_with(|| Record {
+            position,
+            source_position,
+            key,
+            timestamp_ms,
+            record_type: RecordType::Event,
+            operation_reference,
+            caller: caller.clone(),
+            rejection: None,
+            payload: payload(strings),
+        }));
+        self.apply_last();
+    }
+
     fn push(
         &mut self,
         key: Key,
@@ -276,23 +306,34 @@ impl<'a> Context<'a> {
         rejection: Option<Rejection>,
         payload: Payload,
     ) {
-        // A forgotten check fails this command, instead of stopping every replica of an earlier release.
-        if let Some(reason) = payload.feature().and_then(|it| it.unavailable_at(self.feature_level))
-        {
-            panic!("{reason}");
-        }
-        self.budget.charge_record(payload.bytes_estimate());
-        let record = self.outcome.records.push_mut(Record {
-            position: self.state.meta.last_position + 1,
+        let (position, caller) = (self.state.meta.last_position + 1, self.caller.clone());
+        let records = &mut self.outcome.records;
+        records.reserve(1);
+        // A `push` that may grow the vector first copies the record to the stack.
+        assert!(records.len() != records.capacity(), "no room for a record");
+        records.push(Record {
+            position,
             source_position: self.source_position,
             key,
             timestamp_ms: self.now_ms,
             record_type,
             operation_reference: self.operation_reference,
-            caller: self.caller.clone(),
+            caller,
             rejection,
             payload,
         });
+        self.apply_last();
+    }
+
+    /// Checks, charges and applies the record that was just added. Whoever catches a panic discards the records.
+    fn apply_last(&mut self) {
+        let Some(record) = self.outcome.records.last() else { return };
+        // A forgotten check fails this command, instead of stopping every replica of an earlier release.
+        let feature = record.payload.feature();
+        if let Some(reason) = feature.and_then(|it| it.unavailable_at(self.feature_level)) {
+            panic!("{reason}");
+        }
+        self.budget.charge_record(record.payload.bytes_estimate());
         apply::apply(self.state.0, self.settings.partition_id, record);
     }
 

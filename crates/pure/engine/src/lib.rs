@@ -28,6 +28,7 @@
 //! | `target` | the entity that a command names by key, and its tenant |
 //! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
 //! | `budget` | the slice limits and hard limits of one command |
+//! | `buffers` | copies of records into the memory of earlier ones |
 //!
 //! # Execution
 //!
@@ -99,6 +100,7 @@ mod audit;
 mod authorization;
 mod behavior;
 mod budget;
+mod buffers;
 pub mod checkpoint_order;
 mod command;
 mod context;

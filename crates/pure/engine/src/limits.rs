@@ -121,6 +121,12 @@ pub(crate) const RECYCLED_RECORDS_MAX: usize = 1_024;
 /// Capacity of a string that is kept, in bytes: that of a long element id.
 pub(crate) const RECYCLED_STRING_BYTES_MAX: usize = 128;
 
+/// Rows of element instances, and of jobs, whose memory is kept for new ones: two usual batches of jobs.
+pub(crate) const SPARE_ROWS_MAX: usize = 64;
+
+/// Estimated bytes of a row that is kept: a job with a few headers.
+pub(crate) const SPARE_ROW_BYTES_MAX: usize = 2_048;
+
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
 pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
 

@@ -1,11 +1,15 @@
 //! What a command gives: records for the log, effects for the world.
 
+use std::collections::VecDeque;
+
 use bytes::Bytes;
 use skep_protocol::{
     Command, JobRecord, Key, PartitionId, Payload, Record, Rejection, UserTaskRecord,
 };
 
-use crate::limits::{RECYCLED_RECORDS_MAX, RECYCLED_STRING_BYTES_MAX};
+use crate::buffers::StringPool;
+use crate::limits::RECYCLED_RECORDS_MAX;
+use crate::step::Queued;
 
 /// Names a client request that waits for an answer. Made by the broker, never logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -21,46 +25,18 @@ pub struct Outcome {
     /// The state store could not be read while deciding: do not log this outcome, stop the partition.
     pub failure: Option<crate::state::BackingError>,
     pub(crate) strings: StringPool,
+    /// An empty queue, for the steps of the next command.
+    pub(crate) steps: VecDeque<Queued>,
 }
 
 impl Outcome {
-    /// Removes the records, and keeps some of their memory for the next command. Reused memory is in the CPU's cache;
-    /// that of the allocator seldom is.
+    /// Removes the records, and keeps some of their memory for the next command.
     pub fn recycle_records(&mut self) {
         for record in &mut self.records {
-            match &mut record.payload {
-                Payload::ProcessInstance(_, value) => {
-                    self.strings.give(&mut value.bpmn_process_id);
-                    self.strings.give(&mut value.element_id);
-                }
-                Payload::Variable(_, value) => self.strings.give(&mut value.bpmn_process_id),
-                _ => {}
-            }
+            self.strings.recycle(&mut record.payload);
         }
         self.records.clear();
         self.records.shrink_to(RECYCLED_RECORDS_MAX);
-    }
-}
-
-/// Buffers for the ids that most records repeat.
-#[derive(Debug, Default)]
-pub(crate) struct StringPool(Vec<String>);
-
-impl StringPool {
-    /// A copy of a text, without an allocation if the pool has a buffer.
-    #[inline]
-    pub(crate) fn copy(&mut self, text: &str) -> String {
-        let Some(mut copy) = self.0.pop() else { return text.to_owned() };
-        copy.clear();
-        copy.push_str(text);
-        copy
-    }
-
-    #[inline]
-    fn give(&mut self, text: &mut String) {
-        if self.0.len() < RECYCLED_RECORDS_MAX && text.capacity() <= RECYCLED_STRING_BYTES_MAX {
-            self.0.push(std::mem::take(text));
-        }
     }
 }
 
@@ -146,20 +122,4 @@ pub struct ActivatedJob {
     pub variables: Bytes,
     /// What the job of a task listener is about: the user task as it will be.
     pub user_task: Option<Box<UserTaskRecord>>,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_pool_reuses_a_bounded_number_of_small_buffers() {
-        let mut pool = StringPool::default();
-        pool.give(&mut "x".repeat(RECYCLED_STRING_BYTES_MAX + 1));
-        assert!(pool.0.is_empty());
-        (0..=RECYCLED_RECORDS_MAX).for_each(|_| pool.give(&mut "an earlier id".to_owned()));
-        assert_eq!(pool.0.len(), RECYCLED_RECORDS_MAX);
-        let copy = pool.copy("id");
-        assert_eq!((copy.as_str(), copy.capacity()), ("id", 13));
-    }
 }

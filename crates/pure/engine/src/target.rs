@@ -6,6 +6,7 @@ use skep_protocol::{
     AgentInstanceIntent, Command, Key, MessageIntent, NO_KEY, Payload, TimerIntent,
 };
 
+use crate::buffers::rare_text;
 use crate::state::State;
 
 /// An entity that a command names.
@@ -114,7 +115,7 @@ pub(crate) fn read<T>(
 /// Gives a command the tenant of its target, so that the command, its rejection and the events that copy it are that
 /// tenant's records.
 pub(crate) fn inherit_tenant(state: &State, command: &mut Command) {
-    if let Some(tenant_id) = read(state, command, |it| it.tenant_id.to_owned()) {
+    if let Some(tenant_id) = read(state, command, |it| rare_text(it.tenant_id)) {
         command.payload.set_tenant_id(tenant_id);
     }
 }

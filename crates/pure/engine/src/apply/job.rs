@@ -8,10 +8,8 @@ use crate::state::{Job, JobState, State};
 pub(crate) fn apply(state: &mut State, key: Key, intent: JobIntent, value: &JobRecord) {
     match intent {
         JobIntent::Created => {
-            state.jobs.insert_new(
-                key,
-                Box::new(Job { record: value.clone(), state: JobState::Activatable as i32 }),
-            );
+            let job = state.new_job(value);
+            state.jobs.insert_new(key, job);
             state.insert_activatable(value, key, true);
             state
                 .element_instances
@@ -90,7 +88,7 @@ pub(super) fn change(
     target: JobState,
     change: impl FnOnce(&mut JobRecord),
 ) {
-    let mut job = state.jobs.expect(&key);
+    let mut job = state.copy_of_job(key);
     let follows = match target {
         JobState::Activatable => !job.is(JobState::ErrorThrown),
         JobState::Activated | JobState::Failed | JobState::ErrorThrown => {

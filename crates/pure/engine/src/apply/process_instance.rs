@@ -89,19 +89,8 @@ fn take_from(counter: &mut u32, taken: u32, what: &str, scope_key: Key) {
 }
 
 fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms: i64) {
-    // Field by field, because a clone would copy the path, which the row does not keep.
-    let record = ProcessInstanceRecord {
-        bpmn_process_id: value.bpmn_process_id.clone(),
-        element_id: value.element_id.clone(),
-        join_element_id: value.join_element_id.clone(),
-        tenant_id: value.tenant_id.clone(),
-        business_id: value.business_id.clone(),
-        tags: value.tags.clone(),
-        path: None,
-        ..*value
-    };
     let instance = ElementInstance {
-        record: record.into(),
+        record: state.element_record(value),
         lifecycle: Lifecycle::Activating as i32,
         children_active: 0,
         flows_active: 0,

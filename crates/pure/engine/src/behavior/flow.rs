@@ -7,6 +7,7 @@ use skep_protocol::{
     ElementType, EventType, Key, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
 };
 
+use crate::buffers::{StringPool, rare_text};
 use crate::context::Context;
 use crate::element::Current;
 use crate::state::Lifecycle;
@@ -19,18 +20,29 @@ pub(crate) fn token(
     value: &ProcessInstanceRecord,
     scope_key: Key,
 ) -> ProcessInstanceRecord {
+    pooled_token(process, flow, value, scope_key, &mut StringPool::default())
+}
+
+#[inline(always)]
+fn pooled_token(
+    process: &Process,
+    flow: &SequenceFlow,
+    value: &ProcessInstanceRecord,
+    scope_key: Key,
+    strings: &mut StringPool,
+) -> ProcessInstanceRecord {
     let target = process.element(flow.target);
     let joins = target.kind.joins();
     ProcessInstanceRecord {
-        bpmn_process_id: value.bpmn_process_id.clone(),
+        bpmn_process_id: strings.copy(&value.bpmn_process_id),
         version: value.version,
         process_definition_key: value.process_definition_key,
         process_instance_key: value.process_instance_key,
-        element_id: String::from(&*flow.id),
+        element_id: strings.copy(&flow.id),
         flow_scope_key: scope_key,
         element_type: ElementType::SequenceFlow as i32,
         event_type: EventType::Unspecified as i32,
-        tenant_id: value.tenant_id.clone(),
+        tenant_id: rare_text(&value.tenant_id),
         join_element_id: if joins { String::from(&*target.id) } else { String::new() },
         root_process_instance_key: value.root_process_instance_key,
         ..ProcessInstanceRecord::default()
@@ -81,11 +93,13 @@ impl Context<'_> {
         }
         let process = &current.definition.process;
         let Some(flow) = process.flow(flow) else { return };
-        let element_id = String::from(&*process.element(flow.target).id);
+        let element_id = self.outcome.strings.copy(&process.element(flow.target).id);
         let scope_key = current.flow_scope_key();
-        let record = token(process, flow, &current.instance.record, scope_key);
         let key = self.next_key();
-        self.event(key, Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowTaken, record));
+        self.event_with(key, |strings| {
+            let record = pooled_token(process, flow, &current.instance.record, scope_key, strings);
+            Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowTaken, record)
+        });
         self.step(Step::Enter { scope_key, element_id, triggered });
     }
 

@@ -9,6 +9,7 @@ use skep_protocol::{
 };
 
 use super::forms::FoundForm;
+use crate::buffers::{rare_list, rare_text};
 use crate::context::Context;
 use crate::element::Current;
 use crate::limits::JOB_RETRIES_DEFAULT;
@@ -144,28 +145,32 @@ impl Context<'_> {
         properties: JobProperties,
     ) {
         let value = &instance.record;
-        let record = JobRecord {
-            job_type: properties.job_type.clone(),
-            element_id: value.element_id.clone(),
-            element_instance_key: key,
-            bpmn_process_id: value.bpmn_process_id.clone(),
-            process_definition_version: value.version,
-            process_definition_key: value.process_definition_key,
-            process_instance_key: value.process_instance_key,
-            headers: properties.headers,
-            retries: properties.retries,
-            priority: properties.priority,
-            tenant_id: value.tenant_id.clone(),
-            root_process_instance_key: value.root_process_instance_key,
-            kind: properties.kind as i32,
-            listener_event: properties.listener.0 as i32,
-            listener_index: properties.listener.1,
-            tags: self.tags_of(value.process_instance_key),
-            ..JobRecord::default()
-        };
+        let JobProperties { job_type, retries, headers, priority, kind, listener } = properties;
+        let tags = self.tags_of(value.process_instance_key);
         let job_key = self.next_key();
-        self.event(job_key, Payload::Job(JobIntent::Created, record));
-        self.effect(Effect::JobsAvailable { job_type: properties.job_type });
+        self.event_with(job_key, |strings| {
+            let record = JobRecord {
+                job_type: strings.copy(&job_type),
+                element_id: strings.copy(&value.element_id),
+                element_instance_key: key,
+                bpmn_process_id: strings.copy(&value.bpmn_process_id),
+                process_definition_version: value.version,
+                process_definition_key: value.process_definition_key,
+                process_instance_key: value.process_instance_key,
+                headers,
+                retries,
+                priority,
+                tenant_id: rare_text(&value.tenant_id),
+                root_process_instance_key: value.root_process_instance_key,
+                kind: kind as i32,
+                listener_event: listener.0 as i32,
+                listener_index: listener.1,
+                tags,
+                ..JobRecord::default()
+            };
+            Payload::Job(JobIntent::Created, record)
+        });
+        self.effect(Effect::JobsAvailable { job_type });
     }
 
     /// Offers the work of a job again whose error was not caught. It is a new job: ERROR_THROWN is final, and replicas
@@ -188,7 +193,7 @@ impl Context<'_> {
 
     /// Tags of a process instance.
     fn tags_of(&self, process_instance_key: Key) -> Vec<String> {
-        let tags = |instance: &ElementInstance| instance.record.tags.clone();
+        let tags = |instance: &ElementInstance| rare_list(&instance.record.tags);
         self.state.element_instances.read(&process_instance_key, tags).unwrap_or_default()
     }
 

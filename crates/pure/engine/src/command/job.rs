@@ -36,7 +36,7 @@ pub(super) fn process(
         }
     };
     let key = command.key;
-    let Some(job) = context.state.jobs.read(&key, |job| Job::clone(job)) else {
+    let Some(job) = context.state.jobs.read(&key, |job| job.copy()) else {
         // Clients look for these words.
         let what = if intent == JobIntent::UpdateTimeout { "job deadline" } else { "job" };
         let reason =
@@ -136,7 +136,9 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
         }
     }
     context.settle_history(command.key, Some(&job.record.lease_token));
-    context.event(command.key, Payload::Job(JobIntent::Completed, job.record.clone()));
+    context.event_with(command.key, |strings| {
+        Payload::Job(JobIntent::Completed, strings.copy_job(&job.record))
+    });
     context.respond_accepted(command.key, Payload::Job(JobIntent::Completed, job.record));
     let variables = value.variables.clone();
     match kind {

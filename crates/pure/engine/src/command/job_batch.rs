@@ -139,7 +139,7 @@ fn collect(
     batch.truncated = !is_complete;
     batch.jobs.reserve(keys.len().min(JOBS_RESERVED_MAX));
     for key in keys {
-        let Some(mut job) = context.state.jobs.read(&key, |job| Job::clone(job)) else { continue };
+        let Some(mut job) = context.state.jobs.read(&key, |job| job.copy()) else { continue };
         let user_task = user_task_of(context, &job.record);
         // A listener decides about variables that are not there yet.
         let coming = user_task.as_ref().map(|task| task.variables.clone()).unwrap_or_default();

@@ -37,6 +37,7 @@ use skep_protocol::{
     TimerRecord,
 };
 
+use crate::buffers::{rare_list, rare_text};
 use crate::context::Context;
 use crate::definitions::Definition;
 use crate::problem::{Outcome, Problem};
@@ -186,8 +187,9 @@ impl Context<'_> {
             {
                 Ok(())
             }
-            Step::Enter { scope_key, element_id, triggered } => {
+            Step::Enter { scope_key, mut element_id, triggered } => {
                 self.enter(scope_key, &element_id, triggered);
+                self.outcome.strings.give(&mut element_id);
                 Ok(())
             }
             Step::Activate { key, again } => self.activate(key, again),
@@ -301,7 +303,7 @@ impl Context<'_> {
             flow_scope_key: scope_key,
             element_type: element_type as i32,
             event_type: event_type as i32,
-            tenant_id: scope.tenant_id.clone(),
+            tenant_id: rare_text(&scope.tenant_id),
             tokens_taken,
             join_element_id: if joins { String::from(&*element.id) } else { String::new() },
             root_process_instance_key: scope.root_process_instance_key,
@@ -310,7 +312,9 @@ impl Context<'_> {
         };
         record.path = self.path_of_new(&record);
         let key = self.next_key();
-        self.event(key, Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, record));
+        self.event_with(key, |_| {
+            Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, record)
+        });
         key
     }
 
@@ -330,17 +334,19 @@ impl Context<'_> {
     /// Writes a lifecycle event of an element instance.
     pub(crate) fn write(&mut self, current: &Current, intent: ProcessInstanceIntent) {
         let stored = &*current.instance.record;
-        let record = ProcessInstanceRecord {
-            bpmn_process_id: self.outcome.strings.copy(&stored.bpmn_process_id),
-            element_id: self.outcome.strings.copy(&stored.element_id),
-            tenant_id: stored.tenant_id.clone(),
-            business_id: stored.business_id.clone(),
-            tags: stored.tags.clone(),
-            path: stored.path.clone(),
-            tokens_taken: 0,
-            join_element_id: String::new(),
-            ..*stored
-        };
-        self.event(current.key, Payload::ProcessInstance(intent, record));
+        self.event_with(current.key, |strings| {
+            let record = ProcessInstanceRecord {
+                bpmn_process_id: strings.copy(&stored.bpmn_process_id),
+                element_id: strings.copy(&stored.element_id),
+                tenant_id: rare_text(&stored.tenant_id),
+                business_id: rare_text(&stored.business_id),
+                tags: rare_list(&stored.tags),
+                path: stored.path.clone(),
+                tokens_taken: 0,
+                join_element_id: String::new(),
+                ..*stored
+            };
+            Payload::ProcessInstance(intent, record)
+        });
     }
 }

@@ -31,6 +31,7 @@ mod outputs;
 mod purge;
 mod rows;
 mod shared;
+mod spare_rows;
 mod start_events;
 mod subscriptions;
 mod table;
@@ -101,6 +102,7 @@ macro_rules! tables {
             /// The sum over all tables, as of the last commit.
             recent_bytes: usize,
             pub(crate) rows_read: RowMeter,
+            spare_rows: spare_rows::SpareRows,
             /// Where to look for jobs. No state.
             job_heads: JobHeads,
             jobs_by_process: RefCell<jobs_by_process::Indexes>,
@@ -134,6 +136,7 @@ macro_rules! tables {
                     meta_undo: meta.clone(),
                     meta,
                     recent_bytes: 0,
+                    spare_rows: spare_rows::SpareRows::default(),
                     job_heads: JobHeads::default(),
                     jobs_by_process: RefCell::default(),
                     cluster_variable_cache: RefCell::default(),
@@ -155,7 +158,7 @@ macro_rules! tables {
                     used,
                 };
                 state.element_instances.weigh_with(ElementInstance::heap_bytes);
-                state.jobs.weigh_with(|job| size_of::<Job>() + job.encoded_len());
+                state.jobs.weigh_with(|job| job.heap_bytes());
                 Ok(state)
             }
 
@@ -163,6 +166,7 @@ macro_rules! tables {
             pub(crate) fn commit(&mut self) {
                 self.meta_undo.clone_from(&self.meta);
                 self.incident_counts_undo = self.incident_counts;
+                self.keep_spare_rows();
                 for number in self.used.take() {
                     self.commit_table(number);
                 }

@@ -2,12 +2,13 @@
 
 use bytes::Bytes;
 use skep_protocol::{
-    BatchOperationRecord, GlobalListenerRecord, JobRecord, Key, MessageRecord,
+    BatchOperationRecord, GlobalListenerRecord, Header, JobRecord, Key, MessageRecord,
     MessageSubscriptionRecord, ProcessInstanceRecord, ProcessMessageSubscriptionRecord,
     UserTaskRecord, VariableDocumentRecord,
 };
 
 use super::{Shared, TenantName};
+use crate::buffers::copy_job;
 
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -273,6 +274,42 @@ pub(crate) struct Job {
 }
 
 impl Job {
+    /// A quicker `clone`.
+    #[inline]
+    pub(crate) fn copy(&self) -> Self {
+        Self { record: copy_job(&self.record, Default::default()), state: self.state }
+    }
+
+    /// Estimated bytes of a boxed job, which are quicker to find than `encoded_len`.
+    pub(super) fn heap_bytes(&self) -> usize {
+        /// The rounding of small allocations.
+        const OVERHEAD_BYTES: usize = 48;
+        let job = &self.record;
+        let texts = [
+            &job.job_type,
+            &job.element_id,
+            &job.bpmn_process_id,
+            &job.worker,
+            &job.error_message,
+            &job.error_code,
+            &job.tenant_id,
+            &job.lease_token,
+            &job.business_id,
+        ];
+        size_of::<Self>()
+            + OVERHEAD_BYTES
+            + texts.iter().map(|text| text.len()).sum::<usize>()
+            + job.variables.len()
+            + job
+                .headers
+                .iter()
+                .map(|it| size_of::<Header>() + it.key.len() + it.value.len())
+                .sum::<usize>()
+            + job.tags.iter().map(|tag| size_of::<String>() + tag.len()).sum::<usize>()
+            + job.result.as_deref().map_or(0, prost::Message::encoded_len)
+            + job.secrets.as_deref().map_or(0, prost::Message::encoded_len)
+    }
+
     pub(crate) fn is(&self, state: JobState) -> bool {
         self.state == state as i32
     }

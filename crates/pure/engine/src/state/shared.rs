@@ -15,6 +15,11 @@ impl<T: Clone> Shared<T> {
     pub(crate) fn into_owned(self) -> T {
         Arc::unwrap_or_clone(self.0)
     }
+
+    /// Whether it has no clone.
+    pub(crate) fn is_unique(&self) -> bool {
+        Arc::strong_count(&self.0) == 1
+    }
 }
 
 impl<T> From<T> for Shared<T> {

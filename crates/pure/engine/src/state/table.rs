@@ -250,6 +250,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.get(key).unwrap_or_else(|| self.contradicted("has no row for", key))
     }
 
+    /// Looks at a row that is there.
+    pub(crate) fn expect_with<R>(&self, key: &K, look: impl FnOnce(&V) -> R) -> R {
+        self.read(key, look).unwrap_or_else(|| self.contradicted("has no row for", key))
+    }
+
     /// Removes a row that is there, after a last look at it.
     pub(crate) fn take<R>(&mut self, key: &K, look: impl FnOnce(&V) -> R) -> R {
         let seen = if let Some((key, old)) = self.recent.take_slot(key) {
@@ -412,6 +417,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         if head.as_ref().is_none_or(|head| key < head) {
             *head = Some(key.clone());
         }
+    }
+
+    /// Takes the values that a rollback would restore, oldest first. A commit must follow.
+    pub(super) fn take_replaced(&mut self) -> impl Iterator<Item = V> {
+        self.undo.iter_mut().filter_map(|(_, old)| old.as_mut()?.value.take())
     }
 
     /// Forgets how to undo: the command is done.
