@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use skep_bpmn::Process;
+use skep_bpmn::model::{Element, ElementIndex};
 use skep_protocol::Key;
 
 use crate::decision_graphs::DecisionGraphs;
+use crate::element_lookup::ElementLookup;
 use crate::parsed::{Parsed, stored_text_of};
 use crate::state::{State, TenantName};
 
@@ -19,9 +21,20 @@ pub(crate) struct Definition {
     pub(crate) deployment_key: Key,
     pub(crate) tenant_id: String,
     pub(crate) process: Process,
+    lookup: ElementLookup,
 }
 
 impl Definition {
+    /// A quicker [`Process::find`].
+    pub(crate) fn find(&self, id: &str) -> Option<(ElementIndex, &Element)> {
+        self.lookup.find(&self.process, id)
+    }
+
+    /// Which of its call activities this one is, ordered by id, from 0.
+    pub(crate) fn call_number(&self, id: &str) -> u32 {
+        u32::try_from(self.lookup.calls_before(&self.process, id)).unwrap_or(u32::MAX)
+    }
+
     /// Its process id within its tenant.
     pub(crate) fn id(&self) -> TenantName {
         self.name(&self.process.id)
@@ -123,6 +136,7 @@ fn read(state: &State, key: Key, files: &mut Files) -> Option<(Definition, usize
         version: row.version,
         deployment_key: row.deployment_key,
         tenant_id: row.tenant_id,
+        lookup: ElementLookup::new(&process),
         process,
     };
     Some((definition, bytes))

@@ -20,7 +20,8 @@
 //! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
 //! | [`read`] | state queries (wait states, timers, buffered messages, incidents, variables), run in slices and never logged |
 //! | `definitions`, `decision_graphs` | processes and decision graphs, parsed from the resources in state |
-//! | `parsed` | the bounded cache of both, which is not part of the state |
+//! | `element_lookup` | the elements of a parsed process by the hash of their ids |
+//! | `parsed` | the bounded cache of parsed resources, which is not part of the state |
 //! | `distribute` | command distribution to all partitions: origin, receiver, in-flight and pending commands |
 //! | `schedule` | due work; of a backlog, the oldest entries of each process |
 //! | `resend` | retries of message subscription commands until the other partition acknowledges them |
@@ -109,6 +110,7 @@ mod definitions;
 mod distribute;
 mod document;
 mod element;
+mod element_lookup;
 mod engine;
 mod import;
 mod json_length;

@@ -1,10 +1,8 @@
 //! The way down to an element instance, for the records that have it.
 
-use skep_bpmn::model::ElementKind;
 use skep_protocol::{CallRecord, Key, NO_KEY, PathRecord, ProcessInstanceRecord};
 
 use crate::context::Context;
-use crate::definitions::Definition;
 use crate::limits::PATH_CALLS_MAX;
 
 impl Context<'_> {
@@ -80,20 +78,11 @@ impl Context<'_> {
             calls.push(CallRecord {
                 process_definition_key: record.process_definition_key,
                 element_instance_keys: self.down_to(at),
-                call_activity: number_of(&definition, &record.element_id),
+                call_activity: definition.call_number(&record.element_id),
             });
             at = self.caller_of(&record);
         }
         calls.reverse();
         Some(calls)
     }
-}
-
-/// How many call activities of a model have a smaller id.
-fn number_of(definition: &Definition, call_activity: &str) -> u32 {
-    let process = &definition.process;
-    let before = process.elements_by_id.iter().take_while(|(id, _)| &***id != call_activity);
-    let calls = before
-        .filter(|(_, index)| matches!(process.element(**index).kind, ElementKind::CallActivity(_)));
-    u32::try_from(calls.count()).unwrap_or(u32::MAX)
 }

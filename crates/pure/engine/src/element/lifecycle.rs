@@ -1,7 +1,6 @@
 //! The lifecycle that all elements share.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind, EventDefinition, Listener, Listening};
@@ -25,8 +24,8 @@ impl Context<'_> {
         if !scope.instance.runs() {
             return;
         }
-        let definition = Arc::clone(&scope.definition);
-        let Some((index, element)) = definition.process.find(element_id) else { return };
+        let definition = &*scope.definition;
+        let Some((index, element)) = definition.find(element_id) else { return };
         let step = || Step::Enter {
             scope_key,
             element_id: element_id.to_owned(),
@@ -41,7 +40,7 @@ impl Context<'_> {
             let Some(tokens) = self.tokens_of_inclusive_join(&scope, index) else { return };
             tokens
         } else if element.kind.joins() {
-            if !self.has_all_tokens(&definition, element, scope_key) {
+            if !self.has_all_tokens(definition, element, scope_key) {
                 return;
             }
             u32::try_from(element.incoming.len()).unwrap_or(u32::MAX)
@@ -59,16 +58,16 @@ impl Context<'_> {
         tokens: u32,
         triggered: Option<Bytes>,
     ) {
-        let definition = Arc::clone(&scope.definition);
+        let definition = &*scope.definition;
         let problem = self.endless_loop();
         self.path.enter();
         let around = (scope.key, &*scope.instance.record);
-        let key = self.write_activating(&definition, index, around, tokens, 0);
+        let key = self.write_activating(definition, index, around, tokens, 0);
         let listens = |listener: &Listener| listener.event == Listening::Start;
         if let Some(variables) = &triggered
             && definition.process.element(index).listeners.iter().any(listens)
         {
-            self.keep_start(key, &definition, index, variables.clone());
+            self.keep_start(key, definition, index, variables.clone());
             self.attempt(key, |context| context.activate(key, false));
         } else if let Some(variables) = triggered {
             self.activated_and_completed(key, variables);
@@ -103,8 +102,7 @@ impl Context<'_> {
         if current.is_body() {
             return self.activate_body(&current);
         }
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         let hides_targets = again && !self.restore_item(&current);
         let mapped = self.map_inputs(element, key, hides_targets);
         let again = again || (mapped.is_ok() && !element.inputs.is_empty());
@@ -250,8 +248,7 @@ impl Context<'_> {
     }
 
     fn finish_completion(&mut self, current: &Current) -> Outcome {
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         if !element.outputs.is_empty() {
             // One of many leaves its results to itself: what they become together, the activity says.
             let around =
@@ -263,8 +260,7 @@ impl Context<'_> {
 
     /// An element is done, and its listeners are.
     pub(super) fn end_element(&mut self, current: &Current) -> Outcome {
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         if current.index == ElementIndex::PROCESS {
             if !element.kind.scope().is_none_or(|scope| scope.event_sub_processes.is_empty()) {
                 self.close_waits(current.key);

@@ -58,8 +58,7 @@ impl Context<'_> {
         event: Listening,
         number: u32,
     ) -> Outcome<bool> {
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         let mut listeners = element.listeners.iter().filter(|listener| listener.event == event);
         let Some(listener) = listeners.nth(number as usize) else { return Ok(false) };
         let mut properties = self.job_properties(&listener.job, current)?;
@@ -75,8 +74,7 @@ impl Context<'_> {
         if self.listen(current, Listening::Start, next)? {
             return Ok(());
         }
-        let definition = Arc::clone(&current.definition);
-        self.begin_element(current, definition.process.element(current.index))
+        self.begin_element(current, current.element())
     }
 
     /// Goes on with a completion whose first listeners are done. Nothing interrupts an element while they work: what it did
@@ -87,10 +85,10 @@ impl Context<'_> {
             self.close_waits(current.key);
         }
         // Output mappings and earlier listeners are not repeated after an incident.
-        let retry = Step::Listened { key: current.key, event: ListenerEvent::End as i32, next };
+        let retry = || Step::Listened { key: current.key, event: ListenerEvent::End as i32, next };
         self.listen(current, Listening::End, next)
             .and_then(|waits| if waits { Ok(()) } else { self.end_element(current) })
-            .map_err(|problem| problem.retry_with(retry))
+            .map_err(|problem| problem.retry_with(retry()))
     }
 
     /// Goes on with the termination of a process instance whose first cancel listeners are done.

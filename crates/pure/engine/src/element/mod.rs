@@ -154,7 +154,7 @@ impl Context<'_> {
         })?;
         let id = &instance.record.element_id;
         let id = id.strip_suffix(AD_HOC_PATH).unwrap_or(id);
-        let index = match definition.process.find(id) {
+        let index = match definition.find(id) {
             Some((index, _)) => index,
             None if instance.record.flow_scope_key == NO_KEY => ElementIndex::PROCESS,
             None => {
