@@ -19,6 +19,7 @@
 //! value lies at `place - 1` within the protobuf of the entry's first record.
 
 mod element;
+mod frequent;
 
 use bytes::{Buf, Bytes};
 use prost::Message;
@@ -89,6 +90,8 @@ struct Writer<'a> {
     /// The variables of the first record, and their offset in its protobuf.
     document: (&'a [u8], usize),
     element: Previous<'a, ProcessInstanceRecord>,
+    /// What [`element::encode_instance`] wrote of it.
+    instance_bytes: usize,
     variable: Previous<'a, VariableRecord>,
 }
 
@@ -102,16 +105,21 @@ struct Previous<'a, T> {
 impl<T> Previous<'_, T> {
     /// Writes the delta to the value that `encode` appends.
     fn delta(&mut self, encode: impl FnOnce(&mut Vec<u8>), out: &mut Vec<u8>) {
+        self.delta_after(0, encode, out);
+    }
+
+    /// The same for a value that begins with the first `kept` bytes of the previous one, which `encode` leaves out.
+    fn delta_after(&mut self, kept: usize, encode: impl FnOnce(&mut Vec<u8>), out: &mut Vec<u8>) {
         let before = self.encoded.len();
         self.encoded.reserve(DELTA_BYTES.saturating_sub(before));
         encode(&mut self.encoded);
         let (old, new) = self.encoded.split_at(before);
-        let shared = common_prefix(old, new);
+        let shared = common_prefix(old.get(kept..).unwrap_or_default(), new);
         let rest = new.get(shared..).unwrap_or_default();
-        put_length(shared, out);
+        put_length(kept + shared, out);
         put_length(rest.len(), out);
         out.extend_from_slice(rest);
-        self.encoded.drain(..before);
+        self.encoded.drain(kept..before);
     }
 
     /// Writes the delta to the same value.
@@ -123,13 +131,38 @@ impl<T> Previous<'_, T> {
 }
 
 fn common_prefix(one: &[u8], other: &[u8]) -> usize {
-    let words = one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0);
-    let at = 8 * words.take_while(|(one, other)| one == other).count();
+    let mut at = 0;
+    for (one, other) in one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0) {
+        let difference = u64::from_le_bytes(*one) ^ u64::from_le_bytes(*other);
+        if difference != 0 {
+            return at + difference.trailing_zeros() as usize / 8;
+        }
+        at += 8;
+    }
     let bytes = one.iter().skip(at).zip(other.iter().skip(at));
     at + bytes.take_while(|(one, other)| one == other).count()
 }
 
 impl<'a> Writer<'a> {
+    fn element(&mut self, value: &'a ProcessInstanceRecord, out: &mut Vec<u8>) {
+        match self.element.value.replace(value).filter(|it| is_same_instance(it, value)) {
+            Some(previous) if is_same_element(previous, value) => self.element.repeat(out),
+            Some(_) => {
+                let rest = |bytes: &mut Vec<u8>| element::encode_rest(value, bytes);
+                self.element.delta_after(self.instance_bytes, rest, out);
+            }
+            None => {
+                let whole = |bytes: &mut Vec<u8>| {
+                    let start = bytes.len();
+                    element::encode_instance(value, bytes);
+                    self.instance_bytes = bytes.len() - start;
+                    element::encode_rest(value, bytes);
+                };
+                self.element.delta(whole, out);
+            }
+        }
+    }
+
     fn record(&mut self, record: &'a Record, out: &mut Vec<u8>) {
         let has_source = record.source_position != self.source_position;
         let flags = flag(record.rejection.is_some(), HAS_REJECTION) | flag(has_source, HAS_SOURCE);
@@ -150,18 +183,10 @@ impl<'a> Writer<'a> {
             encode_rejection(rejection, out);
         }
         match payload {
-            Payload::ProcessInstance(_, value) => {
-                if self.element.value.replace(value).is_some_and(|it| is_same_element(it, value)) {
-                    self.element.repeat(out);
-                } else {
-                    self.element.delta(|bytes| element::encode(value, bytes), out);
-                }
-            }
+            Payload::ProcessInstance(_, value) => self.element(value, out),
             Payload::Variable(_, value) => self.variable(value, out),
             _ => {
-                put_length(payload.encoded_len(), out);
-                let start = out.len();
-                payload.encode_value(out);
+                let start = frequent::put_value(payload, out);
                 if record.position == self.first_position {
                     let (document, value) =
                         (payload.variables(), out.get(start..).unwrap_or_default());
@@ -218,19 +243,29 @@ fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
         && is_same_text(tenant_id, &other.tenant_id)
 }
 
-/// `==`, with [`is_same_text`].
+/// Whether [`element::encode_instance`] writes the same of both.
+fn is_same_instance(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
+    one.process_instance_key == other.process_instance_key
+        && one.process_definition_key == other.process_definition_key
+        && one.version == other.version
+        && is_same_text(&one.bpmn_process_id, &other.bpmn_process_id)
+}
+
+/// `==` for two values of the same instance. Numbers come first: they mostly tell the difference.
 fn is_same_element(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
     macro_rules! compare {
-        ($($text:ident),*; $($field:ident),*) => {{
-            let ProcessInstanceRecord { $($text,)* $($field,)* } = one;
-            $(is_same_text($text, &other.$text) &&)* $(*$field == other.$field)&&*
+        ($($field:ident),*; $($text:ident),*) => {{
+            let ProcessInstanceRecord {
+                bpmn_process_id: _, version: _, process_definition_key: _, process_instance_key: _,
+                $($field,)* $($text,)*
+            } = one;
+            $(*$field == other.$field &&)* $(is_same_text($text, &other.$text))&&*
         }};
     }
     compare!(
-        element_id, bpmn_process_id, tenant_id, business_id, join_element_id;
-        version, process_definition_key, process_instance_key, flow_scope_key, element_type, event_type,
-        parent_process_instance_key, parent_element_instance_key, tags, call_depth, tokens_taken,
-        root_process_instance_key, loop_counter, path
+        element_type, tokens_taken, flow_scope_key, event_type, parent_process_instance_key,
+        parent_element_instance_key, call_depth, root_process_instance_key, loop_counter, tags, path;
+        element_id, tenant_id, business_id, join_element_id
     )
 }
 

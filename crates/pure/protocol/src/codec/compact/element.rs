@@ -1,17 +1,26 @@
 //! The protobuf of PROCESS_INSTANCE values, which half of all records have. Most of its bytes are keys, and prost writes
 //! those one byte at a time.
 
-use prost::encoding::{WireType, encode_varint, message};
+use prost::encoding::{WireType, encode_varint};
 
+use super::frequent::put_path;
 use crate::ProcessInstanceRecord;
 
-/// Appends the same bytes as `Message::encode_raw`.
-pub(super) fn encode(value: &ProcessInstanceRecord, out: &mut Vec<u8>) {
+/// Appends the first fields, which all elements of a process instance share.
+pub(super) fn encode_instance(value: &ProcessInstanceRecord, out: &mut Vec<u8>) {
+    text(1, &value.bpmn_process_id, out);
+    number(2, u64::from(value.version), out);
+    number(3, value.process_definition_key, out);
+    number(4, value.process_instance_key, out);
+}
+
+/// Appends the other fields. Together these are the bytes of `Message::encode_raw`.
+pub(super) fn encode_rest(value: &ProcessInstanceRecord, out: &mut Vec<u8>) {
     let ProcessInstanceRecord {
-        bpmn_process_id,
-        version,
-        process_definition_key,
-        process_instance_key,
+        bpmn_process_id: _,
+        version: _,
+        process_definition_key: _,
+        process_instance_key: _,
         element_id,
         flow_scope_key,
         element_type,
@@ -28,10 +37,6 @@ pub(super) fn encode(value: &ProcessInstanceRecord, out: &mut Vec<u8>) {
         loop_counter,
         path,
     } = value;
-    text(1, bpmn_process_id, out);
-    number(2, u64::from(*version), out);
-    number(3, *process_definition_key, out);
-    number(4, *process_instance_key, out);
     text(5, element_id, out);
     number(6, *flow_scope_key, out);
     number(7, i64::from(*element_type).cast_unsigned(), out);
@@ -47,12 +52,12 @@ pub(super) fn encode(value: &ProcessInstanceRecord, out: &mut Vec<u8>) {
     number(17, *root_process_instance_key, out);
     number(18, u64::from(*loop_counter), out);
     if let Some(path) = path {
-        message::encode(19, path, out);
+        put_path(19, path, out);
     }
 }
 
 #[inline(always)]
-fn number(tag: u64, value: u64, out: &mut Vec<u8>) {
+pub(super) fn number(tag: u64, value: u64, out: &mut Vec<u8>) {
     if value != 0 {
         put_number(tag << 3 | WireType::Varint as u64, out);
         put_number(value, out);
@@ -60,7 +65,7 @@ fn number(tag: u64, value: u64, out: &mut Vec<u8>) {
 }
 
 #[inline(always)]
-fn text(tag: u64, value: &str, out: &mut Vec<u8>) {
+pub(super) fn text(tag: u64, value: &str, out: &mut Vec<u8>) {
     if !value.is_empty() {
         put_number(tag << 3 | WireType::LengthDelimited as u64, out);
         put_number(value.len() as u64, out);
@@ -127,7 +132,8 @@ mod tests {
         });
         for value in full.chain([ProcessInstanceRecord::default()]) {
             let mut bytes = Vec::new();
-            encode(&value, &mut bytes);
+            encode_instance(&value, &mut bytes);
+            encode_rest(&value, &mut bytes);
             assert_eq!(bytes, value.encode_to_vec(), "{value:?}");
         }
     }

@@ -101,6 +101,32 @@ fn an_entry_may_begin_with_any_record() {
 }
 
 #[test]
+fn an_element_is_the_delta_of_its_whole_protobuf() {
+    let values = (0..200_u64).map(|at| ProcessInstanceRecord {
+        bpmn_process_id: "p".repeat(at as usize / 50),
+        version: at as u32 / 70,
+        process_definition_key: KEY + at / 30,
+        process_instance_key: KEY * (at / 7 % 3),
+        element_id: "element_".repeat(at as usize / 3 % 4),
+        tokens_taken: u32::from(at.is_multiple_of(5)),
+        ..Default::default()
+    });
+    let values: Vec<_> = values.collect();
+    let (mut writer, mut previous) = (Writer::default(), Vec::<u8>::new());
+    for value in &values {
+        let whole = value.encode_to_vec();
+        let shared = whole.iter().zip(&previous).take_while(|(new, old)| new == old).count();
+        let (mut bytes, mut expected) = (Vec::new(), Vec::new());
+        writer.element(value, &mut bytes);
+        put_length(shared, &mut expected);
+        put_length(whole.len() - shared, &mut expected);
+        expected.extend_from_slice(&whole[shared..]);
+        assert_eq!(bytes, expected, "{value:?}");
+        previous = whole;
+    }
+}
+
+#[test]
 fn level_1_keeps_the_layout_of_its_releases() {
     let (mut at_level, mut fixed) = (Vec::new(), Vec::new());
     encode_entry_at(FeatureLevel::V1, &sample(), &mut at_level);
