@@ -269,12 +269,42 @@ impl<'a> Context<'a> {
         self.push(key, RecordType::Event, None, payload);
     }
 
+    /// Writes an event that the state may lack until [`Self::flush_events`].
+    #[inline]
+    pub(crate) fn batched_event(
+        &mut self,
+        key: Key,
+        payload: Payload,
+        batcher: &mut apply::Batcher,
+    ) {
+        assert!(self.source_position != 0, "an event without the command that caused it");
+        self.push_with(key, RecordType::Event, None, payload, |state, partition_id, record| {
+            batcher.apply(state, partition_id, record);
+        });
+    }
+
+    pub(crate) fn flush_events(&mut self, batcher: &mut apply::Batcher) {
+        batcher.flush(self.state.0);
+    }
+
     fn push(
         &mut self,
         key: Key,
         record_type: RecordType,
         rejection: Option<Rejection>,
         payload: Payload,
+    ) {
+        self.push_with(key, record_type, rejection, payload, apply::apply);
+    }
+
+    #[inline(always)]
+    fn push_with(
+        &mut self,
+        key: Key,
+        record_type: RecordType,
+        rejection: Option<Rejection>,
+        payload: Payload,
+        applier: impl FnOnce(&mut State, PartitionId, &Record),
     ) {
         // A forgotten check fails this command, instead of stopping every replica of an earlier release.
         if let Some(reason) = payload.feature().and_then(|it| it.unavailable_at(self.feature_level))
@@ -293,7 +323,7 @@ impl<'a> Context<'a> {
             rejection,
             payload,
         });
-        apply::apply(self.state.0, self.settings.partition_id, record);
+        applier(self.state.0, self.settings.partition_id, record);
     }
 
     /// Refuses the command: a record, and the answer.

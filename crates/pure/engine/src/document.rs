@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use skep_feel::msgpack::{self, Head};
 use skep_protocol::limits::{NAME_BYTES_MAX, VARIABLES_MAX};
 
@@ -74,12 +74,16 @@ fn map(document: &[u8]) -> Option<(usize, usize)> {
     }
 }
 
+/// An upper bound of the bytes of an entry.
+#[inline]
+pub(crate) fn entry_bytes_max(name: &str, value: &[u8]) -> usize {
+    msgpack::LENGTH_BYTES_MAX + name.len() + value.len()
+}
+
 /// Builds a document from names and encoded values.
 pub(crate) fn build<N: AsRef<str>, V: AsRef<[u8]>>(entries: &[(N, V)]) -> Bytes {
-    let bytes: usize = entries
-        .iter()
-        .map(|(name, value)| name.as_ref().len() + value.as_ref().len() + msgpack::LENGTH_BYTES_MAX)
-        .sum();
+    let bytes: usize =
+        entries.iter().map(|(name, value)| entry_bytes_max(name.as_ref(), value.as_ref())).sum();
     let mut out = Vec::with_capacity(msgpack::LENGTH_BYTES_MAX + bytes);
     msgpack::write_map(entries.len(), &mut out);
     for (name, value) in entries {
@@ -99,25 +103,37 @@ impl Builder {
     /// Bytes that most documents stay below.
     const USUAL_BYTES: usize = 1024;
 
-    pub(crate) fn new() -> Self {
-        let mut out = Vec::with_capacity(Self::USUAL_BYTES);
-        out.push(0);
+    /// With room for the longest head, and for so many bytes of entries.
+    pub(crate) fn with_capacity(bytes: usize) -> Self {
+        // `finish` writes the head behind the entries first.
+        let bytes = bytes + 2 * msgpack::LENGTH_BYTES_MAX;
+        let mut out = Vec::with_capacity(bytes.max(Self::USUAL_BYTES));
+        out.extend_from_slice(&[0; msgpack::LENGTH_BYTES_MAX]);
         Self { out, count: 0 }
     }
 
+    #[inline]
     pub(crate) fn add(&mut self, name: &str, value: &[u8]) {
-        if value.len() > Self::USUAL_BYTES {
+        let bytes = entry_bytes_max(name, value);
+        if bytes > self.out.capacity() - self.out.len() {
             // An exact fit would be copied again for the next variable.
-            self.out.reserve(value.len() + Self::USUAL_BYTES);
+            self.out.reserve(bytes + Self::USUAL_BYTES);
         }
         msgpack::write_text(name, &mut self.out);
         self.out.extend_from_slice(value);
         self.count += 1;
     }
 
+    /// Puts the head right in front of the entries, which do not move.
     pub(crate) fn finish(mut self) -> Bytes {
-        msgpack::fill_map(0, self.count, &mut self.out);
-        self.out.into()
+        let end = self.out.len();
+        msgpack::write_map(self.count, &mut self.out);
+        let start = msgpack::LENGTH_BYTES_MAX - (self.out.len() - end);
+        self.out.copy_within(end.., start);
+        self.out.truncate(end);
+        let mut document = Bytes::from(self.out);
+        document.advance(start);
+        document
     }
 }
 
@@ -136,6 +152,18 @@ mod tests {
         assert_eq!(entries.len(), 2);
         for ((name, value), (expected_name, expected)) in entries.iter().zip(values) {
             assert_eq!((name.as_str(), value.as_ref()), (expected_name, expected));
+        }
+    }
+
+    #[test]
+    fn a_builder_agrees_with_build_whatever_its_capacity() {
+        for (count, capacity) in [(0, 0), (15, 0), (16, 5_000), (700, 0), (65_536, 100)] {
+            let values = Vec::from_iter((0..count).map(|n| (format!("v{n}"), [0xc3_u8])));
+            let mut builder = Builder::with_capacity(capacity);
+            for (name, value) in &values {
+                builder.add(name, value);
+            }
+            assert_eq!(builder.finish(), build(&values), "{count}");
         }
     }
 

@@ -393,6 +393,9 @@ pub const START_TIMER_RETRY_MS: i64 = 60_000;
 /// Longest scope nesting that a variable look-up walks; models are far below, damage is not.
 pub const SCOPE_DEPTH_MAX: usize = 1_000;
 
+/// Variables that an insertion moves within the sorted vector of a scope. Beyond that, the scope becomes a B-tree.
+pub(crate) const SCOPE_ROWS_MOVED_MAX: usize = 128;
+
 /// Variables of a document from which one scan of their scope is quicker than a lookup for each.
 pub(crate) const VARIABLES_SCANNED_MIN: usize = 8;
 

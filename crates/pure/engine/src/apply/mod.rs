@@ -48,14 +48,16 @@ use crate::state::State;
 
 pub(crate) use job::lease_token;
 pub(crate) use multi_instance::chunk_of;
+pub(crate) use variable::Batcher;
 
 /// The command that was applied last gave nothing, and is not written: its position is free.
 pub(crate) fn take_back_command(state: &mut State) {
     state.meta.last_position -= 1;
 }
 
-/// Applies one record; commands and rejections only move the position.
-pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Record) {
+/// Moves the position to a record, and the key counter to an event.
+#[inline]
+fn advance(state: &mut State, partition_id: PartitionId, record: &Record) {
     let last = state.meta.last_position;
     assert!(record.position == last + 1, "position {} after {last}", record.position);
     state.meta.last_position = record.position;
@@ -69,6 +71,14 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         partition_id
     };
     state.note_key(partition_id, record.key);
+}
+
+/// Applies one record; commands and rejections only move the position.
+pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Record) {
+    advance(state, partition_id, record);
+    if record.record_type != RecordType::Event {
+        return;
+    }
     let key = record.key;
     match &record.payload {
         Payload::ProcessInstance(intent, value) => {

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use skep_protocol::{ErrorType, Key, NO_KEY, Payload, VariableIntent, VariableRecord};
+use skep_protocol::{ErrorType, Key, NO_KEY, Payload, VariableIntent, VariableRecord, fnv};
 
+use crate::apply::Batcher;
 use crate::context::Context;
 use crate::document::{self, DEPTH_MAX};
 use crate::limits::{SCOPE_DEPTH_MAX, STORED_VARIABLES_SCANNED_MIN, VARIABLES_SCANNED_MIN};
@@ -39,10 +40,9 @@ pub(crate) fn find(state: &State, scopes: &[Key], name: &str) -> Option<Bytes> {
 pub(crate) fn each_local(
     state: &State,
     scope_key: Key,
-    mut visit: impl FnMut(&Name, &Variable) -> ControlFlow<()>,
+    visit: impl FnMut(&Name, &Variable) -> ControlFlow<()>,
 ) {
-    let (from, to) = ((scope_key, Name::default()), (scope_key.saturating_add(1), Name::default()));
-    state.variables.scan(&from, Some(&to), &mut |(_, name), variable| visit(name, variable));
+    state.variables.scan_scope(scope_key, visit);
 }
 
 /// The variables of one scope, by name.
@@ -64,7 +64,9 @@ pub(crate) fn visible_behind(
 ) -> Bytes {
     let scopes = scopes(state, scope_key);
     if names.is_empty() && in_front.is_empty() {
-        let mut document = document::Builder::new();
+        let entry_bytes = |name: &Name, it: &Variable| document::entry_bytes_max(name, &it.value);
+        let bytes = scopes.iter().map(|scope| state.variables.sum_recent(*scope, entry_bytes));
+        let mut document = document::Builder::with_capacity(bytes.sum());
         each_visible(state, &scopes, |name, value| document.add(name, value));
         return document.finish();
     }
@@ -173,13 +175,39 @@ fn has_local(state: &State, scope_key: Key) -> bool {
     found
 }
 
-/// The variable of a scope for each entry, from one scan. `None` where a lookup for each is better: for few entries, a scope
+/// Whether the names certainly differ from each other.
+fn has_distinct_names(entries: &[(String, Bytes)]) -> bool {
+    if entries.is_sorted_by(|one, next| one.0 < next.0) {
+        return true;
+    }
+    let mut hashes: Vec<u64> = entries.iter().map(|(name, _)| fnv::hash(name.as_bytes())).collect();
+    hashes.sort_unstable();
+    hashes.is_sorted_by(|one, next| one < next)
+}
+
+/// What a scope has under the name of a value that is to be written.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Existing {
+    Missing,
+    Equal,
+    /// With the variable's key.
+    Different(Key),
+}
+
+impl Existing {
+    fn of(variable: &Variable, value: &Bytes) -> Self {
+        if variable.value == *value { Self::Equal } else { Self::Different(variable.key) }
+    }
+
+    fn look_up(state: &State, scope_key: Key, name: &str, value: &Bytes) -> Self {
+        let found = state.variables.read(&(scope_key, Name::new(name)), |it| Self::of(it, value));
+        found.unwrap_or(Self::Missing)
+    }
+}
+
+/// What a scope has for each entry, from one scan. `None` where a lookup for each is better: for few entries, a scope
 /// with many or large other variables, or a name that occurs twice.
-fn scan_for(
-    state: &State,
-    scope_key: Key,
-    entries: &[(String, Bytes)],
-) -> Option<Vec<Option<Variable>>> {
+fn scan_for(state: &State, scope_key: Key, entries: &[(String, Bytes)]) -> Option<Vec<Existing>> {
     let is_in_memory = || state.variables.is_above_backing(&(scope_key, Name::default()));
     if entries.len() < VARIABLES_SCANNED_MIN
         || (entries.len() < STORED_VARIABLES_SCANNED_MIN && !is_in_memory())
@@ -192,15 +220,16 @@ fn scan_for(
     if !wanted.is_sorted_by(|one, next| one.0 < next.0) {
         return None;
     }
-    let mut found = vec![None; entries.len()];
+    let mut found = vec![Existing::Missing; entries.len()];
     let (mut wanted, mut visited) = (wanted.iter().peekable(), 0);
     let visited_max = 2 * entries.len();
     each_local(state, scope_key, |name, variable| {
         while let Some((other, index)) = wanted.next_if(|(other, _)| other <= name) {
             if other >= name
                 && let Some(place) = found.get_mut(*index)
+                && let Some((_, value)) = entries.get(*index)
             {
-                *place = Some(variable.clone());
+                *place = Existing::of(variable, value);
             }
         }
         // Reading a kilobyte of the store costs about as much as a lookup.
@@ -222,30 +251,51 @@ impl Context<'_> {
         }
         self.outcome.records.reserve(entries.len());
         let scope = Scope::new(&self.state, scope_key);
-        let mut scanned = scan_for(&self.state, scope_key, &entries).map(Vec::into_iter);
-        for (name, value) in entries {
-            let existing = match &mut scanned {
-                Some(scanned) => scanned.next().flatten(),
-                None => get(&self.state, scope_key, &name),
-            };
-            self.write_variable(&scope, name, value, existing);
+        if self.state.variables.is_new_scope(scope_key) && has_distinct_names(&entries) {
+            self.create_variables(&scope, entries);
+        } else {
+            let mut scanned = scan_for(&self.state, scope_key, &entries).into_iter().flatten();
+            for (name, value) in entries {
+                let look_up = || Existing::look_up(&self.state, scope_key, &name, &value);
+                let existing = scanned.next().unwrap_or_else(look_up);
+                self.write_variable(&scope, name, value, existing);
+            }
         }
         self.variables_updated();
     }
 
-    fn write_variable(
+    /// Creates variables with distinct names in a scope that has none.
+    fn create_variables(&mut self, scope: &Scope, entries: Vec<(String, Bytes)>) {
+        let mut batcher = Batcher::with_capacity(entries.len());
+        for (name, value) in entries {
+            let key = self.next_key();
+            let payload = self.variable_event(scope, VariableIntent::Created, name, value);
+            self.batched_event(key, payload, &mut batcher);
+        }
+        self.flush_events(&mut batcher);
+    }
+
+    fn write_variable(&mut self, scope: &Scope, name: String, value: Bytes, existing: Existing) {
+        let (key, intent) = match existing {
+            Existing::Equal => return,
+            Existing::Different(key) => (key, VariableIntent::Updated),
+            Existing::Missing => (self.next_key(), VariableIntent::Created),
+        };
+        let payload = self.variable_event(scope, intent, name, value);
+        self.event(key, payload);
+    }
+
+    /// Notes the change of a variable, and returns its event.
+    #[inline(always)]
+    fn variable_event(
         &mut self,
         scope: &Scope,
+        intent: VariableIntent,
         name: String,
         value: Bytes,
-        existing: Option<Variable>,
-    ) {
-        let (key, intent) = match existing {
-            Some(variable) if variable.value == value => return,
-            Some(variable) => (variable.key, VariableIntent::Updated),
-            None => (self.next_key(), VariableIntent::Created),
-        };
+    ) -> Payload {
         self.path.idle = 0;
+        self.variable_changed(scope.key, &name, intent == VariableIntent::Created);
         let record = VariableRecord {
             name,
             value,
@@ -256,8 +306,7 @@ impl Context<'_> {
             bpmn_process_id: self.outcome.strings.copy(&scope.bpmn_process_id),
             tenant_id: scope.tenant_id.clone(),
         };
-        self.variable_changed(scope.key, &record.name, intent == VariableIntent::Created);
-        self.event(key, Payload::Variable(intent, record));
+        Payload::Variable(intent, record)
     }
 
     /// Merges a document outward: each entry goes to the first scope that has the name, be it with the same
@@ -276,16 +325,13 @@ impl Context<'_> {
             let scope = Scope::new(&self.state, *scope_key);
             let mut rest = Vec::with_capacity(entries.len());
             for (name, value) in entries {
-                match get(&self.state, *scope_key, &name) {
-                    Some(variable) => {
-                        self.write_variable(&scope, name, value, Some(variable));
-                    }
-                    None if outputs.contains(&name)
-                        && find(&self.state, &scopes, &name).is_none() =>
-                    {
-                        self.write_variable(&scope, name, value, None);
-                    }
-                    None => rest.push((name, value)),
+                let existing = Existing::look_up(&self.state, *scope_key, &name, &value);
+                if existing != Existing::Missing
+                    || (outputs.contains(&name) && find(&self.state, &scopes, &name).is_none())
+                {
+                    self.write_variable(&scope, name, value, existing);
+                } else {
+                    rest.push((name, value));
                 }
             }
             entries = rest;
@@ -309,13 +355,24 @@ mod tests {
                 state.variables.insert((scope, Name::new(&format!("v{key}"))), variable);
             }
         }
-        let entries: Vec<_> = wanted.iter().map(|key| (format!("v{key}"), Bytes::new())).collect();
-        Some(
-            scan_for(&state, 7, &entries)?
-                .iter()
-                .map(|it| it.as_ref().map(|it| it.key / 7))
-                .collect(),
-        )
+        let value = Bytes::from_static(b"\x01");
+        let entries: Vec<_> = wanted.iter().map(|key| (format!("v{key}"), value.clone())).collect();
+        let key = |existing: Existing| match existing {
+            Existing::Different(key) => Some(key / 7),
+            Existing::Missing | Existing::Equal => None,
+        };
+        Some(scan_for(&state, 7, &entries)?.into_iter().map(key).collect())
+    }
+
+    #[test]
+    fn a_repeated_name_is_found_in_any_order() {
+        let is_distinct = |names: &str| {
+            has_distinct_names(&Vec::from_iter(
+                names.chars().map(|it| (String::from(it), Bytes::new())),
+            ))
+        };
+        assert_eq!(["", "a", "abc", "cab"].map(is_distinct), [true; 4]);
+        assert_eq!(["aa", "abb", "cabc"].map(is_distinct), [false; 3]);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use skep_protocol::{Key, Payload, PurgeIntent, Record, RecordType, ValueType};
 
 use super::{Engine, panic_message};
-use crate::apply;
+use crate::apply::Batcher;
 
 /// A record cannot be applied: this replica must stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,11 +34,14 @@ impl Engine {
         crate::mutation::set_replaying(true);
         let mut current = None;
         let replayed = catch_unwind(AssertUnwindSafe(|| {
-            records.into_iter().try_for_each(|record| {
+            let mut batcher = Batcher::default();
+            let replayed = records.into_iter().try_for_each(|record| {
                 let record: &Record = record.borrow();
                 current = Some(Label::of(record));
-                self.replay_one(record)
-            })
+                self.replay_one(record, &mut batcher)
+            });
+            batcher.flush(&mut self.state);
+            replayed
         }));
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(false);
@@ -56,7 +59,7 @@ impl Engine {
         replayed
     }
 
-    fn replay_one(&mut self, record: &Record) -> Result<(), ReplayError> {
+    fn replay_one(&mut self, record: &Record, batcher: &mut Batcher) -> Result<(), ReplayError> {
         let last = self.state.meta.last_position;
         if record.position <= self.stored_position && record.position <= last {
             return Ok(());
@@ -71,7 +74,7 @@ impl Engine {
         if record.record_type == RecordType::Event {
             self.forget_parsed(&record.payload);
         }
-        apply::apply(&mut self.state, self.settings.partition_id, record);
+        batcher.apply(&mut self.state, self.settings.partition_id, record);
         Ok(())
     }
 

@@ -79,7 +79,7 @@ pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
 pub(crate) use subscriptions::subscription_id;
-pub(crate) use table::{Table, TableValue};
+pub(crate) use table::{ScopeBatch, Table, TableValue};
 pub(crate) use tenant_name::TenantName;
 pub(crate) use versions::DefinitionKind;
 
@@ -150,6 +150,7 @@ macro_rules! tables {
                     used,
                 };
                 state.element_instances.weigh_with(ElementInstance::heap_bytes);
+                state.variables.weigh_with(|variable| variable.value.len());
                 state.jobs.weigh_with(|job| size_of::<Job>() + job.encoded_len());
                 Ok(state)
             }

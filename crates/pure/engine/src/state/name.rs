@@ -18,13 +18,27 @@ pub(crate) struct Name {
     text: CompactString,
 }
 
+/// The first eight bytes, big-endian and padded with zeros. It reads them in place: a load from a padded copy would stall
+/// until the copy is complete.
+#[inline]
+fn first_word(bytes: &[u8]) -> u64 {
+    if let Some(word) = bytes.first_chunk::<8>() {
+        return u64::from_be_bytes(*word);
+    }
+    if let (Some(head), Some(tail)) = (bytes.first_chunk::<4>(), bytes.last_chunk::<4>()) {
+        // They overlap.
+        let (head, tail) = (u32::from_be_bytes(*head), u32::from_be_bytes(*tail));
+        return (u64::from(head) << 32) | (u64::from(tail) << (64 - 8 * bytes.len()));
+    }
+    bytes.iter().zip([56, 48, 40]).fold(0, |word, (byte, shift)| word | (u64::from(*byte) << shift))
+}
+
 impl Name {
     #[inline]
     pub(crate) fn new(text: &str) -> Self {
-        let mut prefix = [0; PREFIX_BYTES];
-        prefix.iter_mut().zip(text.as_bytes()).for_each(|(to, from)| *to = *from);
-        let prefix = u128::from_be_bytes(prefix);
-        Self { prefix: ((prefix >> 64) as u64, prefix as u64), text: CompactString::new(text) }
+        let bytes = text.as_bytes();
+        let prefix = (first_word(bytes), first_word(bytes.get(8..).unwrap_or_default()));
+        Self { prefix, text: CompactString::new(text) }
     }
 
     /// The order of two names with the same prefix.
@@ -69,6 +83,16 @@ impl PartialOrd for Name {
 #[cfg(test)]
 mod tests {
     use super::Name;
+
+    #[test]
+    fn a_prefix_has_the_first_bytes() {
+        for length in 0..=18 {
+            let text = &"abcdefghijklmnopqr"[..length];
+            let padded: Vec<u8> = text.bytes().chain([0; 16]).take(16).collect();
+            let (high, low) = Name::new(text).prefix;
+            assert_eq!([high.to_be_bytes(), low.to_be_bytes()].concat(), padded);
+        }
+    }
 
     #[test]
     fn names_are_ordered_like_texts() {

@@ -9,6 +9,7 @@
 //! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
 //! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
 
+mod by_scope;
 mod clear;
 mod layer;
 mod scan;
@@ -24,8 +25,9 @@ use std::sync::Arc;
 
 use prost::Message;
 
+pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
-pub(crate) use self::layer::{ByScope, Layer};
+pub(crate) use self::layer::Layer;
 use self::layer::{Slot, Tree};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
@@ -409,8 +411,15 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         }
     }
 
+    /// The same for any key.
+    fn reveal_all(&mut self) {
+        self.empty_ranges.get_mut().clear();
+        *self.head.get_mut() = Some(K::smallest());
+    }
+
     /// Forgets how to undo: the command is done.
     pub(crate) fn commit(&mut self) {
+        self.recent.commit_bulk();
         if let Some(written) = &mut self.written {
             written.extend(self.undo.drain(..).map(|(key, _)| key));
         }
@@ -427,8 +436,16 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         }
     }
 
+    /// Takes the last undo entry of a row, after undoing the bulk changes that followed it.
+    fn pop_undo(&mut self) -> Option<(K, Option<Slot<V>>)> {
+        if self.recent.undo_bulk(self.undo.len(), &mut self.recent_bytes) {
+            self.reveal_all();
+        }
+        self.undo.pop()
+    }
+
     fn undo_writes(&mut self) {
-        while let Some((key, old)) = self.undo.pop() {
+        while let Some((key, old)) = self.pop_undo() {
             if let Some(written) = &mut self.written {
                 written.insert(key.clone());
             }

@@ -108,6 +108,7 @@ impl Context<'_> {
     }
 
     /// Notes a variable of an update. [`Self::variables_updated`] follows when all of them are written.
+    #[inline]
     pub(crate) fn variable_changed(&mut self, scope_key: Key, name: &str, created: bool) {
         if !self.state.conditional_subscriptions.is_unused() {
             self.changed_variables.push(Change { scope_key, name: name.to_owned(), created });

@@ -14,11 +14,17 @@ fn engine() -> Engine {
 
 /// The log of an instance that waits for its job.
 fn log() -> Vec<Record> {
+    run(b"").1
+}
+
+/// An engine with an instance that has these variables and waits for its job, and its log.
+fn run(variables: &'static [u8]) -> (Engine, Vec<Record>) {
     let resource = ResourceRecord { name: "one_task.bpmn".into(), content: MODEL.into() };
     let deployment = DeploymentRecord { resources: vec![resource], ..Default::default() };
     let creation = ProcessInstanceCreationRecord {
         bpmn_process_id: "bench_one_task".into(),
         version: -1,
+        variables: variables.into(),
         ..Default::default()
     };
     let mut engine = engine();
@@ -31,7 +37,7 @@ fn log() -> Vec<Record> {
         engine.process(Command::new(NO_KEY, payload), None, 1000, &mut outcome);
         log.extend(outcome.records);
     }
-    log
+    (engine, log)
 }
 
 fn find(log: &[Record], wanted: impl Fn(&Payload) -> bool) -> Record {
@@ -81,6 +87,37 @@ fn a_record_that_does_not_fit_is_named_and_nothing_is_changed() {
         assert!(error.starts_with(&named) && error.contains(reason), "{error}");
         assert_eq!(engine.dump(), before);
         assert_eq!(engine.last_position(), last);
+    }
+}
+
+#[test]
+fn variables_are_replayed_alike_together_and_one_by_one() {
+    let documents: [(&'static [u8], &str); 3] = [
+        (b"\x83\xa1a\x01\xa1b\x02\xa1c\x03", "a CREATED, b CREATED, c CREATED"),
+        (b"\x83\xa1c\x01\xa1a\x02\xa1b\x03", "c CREATED, a CREATED, b CREATED"),
+        (b"\x84\xa1b\x01\xa1a\x02\xa1b\x03\xa1a\x02", "b CREATED, a CREATED, b UPDATED"),
+    ];
+    for (document, expected) in documents {
+        let (leader, log) = run(document);
+        let events = log.iter().filter_map(|record| match &record.payload {
+            Payload::Variable(_, it) => {
+                Some(format!("{} {}", it.name, record.payload.intent_name()))
+            }
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(events).join(", "), expected);
+        for size in 1..=log.len() {
+            let mut follower = engine();
+            for records in log.chunks(size) {
+                follower.replay(records).unwrap();
+            }
+            assert_eq!(follower.dump(), leader.dump(), "{expected} in chunks of {size}");
+        }
+        // A failed replay takes back the variables before its gap.
+        let last = log.iter().rposition(|it| matches!(it.payload, Payload::Variable(..))).unwrap();
+        let mut follower = engine();
+        assert!(follower.replay(log[..last].iter().chain(&log[last + 1..])).is_err());
+        assert_eq!(follower.dump(), engine().dump());
     }
 }
 

@@ -80,8 +80,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.backing_last = before.backing_last;
         self.undo = before.undo;
         self.clearing.is_pending = before.is_pending;
-        self.empty_ranges.get_mut().clear();
-        self.head.replace(Some(K::smallest()));
+        self.reveal_all();
         true
     }
 

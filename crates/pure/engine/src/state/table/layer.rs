@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::ops::{Bound, ControlFlow};
+use std::ops::Bound;
 
-use skep_protocol::Key;
-
-use super::{Table, TableValue};
-use crate::state::{Name, TableKey};
+use super::TableValue;
+use crate::state::TableKey;
 
 /// A row, or a tombstone.
 #[derive(Clone, Debug)]
@@ -49,6 +47,15 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
         0
     }
 
+    /// Forgets how to undo the changes of many slots at once, which the layer logs itself.
+    fn commit_bulk(&mut self) {}
+
+    /// Undoes those of them that followed the table's first `row_entries` undo entries, and adjusts the sum of all
+    /// weights. Returns whether there were any.
+    fn undo_bulk(&mut self, _row_entries: usize, _weights: &mut usize) -> bool {
+        false
+    }
+
     /// Returns the slot that it replaces.
     fn set_slot(&mut self, key: K, slot: Slot<V>) -> Option<Slot<V>> {
         match self.slot_entry(key) {
@@ -64,7 +71,7 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
 /// One B-tree: the layer of most tables.
 pub(crate) type Tree<K, V> = BTreeMap<K, Slot<V>>;
 
-fn is_within<K: Ord>(key: &K, upper: Bound<&K>) -> bool {
+pub(super) fn is_within<K: Ord>(key: &K, upper: Bound<&K>) -> bool {
     match upper {
         Bound::Included(upper) => key <= upper,
         Bound::Excluded(upper) => key < upper,
@@ -109,91 +116,5 @@ impl<K: TableKey, V: TableValue> Layer<K, V> for Tree<K, V> {
 
     fn last_key(&self) -> Option<&K> {
         self.last_key_value().map(|(key, _)| key)
-    }
-}
-
-/// A scope, and a name in it.
-type Scoped = (Key, Name);
-
-/// One B-tree per scope, none of them empty. A scope's rows are written together and removed together: its own tree is
-/// shallow, stays in the CPU's cache, and is removed without rebalancing.
-#[derive(Clone, Default)]
-pub(crate) struct ByScope<V>(BTreeMap<Key, Tree<Scoped, V>>);
-
-/// Entries for which the smallest `BTreeMap` has room.
-const LEAF_SLOTS: usize = 11;
-
-impl<V: TableValue> Layer<Scoped, V> for ByScope<V> {
-    fn slot(&self, key: &Scoped) -> Option<&Slot<V>> {
-        self.0.get(&key.0)?.get(key)
-    }
-
-    fn slot_mut(&mut self, key: &Scoped) -> Option<&mut Slot<V>> {
-        self.0.get_mut(&key.0)?.get_mut(key)
-    }
-
-    fn slot_entry(&mut self, key: Scoped) -> Entry<'_, Scoped, Slot<V>> {
-        self.0.entry(key.0).or_default().entry(key)
-    }
-
-    fn take_slot(&mut self, key: &Scoped) -> Option<(Scoped, Slot<V>)> {
-        let rows = self.0.get_mut(&key.0)?;
-        let taken = rows.remove_entry(key);
-        if rows.is_empty() {
-            self.0.remove(&key.0);
-        }
-        taken
-    }
-
-    fn slots<'a>(
-        &'a self,
-        lower: Bound<&'a Scoped>,
-        upper: Bound<&'a Scoped>,
-    ) -> impl Iterator<Item = (&'a Scoped, &'a Slot<V>)> {
-        let first = match lower {
-            Bound::Included((scope, _)) | Bound::Excluded((scope, _)) => *scope,
-            Bound::Unbounded => Key::MIN,
-        };
-        self.0
-            .range(first..)
-            .take_while(move |(scope, _)| is_within(&(**scope, Name::default()), upper))
-            .flat_map(move |(_, rows)| rows.slots(lower, upper))
-    }
-
-    fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>> {
-        self.0.values_mut().flat_map(BTreeMap::values_mut)
-    }
-
-    fn has_slots(&self) -> bool {
-        !self.0.is_empty()
-    }
-
-    fn last_key(&self) -> Option<&Scoped> {
-        self.0.last_key_value()?.1.last_key()
-    }
-
-    fn overhead_bytes(&self) -> usize {
-        self.0.len() * LEAF_SLOTS * size_of::<(Scoped, Slot<V>)>()
-    }
-}
-
-impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
-    /// Removes all rows of a scope.
-    pub(crate) fn remove_scope(&mut self, scope: Key) {
-        if let Some(rows) = self.recent.0.remove(&scope) {
-            rows.into_iter().for_each(|(key, old)| self.note_removal(key, old));
-        }
-        let from = (scope, Name::default());
-        if self.is_above_older_layers(&from) {
-            return;
-        }
-        let mut keys = Vec::new();
-        self.scan(&from, Some(&(scope + 1, Name::default())), &mut |key, _| {
-            keys.push(key.clone());
-            ControlFlow::Continue(())
-        });
-        for key in keys {
-            self.put(key, None, false);
-        }
     }
 }

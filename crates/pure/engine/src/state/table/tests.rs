@@ -244,34 +244,62 @@ fn an_empty_queue_is_not_read_again() {
     assert_eq!(table.first(), Some((1, 1)));
 }
 
+type Scoped = (u64, Name);
+
+type ScopeTable = Table<Scoped, u32, ByScope<u32>>;
+
+fn scoped(scope: usize, name: usize) -> Scoped {
+    (scope as u64, Name::new(&format!("n{name}")))
+}
+
+/// Checks the reads of a table against a plain map, and its estimate of memory against its slots.
+fn assert_agrees(table: &ScopeTable, expected: &BTreeMap<Scoped, u32>, from: &Scoped, to: &Scoped) {
+    let mut seen = Vec::new();
+    table.scan(from, Some(to), &mut |key, value| {
+        seen.push((key.clone(), *value));
+        ControlFlow::Continue(())
+    });
+    let rows = expected.iter().map(|(key, value)| (key.clone(), *value));
+    assert_eq!(seen, Vec::from_iter(rows.clone().filter(|row| *from <= row.0 && row.0 < *to)));
+    assert_eq!(table.get(from).as_ref(), expected.get(from));
+    seen.clear();
+    table.scan_scope(from.0, |name, value| {
+        seen.push(((from.0, name.clone()), *value));
+        ControlFlow::Continue(())
+    });
+    assert_eq!(seen, Vec::from_iter(rows.filter(|row| row.0.0 == from.0)));
+    assert!(seen.is_empty() || !table.is_new_scope(from.0));
+    let slots = table.recent.slots(Bound::Unbounded, Bound::Unbounded);
+    assert_eq!(table.recent_bytes, slots.map(|(_, slot)| slot.weight as usize).sum::<usize>());
+}
+
 #[test]
 fn a_table_by_scope_agrees_with_a_plain_map_across_layers_and_rollbacks() {
-    type Scoped = (u64, Name);
-    let id = |scope: usize, name: usize| (scope as u64, Name::new(&"n".repeat(name)));
     for seed in 0..20 {
         let mut chance = skep_random::Chance::new(seed);
-        let mut expected: BTreeMap<Scoped, u32> = (0..60).map(|n| (id(n % 3, n / 3), 1)).collect();
+        let mut expected: BTreeMap<Scoped, u32> =
+            (0..60).map(|n| (scoped(n % 3, n / 3), 1)).collect();
         let stored: BTreeMap<_, _> =
             expected.iter().map(|(key, value)| (key.bytes(), value.encode_to_vec())).collect();
         let backing: Arc<dyn Backing> = Arc::new(Stored(stored.clone()));
-        let mut table: Table<Scoped, u32, ByScope<u32>> = Table::new(1, &backing).unwrap();
+        let mut table = ScopeTable::new(1, &backing).unwrap();
         let mut committed = expected.clone();
-        for value in 2..400 {
-            let key = id(chance.below(8), chance.below(24));
+        for value in 2..300 {
+            let key = scoped(chance.below(8), chance.below(24));
             match chance.below(20) {
-                0 => {
+                0..3 => {
                     table.remove_scope(key.0);
                     expected.retain(|other, _| other.0 != key.0);
                 }
-                1 => {
+                3 | 4 => {
                     table.rollback();
                     expected.clone_from(&committed);
                 }
-                kind @ 2..6 => {
+                kind @ 5..9 => {
                     table.commit();
                     committed.clone_from(&expected);
                     table.unfreeze();
-                    if kind == 2
+                    if kind == 5
                         && let Some(section) = table.freeze()
                     {
                         let mut written = stored.clone();
@@ -283,21 +311,48 @@ fn a_table_by_scope_agrees_with_a_plain_map_across_layers_and_rollbacks() {
                         assert!(written.into_iter().eq(rows), "seed {seed}");
                     }
                 }
+                kind @ 9..13 => {
+                    // Unsorted, with repeated names, and sometimes too many to insert in front of.
+                    let names = if kind == 9 && chance.percent(20) { 300 } else { 12 };
+                    let mut batch = ScopeBatch::default();
+                    for value in value..value + names {
+                        let name = scoped(0, chance.below(names as usize)).1;
+                        batch.push(key.0, &name, value);
+                        expected.insert((key.0, name), value);
+                    }
+                    table.insert_batch(batch);
+                }
                 _ => {
-                    table.insert(key.clone(), value);
+                    table.insert_in_scope(key.clone(), value);
                     expected.insert(key, value);
                 }
             }
-            let from = id(chance.below(8), chance.below(24));
-            let to = id(from.0 as usize + 1 + chance.below(2), chance.below(3));
-            let mut seen = Vec::new();
-            table.scan(&from, Some(&to), &mut |key, value| {
-                seen.push((key.clone(), *value));
-                ControlFlow::Continue(())
-            });
-            assert_eq!(table.get(&from).as_ref(), expected.get(&from), "seed {seed}");
-            let rows = expected.range(from..to).map(|(key, value)| (key.clone(), *value));
-            assert!(seen.into_iter().eq(rows), "seed {seed}");
+            let from = scoped(chance.below(8), chance.below(24));
+            let to = scoped(from.0 as usize + 1 + chance.below(2), chance.below(3));
+            assert_agrees(&table, &expected, &from, &to);
         }
     }
+}
+
+#[test]
+fn a_scope_that_ends_before_a_checkpoint_leaves_nothing_and_is_reported_as_written() {
+    let backing: Arc<dyn Backing> = Arc::new(Stored(BTreeMap::new()));
+    let mut table = ScopeTable::new(1, &backing).unwrap();
+    table.watch();
+    let written = |table: &mut ScopeTable| {
+        table.commit();
+        let mut rows = Vec::new();
+        table.take_written(&mut |_, _, value| rows.push(value.is_some()));
+        rows
+    };
+    let mut batch = ScopeBatch::default();
+    batch.push(7, "b", 1_u32);
+    batch.push(7, "a", 2);
+    table.insert_batch(batch);
+    assert!(table.undo.is_empty(), "no undo entry for a row");
+    assert_eq!(written(&mut table), [true, true]);
+    table.remove_scope(7);
+    assert_eq!(written(&mut table), [false, false]);
+    assert_eq!(table.recent_bytes(), 0);
+    assert!(table.freeze().is_none());
 }
