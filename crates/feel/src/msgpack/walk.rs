@@ -55,11 +55,20 @@ pub(crate) fn skip_values(
 ///
 /// # Errors
 /// As [`skip`], and when the value nests more deeply.
+#[inline]
 pub fn skip_within(bytes: &[u8], at: usize, depth_max: u16) -> Result<usize, MsgpackError> {
-    let (mut at, inside) = step(bytes, at)?;
-    if inside == 0 {
-        return Ok(at);
-    }
+    let (at, inside) = step(bytes, at)?;
+    if inside == 0 { Ok(at) } else { skip_nested(bytes, at, inside, depth_max) }
+}
+
+/// The place behind the values inside an array or a map, which begin at `at`.
+#[inline(never)]
+fn skip_nested(
+    bytes: &[u8],
+    mut at: usize,
+    inside: usize,
+    depth_max: u16,
+) -> Result<usize, MsgpackError> {
     // How many values are left at the innermost open level, and at those around it.
     let (mut left, mut outer) = (inside, Vec::new());
     loop {

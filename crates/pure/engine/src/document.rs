@@ -11,28 +11,58 @@ pub(crate) const DEPTH_MAX: u16 = 200;
 
 /// Name and value of each entry, in order; `None` when the bytes are not one map with text keys.
 pub(crate) fn entries(document: &Bytes) -> Option<Vec<(String, Bytes)>> {
-    let count = map(document).map_or(0, |(count, _)| count);
-    let mut entries = Vec::with_capacity(count.min(1024));
-    each(document, |name, value| entries.push((name.to_owned(), document.slice(value))))?;
+    entries_where(document, |_, _| true)
+}
+
+/// The same without the entries whose name and value `is_wanted` refuses. It must refuse only names that are UTF-8.
+pub(crate) fn entries_where(
+    document: &Bytes,
+    mut is_wanted: impl FnMut(&[u8], &[u8]) -> bool,
+) -> Option<Vec<(String, Bytes)>> {
+    let (mut entries, capacity) = (Vec::new(), count(document).min(1024));
+    each(document, |name, value| {
+        if is_wanted(name, document.get(value.clone())?) {
+            if entries.is_empty() {
+                entries.reserve_exact(capacity);
+            }
+            entries.push((str::from_utf8(name).ok()?.to_owned(), document.slice(value)));
+        }
+        Some(())
+    })?;
     Some(entries)
+}
+
+/// The number of entries that a document claims to have.
+pub(crate) fn count(document: &[u8]) -> usize {
+    map(document).map_or(0, |(count, _)| count)
 }
 
 /// Whether [`entries`] takes the bytes apart.
 pub(crate) fn is_valid(document: &[u8]) -> bool {
-    each(document, |_, _| {}).is_some()
+    each(document, |name, _| (name.is_ascii() || str::from_utf8(name).is_ok()).then_some(()))
+        .is_some()
 }
 
-fn each(document: &[u8], mut visit: impl FnMut(&str, Range<usize>)) -> Option<()> {
+/// Visits the unchecked name and the value of each entry, until `visit` returns `None`.
+fn each(document: &[u8], mut visit: impl FnMut(&[u8], Range<usize>) -> Option<()>) -> Option<()> {
     if document.is_empty() {
         return Some(());
     }
     let (count, mut at) = map(document)?;
     for _ in 0..count {
-        let (name, start) = msgpack::key(document, at).ok()?;
+        let (name, start) = name_at(document, at)?;
         at = msgpack::skip_within(document, start, DEPTH_MAX).ok()?;
-        visit(name, start..at);
+        visit(name, start..at)?;
     }
     (at == document.len()).then_some(())
+}
+
+/// The name of the entry at `at`, and where its value begins.
+#[inline(always)]
+fn name_at(document: &[u8], at: usize) -> Option<(&[u8], usize)> {
+    let Ok((Head::Text(length), start)) = msgpack::head(document, at) else { return None };
+    let end = start.checked_add(length)?;
+    Some((document.get(start..end)?, end))
 }
 
 /// Why variables that somebody sent are refused, if they are: each is a record and a row of the state.
@@ -45,12 +75,13 @@ pub(crate) fn refusal(document: &[u8]) -> Option<String> {
             "Expected at most {VARIABLES_MAX} variables at once, but there are {count}. Put them into one object or list"
         ));
     }
-    if document.len() <= NAME_BYTES_MAX {
-        return None;
-    }
     for _ in 0..count {
-        let Ok((Head::Text(length), name)) = msgpack::head(document, at) else { return None };
-        let value = name.checked_add(length).filter(|value| *value <= document.len())?;
+        if document.len().saturating_sub(at) <= NAME_BYTES_MAX {
+            // The rest has no room for a name that is too long.
+            break;
+        }
+        let (name, value) = name_at(document, at)?;
+        let length = name.len();
         if length > NAME_BYTES_MAX {
             return Some(format!(
                 "Expected the name of a variable to have at most {NAME_BYTES_MAX} bytes, but one has {length}"
@@ -173,6 +204,20 @@ mod tests {
         assert!(!is_too_deep(&nested(0)));
         assert!(!is_too_deep(&nested(DEPTH_MAX)));
         assert!(is_too_deep(&nested(DEPTH_MAX + 1)));
+    }
+
+    #[test]
+    fn a_name_is_any_text_up_to_its_limit() {
+        assert!(is_valid(&build(&[("größe", [1_u8])])));
+        let no_text = Bytes::from_static(b"\x81\xa1\xff\x01");
+        assert_eq!((is_valid(&no_text), entries(&no_text)), (false, None));
+        for length in [NAME_BYTES_MAX, NAME_BYTES_MAX + 1] {
+            let long = "n".repeat(length);
+            for names in [["a", long.as_str()], [long.as_str(), "a"]] {
+                let document = build(&names.map(|name| (name, [1_u8])));
+                assert_eq!(refusal(&document).is_some(), length > NAME_BYTES_MAX);
+            }
+        }
     }
 
     #[test]

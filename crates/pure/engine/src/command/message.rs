@@ -46,7 +46,7 @@ fn delete(context: &mut Context<'_>, command: &Command) {
 }
 
 fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {
-    if document::entries(&value.variables).is_none() {
+    if !document::is_valid(&value.variables) {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }

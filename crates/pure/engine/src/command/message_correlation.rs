@@ -15,7 +15,7 @@ pub(super) fn correlate(
     command: &Command,
     value: &MessageCorrelationRecord,
 ) {
-    if document::entries(&value.variables).is_none() {
+    if !document::is_valid(&value.variables) {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }

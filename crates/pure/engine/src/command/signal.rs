@@ -21,7 +21,7 @@ pub(super) fn broadcast(context: &mut Context<'_>, command: &Command, value: &Si
         let reason = "Expected to broadcast a signal with a name, but the name is blank";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
-    if document::entries(&value.variables).is_none() {
+    if !document::is_valid(&value.variables) {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }

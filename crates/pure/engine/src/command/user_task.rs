@@ -89,7 +89,7 @@ fn with_action(task: &UserTask, value: &UserTaskRecord, default: &str) -> UserTa
 }
 
 fn complete(task: &UserTask, value: &UserTaskRecord) -> Change {
-    if document::entries(&value.variables).is_none() {
+    if !document::is_valid(&value.variables) {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return Err(Rejection::new(RejectionType::InvalidArgument, reason));
     }

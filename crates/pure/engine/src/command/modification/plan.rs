@@ -351,7 +351,7 @@ impl Planner<'_, '_> {
             if let Some(reason) = document::refusal(variables) {
                 return Err(reason);
             }
-            if document::entries(variables).is_none() {
+            if !document::is_valid(variables) {
                 return Err(format!("its variables for '{element_id}' are not a MessagePack map"));
             }
         }
