@@ -18,4 +18,5 @@ mod path;
 pub(crate) mod secrets;
 mod step_backlog;
 pub(crate) mod tree;
+pub(crate) mod unchanged;
 pub(crate) mod variables;

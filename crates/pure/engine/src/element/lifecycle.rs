@@ -11,12 +11,17 @@ use skep_protocol::{
 
 use super::Current;
 
-use crate::behavior::variables;
+use crate::behavior::{unchanged, variables};
 use crate::context::Context;
 use crate::limits::TERMINATE_CHILDREN_MAX;
 use crate::problem::{Outcome, Problem};
 use crate::state::{ElementInstance, Lifecycle};
 use crate::step::Step;
+
+/// Variables of an error stay with the event that catches it, unless it maps them.
+fn keeps_variables(current: &Current) -> bool {
+    matches!(current.element().kind.event(), Some(EventDefinition::Error { .. }))
+}
 
 impl Context<'_> {
     /// A token reached an element. A parallel gateway waits for one token on each of its flows.
@@ -204,7 +209,11 @@ impl Context<'_> {
             self.resolve_incident_of(key);
         }
         self.write(&current, ProcessInstanceIntent::ElementCompleting);
-        let mut entries = variables::entries(&event_variables)?;
+        let mut entries = if current.element().outputs.is_empty() && !keeps_variables(&current) {
+            unchanged::entries_to_merge(&self.state, key, &event_variables)?
+        } else {
+            variables::entries(&event_variables)?
+        };
         if matches!(current.element().kind, ElementKind::CallActivity(_)) {
             // A slice would keep all of the child's variables in memory, where no limit counts them.
             entries.iter_mut().for_each(|(_, value)| *value = Bytes::copy_from_slice(value));
@@ -241,8 +250,7 @@ impl Context<'_> {
         if matches!(kind, ElementKind::CallActivity(_)) {
             Self::drop_copied_collections(current, &mut entries);
         }
-        // Variables of an error stay with the event that catches it, unless it maps them.
-        if matches!(kind.event(), Some(EventDefinition::Error { .. })) {
+        if keeps_variables(current) {
             self.set_local_all(current.key, entries);
         } else {
             self.merge(current.key, entries);

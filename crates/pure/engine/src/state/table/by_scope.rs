@@ -11,6 +11,7 @@ use skep_protocol::Key;
 
 use super::layer::{Layer, Slot, Tree, is_within};
 use super::{Table, TableValue};
+use crate::budget::RowMeter;
 use crate::limits::SCOPE_ROWS_MOVED_MAX;
 use crate::state::Name;
 
@@ -235,7 +236,35 @@ impl<V> ScopeBatch<V> {
     }
 }
 
+/// Finds rows of one scope, without a search for names that come in order.
+pub(crate) struct ScopeCursor<'a, V> {
+    rows: &'a [Row<V>],
+    next: usize,
+    meter: &'a RowMeter,
+}
+
+impl<'a, V> ScopeCursor<'a, V> {
+    #[inline]
+    pub(crate) fn find(&mut self, name: &[u8]) -> Option<&'a V> {
+        let rows = self.rows;
+        let at = match rows.get(self.next) {
+            Some(row) if row.0.1.as_bytes() == name => self.next,
+            _ => rows.binary_search_by(|row| row.0.1.as_bytes().cmp(name)).ok()?,
+        };
+        self.next = at + 1;
+        self.meter.charge();
+        rows.get(at)?.1.value.as_ref()
+    }
+}
+
 impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
+    /// `None` unless all rows of the scope are recent and in a sorted vector.
+    pub(crate) fn cursor(&self, scope: Key) -> Option<ScopeCursor<'_, V>> {
+        let (rows, tree) = self.recent.scopes.get(&scope).map(Rows::parts).unwrap_or_default();
+        let is_complete = tree.is_none() && self.is_above_older_layers(&first_key(scope));
+        is_complete.then_some(ScopeCursor { rows, next: 0, meter: &self.meter })
+    }
+
     /// Whether a scope certainly has no slot in any layer.
     pub(crate) fn is_new_scope(&self, scope: Key) -> bool {
         !self.recent.scopes.contains_key(&scope) && self.is_above_older_layers(&first_key(scope))

@@ -269,6 +269,10 @@ fn assert_agrees(table: &ScopeTable, expected: &BTreeMap<Scoped, u32>, from: &Sc
     });
     assert_eq!(seen, Vec::from_iter(rows.filter(|row| row.0.0 == from.0)));
     assert!(seen.is_empty() || !table.is_new_scope(from.0));
+    if let Some(mut cursor) = table.cursor(from.0) {
+        assert_eq!(cursor.find(from.1.as_bytes()), expected.get(from));
+        assert!(seen.iter().all(|(key, value)| cursor.find(key.1.as_bytes()) == Some(value)));
+    }
     let slots = table.recent.slots(Bound::Unbounded, Bound::Unbounded);
     assert_eq!(table.recent_bytes, slots.map(|(_, slot)| slot.weight as usize).sum::<usize>());
 }
