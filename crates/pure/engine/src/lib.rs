@@ -20,7 +20,8 @@
 //! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
 //! | [`read`] | state queries (wait states, timers, buffered messages, incidents, variables), run in slices and never logged |
 //! | `definitions`, `decision_graphs` | processes and decision graphs, parsed from the resources in state |
-//! | `parsed` | the bounded cache of both, which is not part of the state |
+//! | `element_lookup` | the elements of a parsed process by the hash of their ids |
+//! | `parsed` | the bounded cache of parsed resources, which is not part of the state |
 //! | `distribute` | command distribution to all partitions: origin, receiver, in-flight and pending commands |
 //! | `schedule` | due work; of a backlog, the oldest entries of each process |
 //! | `resend` | retries of message subscription commands until the other partition acknowledges them |
@@ -28,6 +29,7 @@
 //! | `target` | the entity that a command names by key, and its tenant |
 //! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
 //! | `budget` | the slice limits and hard limits of one command |
+//! | `buffers` | copies of records into the memory of earlier ones |
 //!
 //! # Execution
 //!
@@ -99,6 +101,7 @@ mod audit;
 mod authorization;
 mod behavior;
 mod budget;
+mod buffers;
 pub mod checkpoint_order;
 mod command;
 mod context;
@@ -107,6 +110,7 @@ mod definitions;
 mod distribute;
 mod document;
 mod element;
+mod element_lookup;
 mod engine;
 mod import;
 mod json_length;

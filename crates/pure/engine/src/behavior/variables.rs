@@ -7,6 +7,7 @@ use bytes::Bytes;
 use skep_protocol::{ErrorType, Key, NO_KEY, Payload, VariableIntent, VariableRecord, fnv};
 
 use crate::apply::Batcher;
+use crate::buffers::{StringPool, rare_text};
 use crate::context::Context;
 use crate::document::{self, DEPTH_MAX};
 use crate::limits::{SCOPE_DEPTH_MAX, STORED_VARIABLES_SCANNED_MIN, VARIABLES_SCANNED_MIN};
@@ -163,6 +164,27 @@ impl Scope {
         });
         scope.unwrap_or(Self { key, ..Self::default() })
     }
+
+    #[inline(always)]
+    fn event(
+        &self,
+        intent: VariableIntent,
+        name: String,
+        value: Bytes,
+        strings: &mut StringPool,
+    ) -> Payload {
+        let record = VariableRecord {
+            name,
+            value,
+            scope_key: self.key,
+            process_instance_key: self.process_instance_key,
+            process_definition_key: self.process_definition_key,
+            root_process_instance_key: self.root_process_instance_key,
+            bpmn_process_id: strings.copy(&self.bpmn_process_id),
+            tenant_id: rare_text(&self.tenant_id),
+        };
+        Payload::Variable(intent, record)
+    }
 }
 
 /// Whether a scope has variables of its own; most have none, and then there is nothing to look up.
@@ -266,11 +288,14 @@ impl Context<'_> {
 
     /// Creates variables with distinct names in a scope that has none.
     fn create_variables(&mut self, scope: &Scope, entries: Vec<(String, Bytes)>) {
+        self.path.idle = 0;
         let mut batcher = Batcher::with_capacity(entries.len());
         for (name, value) in entries {
             let key = self.next_key();
-            let payload = self.variable_event(scope, VariableIntent::Created, name, value);
-            self.batched_event(key, payload, &mut batcher);
+            self.variable_changed(scope.key, &name, true);
+            self.batched_event(key, &mut batcher, |strings| {
+                scope.event(VariableIntent::Created, name, value, strings)
+            });
         }
         self.flush_events(&mut batcher);
     }
@@ -281,32 +306,9 @@ impl Context<'_> {
             Existing::Different(key) => (key, VariableIntent::Updated),
             Existing::Missing => (self.next_key(), VariableIntent::Created),
         };
-        let payload = self.variable_event(scope, intent, name, value);
-        self.event(key, payload);
-    }
-
-    /// Notes the change of a variable, and returns its event.
-    #[inline(always)]
-    fn variable_event(
-        &mut self,
-        scope: &Scope,
-        intent: VariableIntent,
-        name: String,
-        value: Bytes,
-    ) -> Payload {
         self.path.idle = 0;
         self.variable_changed(scope.key, &name, intent == VariableIntent::Created);
-        let record = VariableRecord {
-            name,
-            value,
-            scope_key: scope.key,
-            process_instance_key: scope.process_instance_key,
-            process_definition_key: scope.process_definition_key,
-            root_process_instance_key: scope.root_process_instance_key,
-            bpmn_process_id: self.outcome.strings.copy(&scope.bpmn_process_id),
-            tenant_id: scope.tenant_id.clone(),
-        };
-        Payload::Variable(intent, record)
+        self.event_with(key, |strings| scope.event(intent, name, value, strings));
     }
 
     /// Merges a document outward: each entry goes to the first scope that has the name, be it with the same

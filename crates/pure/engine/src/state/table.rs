@@ -60,7 +60,7 @@ impl<K: TableKey> LastKey<K> {
 /// A typed ordered table.
 pub(crate) struct Table<K, V, L = Tree<K, V>> {
     id: u8,
-    /// Has `id` once anything was written, remembered or has failed.
+    /// Has `id` while there is anything to commit, and after a failure.
     used: UsedTables,
     meter: RowMeter,
     recent: L,
@@ -79,6 +79,8 @@ pub(crate) struct Table<K, V, L = Tree<K, V>> {
     empty_ranges: RefCell<EmptyRanges<K>>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
+    /// What the state's total has of them.
+    counted_bytes: usize,
     /// Estimates the bytes that a value has on the heap.
     heap_bytes: fn(&V) -> usize,
     /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
@@ -111,13 +113,14 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             head: RefCell::new(Some(K::smallest())),
             empty_ranges: RefCell::new(EmptyRanges::new()),
             recent_bytes: 0,
+            counted_bytes: 0,
             heap_bytes: V::encoded_len,
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
         })
     }
 
-    /// Notes its first use in this set, and its reads in this meter.
+    /// Notes its use in this set, and its reads in this meter.
     pub(crate) fn noting(self, used: &UsedTables, meter: &RowMeter) -> Self {
         Self { used: used.clone(), meter: meter.clone(), ..self }
     }
@@ -213,7 +216,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     }
 
     fn fail(&self, error: BackingError) {
-        self.used.add(self.id);
+        self.used.add_failed(self.id);
         self.failure.borrow_mut().get_or_insert(error);
     }
 
@@ -247,6 +250,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// The value of a key that is there.
     pub(crate) fn expect(&self, key: &K) -> V {
         self.get(key).unwrap_or_else(|| self.contradicted("has no row for", key))
+    }
+
+    /// Looks at a row that is there.
+    pub(crate) fn expect_with<R>(&self, key: &K, look: impl FnOnce(&V) -> R) -> R {
+        self.read(key, look).unwrap_or_else(|| self.contradicted("has no row for", key))
     }
 
     /// Removes a row that is there, after a last look at it.
@@ -292,6 +300,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Accounts for a slot that has left `recent`: its weight, its undo entry, and a tombstone unless it is fresh.
     #[inline]
     fn note_removal(&mut self, key: K, old: Slot<V>) {
+        self.used.add(self.id);
         self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
         if !old.fresh {
             let weight = Self::weight(self.heap_bytes, None);
@@ -304,6 +313,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Changes a row that is there.
     pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
         if let Some(slot) = self.recent.slot_mut(key).filter(|slot| slot.value.is_some()) {
+            self.used.add(self.id);
             // A rollback restores the earlier copy anyway, and a growing row would be copied with every change.
             if self.undo.iter().rev().take(UNDO_SEARCHED_MAX).all(|(other, _)| other != key) {
                 self.undo.push((key.clone(), Some(slot.clone())));
@@ -417,6 +427,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         *self.head.get_mut() = Some(K::smallest());
     }
 
+    /// Takes the values that a rollback would restore, oldest first. A commit must follow.
+    pub(super) fn take_replaced(&mut self) -> impl Iterator<Item = V> {
+        self.undo.iter_mut().filter_map(|(_, old)| old.as_mut()?.value.take())
+    }
+
     /// Forgets how to undo: the command is done.
     pub(crate) fn commit(&mut self) {
         self.recent.commit_bulk();
@@ -466,6 +481,17 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Estimated bytes of changes since the last checkpoint.
     pub(crate) fn recent_bytes(&self) -> usize {
         self.recent_bytes + self.recent.overhead_bytes()
+    }
+
+    /// Updates this table's share in a total of [`Table::recent_bytes`].
+    pub(crate) fn recount(&mut self, total: &mut usize) {
+        let bytes = self.recent_bytes();
+        *total = *total + bytes - std::mem::replace(&mut self.counted_bytes, bytes);
+    }
+
+    /// Whether nothing can be undone.
+    pub(crate) fn is_committed(&self) -> bool {
+        self.undo.is_empty()
     }
 
     /// Moves the recent changes into the frozen layer and hands it out for writing.
