@@ -67,7 +67,9 @@ pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
     out.extend_from_slice(&caller);
     let mut writer = Writer { first_position: first.position, ..Writer::default() };
     for record in records {
-        writer.record(record, out);
+        if !writer.sibling(record, out) {
+            writer.record(record, out);
+        }
     }
 }
 
@@ -172,6 +174,36 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// Writes the bytes of [`Self::record`] for a further new variable of the same scope, if each number before its name
+    /// fits one byte. Returns whether it did.
+    #[inline]
+    fn sibling(&mut self, record: &Record, out: &mut Vec<u8>) -> bool {
+        /// A key that follows the previous one, as a zigzag difference.
+        const NEXT_KEY: u8 = 2;
+        let Payload::Variable(intent, variable) = &record.payload else { return false };
+        let (shared, length) = (self.variable.encoded.len(), variable.name.len());
+        let is_sibling = record.key == self.key.wrapping_add(1)
+            && record.source_position == self.source_position
+            && record.rejection.is_none()
+            && shared.max(length) < 0x80
+            && self.variable.value.is_some_and(|it| has_same_owner(it, variable));
+        if is_sibling {
+            self.key = record.key;
+            let (flags, intent) = (record.record_type as u8, *intent as u8);
+            out.extend_from_slice(&[
+                flags,
+                VARIABLE,
+                intent,
+                NEXT_KEY,
+                shared as u8,
+                0,
+                length as u8,
+            ]);
+            self.name_and_value(variable, out);
+        }
+        is_sibling
+    }
+
     fn variable(&mut self, variable: &'a VariableRecord, out: &mut Vec<u8>) {
         if self.variable.value.replace(variable).is_some_and(|it| has_same_owner(it, variable)) {
             self.variable.repeat(out);
@@ -181,6 +213,12 @@ impl<'a> Writer<'a> {
             self.variable.delta(|bytes| owner.encode_raw(bytes), out);
         }
         put_length(variable.name.len(), out);
+        self.name_and_value(variable, out);
+    }
+
+    /// Writes what follows the length of a variable's name.
+    #[inline(always)]
+    fn name_and_value(&self, variable: &VariableRecord, out: &mut Vec<u8>) {
         out.extend_from_slice(variable.name.as_bytes());
         put_length(variable.value.len(), out);
         // The engine slices a command's document without copying it, so the addresses tell.
@@ -199,6 +237,7 @@ impl<'a> Writer<'a> {
 }
 
 /// Whether two variables differ in name and value at most.
+#[inline]
 fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
     let VariableRecord {
         name: _,

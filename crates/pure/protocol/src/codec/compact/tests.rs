@@ -153,6 +153,42 @@ fn lent_records_equal_decoded_ones() {
 }
 
 #[test]
+fn a_sibling_has_the_bytes_of_any_record() {
+    let changes: [fn(&mut Record, &mut VariableRecord); 9] = [
+        |_, _| {},
+        |_, variable| variable.name = "n".repeat(127),
+        |_, variable| variable.value = Bytes::from(vec![0xc3; 200]),
+        // These are no siblings.
+        |_, variable| variable.name = "n".repeat(128),
+        |_, variable| variable.scope_key += 2,
+        |_, variable| variable.tenant_id = "other".to_owned(),
+        |record, _| record.key += 1,
+        |record, _| record.source_position += 1,
+        |record, _| record.rejection = Some(Rejection::new(RejectionType::NotFound, "gone")),
+    ];
+    for (index, change) in changes.into_iter().enumerate() {
+        let mut records = sample();
+        let Payload::Variable(intent, mut variable) = records[3].payload.clone() else { panic!() };
+        change(&mut records[3], &mut variable);
+        records[3].payload = Payload::Variable(intent, variable);
+        let write = |tries_siblings: bool| {
+            let mut writer = Writer { first_position: 7, ..Writer::default() };
+            let (mut out, mut siblings) = (Vec::new(), 0);
+            for record in &records {
+                if tries_siblings && writer.sibling(record, &mut out) {
+                    siblings += 1;
+                } else {
+                    writer.record(record, &mut out);
+                }
+            }
+            (out, siblings)
+        };
+        let (plain, _) = write(false);
+        assert_eq!(write(true), (plain, usize::from(index < 3)), "change {index}");
+    }
+}
+
+#[test]
 fn the_values_of_a_command_are_written_once() {
     let bytes = encoded(&sample());
     assert_eq!(bytes.windows(6).filter(|it| it == b"second").count(), 1);
