@@ -280,6 +280,30 @@ impl<'a> Context<'a> {
         key: Key,
         payload: impl FnOnce(&mut StringPool) -> Payload,
     ) {
+        self.add_event(key, payload);
+        self.apply_last();
+    }
+
+    /// The same for an event that the state may lack until [`Context::flush_events`].
+    #[inline(always)]
+    pub(crate) fn batched_event(
+        &mut self,
+        key: Key,
+        batcher: &mut apply::Batcher,
+        payload: impl FnOnce(&mut StringPool) -> Payload,
+    ) {
+        self.add_event(key, payload);
+        self.apply_last_with(|state, partition_id, record| {
+            batcher.apply(state, partition_id, record)
+        });
+    }
+
+    pub(crate) fn flush_events(&mut self, batcher: &mut apply::Batcher) {
+        batcher.flush(self.state.0);
+    }
+
+    #[inline(always)]
+    fn add_event(&mut self, key: Key, payload: impl FnOnce(&mut StringPool) -> Payload) {
         assert!(self.source_position != 0, "an event without the command that caused it");
         let (position, source_position) = (self.state.meta.last_position + 1, self.source_position);
         let (timestamp_ms, operation_reference) = (self.now_ms, self.operation_reference);
@@ -296,7 +320,6 @@ impl<'a> Context<'a> {
             rejection: None,
             payload: payload(strings),
         }));
-        self.apply_last();
     }
 
     fn push(
@@ -327,6 +350,11 @@ impl<'a> Context<'a> {
 
     /// Checks, charges and applies the record that was just added. Whoever catches a panic discards the records.
     fn apply_last(&mut self) {
+        self.apply_last_with(apply::apply);
+    }
+
+    #[inline(always)]
+    fn apply_last_with(&mut self, applier: impl FnOnce(&mut State, PartitionId, &Record)) {
         let Some(record) = self.outcome.records.last() else { return };
         // A forgotten check fails this command, instead of stopping every replica of an earlier release.
         let feature = record.payload.feature();
@@ -334,7 +362,7 @@ impl<'a> Context<'a> {
             panic!("{reason}");
         }
         self.budget.charge_record(record.payload.bytes_estimate());
-        apply::apply(self.state.0, self.settings.partition_id, record);
+        applier(self.state.0, self.settings.partition_id, record);
     }
 
     /// Refuses the command: a record, and the answer.
