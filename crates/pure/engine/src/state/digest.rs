@@ -10,8 +10,7 @@ use std::ops::ControlFlow;
 use prost::Message;
 use skep_protocol::fnv;
 
-use crate::state::table::Layer;
-use crate::state::{State, Table, TableKey, TableValue};
+use crate::state::{Layer, State, Table, TableKey, TableValue};
 
 /// Digests of different versions are not compared.
 pub const DIGEST_VERSION: u32 = 1;

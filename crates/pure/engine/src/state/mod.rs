@@ -82,7 +82,7 @@ pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
 pub(crate) use subscriptions::subscription_id;
-pub(crate) use table::{ScopeBatch, Table, TableValue};
+pub(crate) use table::{ByKey, Layer, ScopeBatch, Table, TableValue, Tree};
 pub(crate) use tenant_name::TenantName;
 pub(crate) use versions::DefinitionKind;
 
@@ -297,13 +297,13 @@ macro_rules! tables {
 
 tables! {
     /// Element instances, the process instance itself among them.
-    1 element_instances: Key => ElementInstance,
+    1 element_instances: Key => ElementInstance as ByKey<ElementInstance>,
     /// (scope, child).
     2 element_children: (Key, Key) => (),
     /// (scope, name).
     3 variables: (Key, Name) => Variable as table::ByScope<Variable>,
-    /// Jobs. Boxed, because a B-tree moves the rows next to one that it removes.
-    4 jobs: Key => Box<Job>,
+    /// Jobs. Boxed, because a change moves the row to the undo log.
+    4 jobs: Key => Box<Job> as ByKey<Box<Job>>,
     /// (job type, job).
     5 jobs_activatable: (Name, Key) => (),
     /// (deadline, job).

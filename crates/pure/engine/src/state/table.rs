@@ -9,6 +9,7 @@
 //! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
 //! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
 
+mod by_key;
 mod by_scope;
 mod clear;
 mod layer;
@@ -18,17 +19,17 @@ mod used;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::collections::btree_map::Entry;
 use std::marker::PhantomData;
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use prost::Message;
 
+pub(crate) use self::by_key::ByKey;
 pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
-pub(crate) use self::layer::Layer;
-use self::layer::{Slot, Tree};
+use self::layer::Slot;
+pub(crate) use self::layer::{Layer, Tree};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
@@ -372,20 +373,18 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         if value.is_some() {
             self.reveal(&key);
         }
-        match self.recent.slot_entry(key.clone()) {
-            Entry::Vacant(entry) => {
-                entry.insert(Slot { value, fresh, weight });
-                self.undo.push((key, None));
-                false
-            }
-            Entry::Occupied(mut entry) => {
-                let fresh = entry.get().fresh;
-                let old = entry.insert(Slot { value, fresh, weight });
-                self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
-                self.undo.push((key, Some(old)));
-                true
+        let old = self.recent.set_slot(key.clone(), Slot { value, fresh, weight });
+        if let Some(old) = &old {
+            self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
+            if old.fresh != fresh
+                && let Some(slot) = self.recent.slot_mut(&key)
+            {
+                slot.fresh = old.fresh;
             }
         }
+        let was_known = old.is_some();
+        self.undo.push((key, old));
+        was_known
     }
 
     fn weight(heap_bytes: fn(&V) -> usize, value: Option<&V>) -> u32 {

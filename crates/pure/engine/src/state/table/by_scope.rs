@@ -3,7 +3,6 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::mem::{replace, swap, take};
 use std::ops::{Bound, ControlFlow};
 
@@ -147,8 +146,8 @@ impl<V: TableValue> Layer<Scoped, V> for ByScope<V> {
         self.scopes.get_mut(&key.0)?.tree().get_mut(key)
     }
 
-    fn slot_entry(&mut self, key: Scoped) -> Entry<'_, Scoped, Slot<V>> {
-        self.scopes.entry(key.0).or_default().tree().entry(key)
+    fn set_slot(&mut self, key: Scoped, slot: Slot<V>) -> Option<Slot<V>> {
+        self.scopes.entry(key.0).or_default().tree().insert(key, slot)
     }
 
     fn take_slot(&mut self, key: &Scoped) -> Option<(Scoped, Slot<V>)> {

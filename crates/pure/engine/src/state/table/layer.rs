@@ -1,7 +1,6 @@
 //! The ordered maps that hold a table's changes in memory.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::ops::Bound;
 
 use super::TableValue;
@@ -25,8 +24,8 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
 
     fn slot_mut(&mut self, key: &K) -> Option<&mut Slot<V>>;
 
-    /// The caller must fill a vacant entry.
-    fn slot_entry(&mut self, key: K) -> Entry<'_, K, Slot<V>>;
+    /// Returns the slot that it replaces.
+    fn set_slot(&mut self, key: K, slot: Slot<V>) -> Option<Slot<V>>;
 
     fn take_slot(&mut self, key: &K) -> Option<(K, Slot<V>)>;
 
@@ -55,17 +54,6 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
     fn undo_bulk(&mut self, _row_entries: usize, _weights: &mut usize) -> bool {
         false
     }
-
-    /// Returns the slot that it replaces.
-    fn set_slot(&mut self, key: K, slot: Slot<V>) -> Option<Slot<V>> {
-        match self.slot_entry(key) {
-            Entry::Occupied(mut entry) => Some(entry.insert(slot)),
-            Entry::Vacant(entry) => {
-                entry.insert(slot);
-                None
-            }
-        }
-    }
 }
 
 /// One B-tree: the layer of most tables.
@@ -88,8 +76,8 @@ impl<K: TableKey, V: TableValue> Layer<K, V> for Tree<K, V> {
         self.get_mut(key)
     }
 
-    fn slot_entry(&mut self, key: K) -> Entry<'_, K, Slot<V>> {
-        self.entry(key)
+    fn set_slot(&mut self, key: K, slot: Slot<V>) -> Option<Slot<V>> {
+        self.insert(key, slot)
     }
 
     fn take_slot(&mut self, key: &K) -> Option<(K, Slot<V>)> {
