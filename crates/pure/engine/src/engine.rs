@@ -28,7 +28,7 @@ use crate::state::{Backing, BackingError, Checkpoint, Meta, State};
 use crate::step::{Path, Step};
 
 pub use facts::READER_VALUE_PREFIX;
-pub use replay::ReplayError;
+pub use replay::{ReplayError, Replayer};
 pub use restore_point::RestorePoint;
 
 /// What an engine has to know about its place in the cluster.

@@ -135,7 +135,7 @@ mod trigger;
 pub use command::deployment::{Trial, try_deployment};
 pub use distribute::PendingDistributions;
 pub use engine::{
-    Engine, READER_VALUE_PREFIX, ReplayError, RestorePoint, Settings, position_of_meta,
+    Engine, READER_VALUE_PREFIX, ReplayError, Replayer, RestorePoint, Settings, position_of_meta,
 };
 pub use import::has_local_key;
 pub use json_length::{job_length, json_length};

@@ -22,6 +22,7 @@ use bytes::{Buf, Bytes};
 use crate::{Caller, FeatureLevel, Payload, Record, RecordType, Rejection, RejectionType};
 
 pub use compact::lend::{Sibling, Slot};
+pub use compact::lender::Lender;
 
 /// Version of the layout of entries whose caller is anonymous.
 pub const ENTRY_VERSION: u8 = 1;

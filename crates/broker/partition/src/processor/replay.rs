@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use skep_protocol::EntryId;
-use skep_protocol::codec::Unread;
+use skep_protocol::codec::Lender;
 use skep_raft::Replication;
 use skep_raft::limits::REPLAY_READ_BYTES;
 
@@ -42,14 +42,17 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             reason: error.to_string(),
         };
         // Each record is applied while it is in the CPU's cache. Either error stops the replica.
-        let mut unread = Unread::of(batch);
+        let mut records = Lender::of(batch);
         let (mut count, mut last_position, mut decoded) = (0, 0, Ok(()));
-        let records = std::iter::from_fn(|| {
-            let record = unread.next(|_| true).map_err(|error| decoded = Err(error)).ok()??;
-            (count, last_position) = (count + 1, record.position);
-            Some(record)
+        let replayed = self.engine.replay(|apply| {
+            while let Ok(Some(record)) = records.next_record().map_err(|error| decoded = Err(error))
+            {
+                (count, last_position) = (count + 1, record.position);
+                apply(record)?;
+            }
+            Ok(())
         });
-        if let Err(error) = self.engine.replay(records) {
+        if let Err(error) = replayed {
             self.parts.status.set_broken(entry.index, error.to_string());
             return Err(refused(&error).into());
         }

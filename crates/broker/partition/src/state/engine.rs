@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use skep_engine::read::{Reading, StateResult};
 use skep_engine::{
-    BackingError, Checkpoint, Effect, Engine, Outcome, PendingDistributions, ReplayError,
+    BackingError, Checkpoint, Effect, Engine, Outcome, PendingDistributions, ReplayError, Replayer,
     RequestId, RowVisitor,
 };
-use skep_protocol::{Command, ErrorType, FeatureLevel, PartitionId, ReaderRecord, Record};
+use skep_protocol::{Command, ErrorType, FeatureLevel, PartitionId, ReaderRecord};
 
 use crate::state::position::Processed;
 
@@ -102,8 +102,11 @@ pub trait StateMachine {
     fn incidents(&self) -> Option<Vec<(ErrorType, u64)>> {
         None
     }
-    /// Applies committed records; fails if they are inconsistent with the state.
-    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError>;
+    /// Applies the committed records that `visit` passes on; fails if they are inconsistent with the state.
+    fn replay(
+        &mut self,
+        visit: impl FnOnce(&mut Replayer<'_>) -> Result<(), ReplayError>,
+    ) -> Result<(), ReplayError>;
     /// The commands that are due at this time.
     fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command>;
     /// When the next command is due, in epoch milliseconds.
@@ -225,8 +228,11 @@ impl StateMachine for Engine {
         Self::incidents(self)
     }
 
-    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError> {
-        Self::replay(self, records)
+    fn replay(
+        &mut self,
+        visit: impl FnOnce(&mut Replayer<'_>) -> Result<(), ReplayError>,
+    ) -> Result<(), ReplayError> {
+        self.replay_with(visit)
     }
 
     fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command> {

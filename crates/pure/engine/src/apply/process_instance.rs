@@ -194,7 +194,8 @@ fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
     let before = before.unwrap_or_default();
     state.unindex_child(key, &before);
     state.index_child(key, value);
-    state.element_instances.update(&key, |instance| instance.record = value.clone().into());
+    let record = state.element_record(value);
+    state.element_instances.update(&key, |instance| instance.record = record);
     if value.flow_scope_key != NO_KEY {
         return;
     }

@@ -20,6 +20,9 @@ impl std::fmt::Display for ReplayError {
 
 impl std::error::Error for ReplayError {}
 
+/// Applies one committed record.
+pub type Replayer<'a> = dyn FnMut(&Record) -> Result<(), ReplayError> + 'a;
+
 impl Engine {
     /// Applies records that were committed before: the events change state, the rest is skipped.
     ///
@@ -30,14 +33,30 @@ impl Engine {
         &mut self,
         records: impl IntoIterator<Item: Borrow<Record>>,
     ) -> Result<(), ReplayError> {
+        self.replay_with(|apply| {
+            records.into_iter().try_for_each(|record| {
+                let record: &Record = record.borrow();
+                apply(record)
+            })
+        })
+    }
+
+    /// [`Engine::replay`] for records that are only borrowed in turn. `visit` must return the first error of the function
+    /// that it is given. No applier reads the `path` of an element.
+    ///
+    /// # Errors
+    /// As [`Engine::replay`].
+    pub fn replay_with(
+        &mut self,
+        visit: impl FnOnce(&mut Replayer<'_>) -> Result<(), ReplayError>,
+    ) -> Result<(), ReplayError> {
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(true);
         self.next_due = None;
         let mut current = None;
         let replayed = catch_unwind(AssertUnwindSafe(|| {
             let mut batcher = Batcher::default();
-            let replayed = records.into_iter().try_for_each(|record| {
-                let record: &Record = record.borrow();
+            let replayed = visit(&mut |record: &Record| {
                 current = Some(Label::of(record));
                 self.replay_one(record, &mut batcher)
             });

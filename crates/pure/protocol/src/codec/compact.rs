@@ -511,6 +511,7 @@ impl Reader {
 }
 
 pub(super) mod lend;
+pub(super) mod lender;
 
 #[cfg(test)]
 mod tests;

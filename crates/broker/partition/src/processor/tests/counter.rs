@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use skep_engine::{
-    Backing, BackingError, Effect, Outcome, ReplayError, RequestId, Response, RowVisitor,
+    Backing, BackingError, Effect, Outcome, ReplayError, Replayer, RequestId, Response, RowVisitor,
 };
 use skep_env::Clock;
 use skep_protocol::{
@@ -200,11 +200,14 @@ impl StateMachine for Counter {
         }
     }
 
-    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError> {
-        for record in records {
-            self.apply(&record);
-        }
-        Ok(())
+    fn replay(
+        &mut self,
+        visit: impl FnOnce(&mut Replayer<'_>) -> Result<(), ReplayError>,
+    ) -> Result<(), ReplayError> {
+        visit(&mut |record: &Record| {
+            self.apply(record);
+            Ok(())
+        })
     }
 
     fn due(&mut self, _: i64, _: &mut Vec<Effect>) -> Vec<Command> {
