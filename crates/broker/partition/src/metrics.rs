@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use skep_protocol::{ElementType, ErrorType, PartitionId, Payload, ProcessInstanceIntent, Record};
+use skep_protocol::{ElementType, ErrorType, PartitionId, Payload, ProcessInstanceIntent};
 
 /// Commands processed, by value type and intent.
 pub(crate) const COMMANDS: &str = "skep_commands_total";
@@ -150,15 +150,13 @@ impl PartitionMetrics {
         }
     }
 
-    /// Counts the rejections among the records of a command. They are rare, so their handles are not cached.
-    pub(crate) fn rejections(&self, records: &[Record]) {
-        for record in records.iter().filter(|record| record.rejection.is_some()) {
-            let value_type = record.payload.value_type().name();
-            let intent = record.payload.intent_name();
-            let partition = self.partition.clone();
-            counter!(REJECTIONS, "partition" => partition, "value_type" => value_type, "intent" => intent)
-                .increment(1);
-        }
+    /// Counts a rejection. They are rare, so their handles are not cached.
+    #[cold]
+    pub(crate) fn rejection(&self, payload: &Payload) {
+        let (value_type, intent) = (payload.value_type().name(), payload.intent_name());
+        let partition = self.partition.clone();
+        counter!(REJECTIONS, "partition" => partition, "value_type" => value_type, "intent" => intent)
+            .increment(1);
     }
 }
 

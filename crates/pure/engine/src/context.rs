@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use crate::apply;
 use crate::budget::Budget;
-use crate::buffers::StringPool;
+use crate::buffers::{StringPool, copy_job};
 use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::{self, DistributionWaiter, Receivers};
@@ -96,6 +96,9 @@ const RECORDS_USUAL: usize = 40;
 
 /// The payload that the log has of a command. The events of an import repeat its hierarchy, and both would not fit an entry.
 fn logged(command: &Command) -> Payload {
+    if let Payload::Job(intent, job) = &command.payload {
+        return Payload::Job(*intent, copy_job(job, Default::default()));
+    }
     let mut payload = command.payload.clone();
     if let Payload::ProcessInstanceImport(_, value) = &mut payload {
         value.hierarchy = bytes::Bytes::new();
@@ -391,6 +394,7 @@ impl<'a> Context<'a> {
     }
 
     /// Answers the request with the event that fulfilled it.
+    #[inline]
     pub(crate) fn respond_accepted(&mut self, key: Key, payload: Payload) {
         if self.request.is_some() {
             let position = self.state.meta.last_position;

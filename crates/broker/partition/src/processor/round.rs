@@ -251,8 +251,10 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             round.batch.reserve(limits::ROUND_BYTES_USUAL.saturating_sub(round.batch.len()));
             codec::encode_entry_at(level, &outcome.records, &mut round.batch);
             self.metrics.records.increment(outcome.records.len() as u64);
-            self.metrics.rejections(&outcome.records);
             for record in &outcome.records {
+                if record.rejection.is_some() {
+                    self.metrics.rejection(&record.payload);
+                }
                 match &record.payload {
                     Payload::Incident(IncidentIntent::Created, incident) => {
                         round.incidents.push((record.key, incident.clone()));

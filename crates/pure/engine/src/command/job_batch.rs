@@ -10,6 +10,7 @@ use super::job_permit;
 use super::job_selection::select;
 use crate::apply::lease_token;
 use crate::behavior::{secrets, variables};
+use crate::buffers::refill;
 use crate::context::Context;
 use crate::json_length::{json_length, json_length_max, length_without_variables};
 use crate::limits::{JOBS_RESPONSE_BYTES_MAX, JOBS_TOO_LARGE_MAX};
@@ -171,12 +172,12 @@ fn collect(
             }
             continue;
         }
-        let mut record = job.record;
-        record.worker.clone_from(&value.worker);
+        let record = &mut job.record;
+        record.worker = refill(std::mem::take(&mut record.worker), &value.worker);
         record.deadline_ms = batch.deadline_ms;
         record.lease_token =
             if value.with_lease { lease_token(key, batch.deadline_ms) } else { String::new() };
-        batch.jobs.push(ActivatedJob { key, job: record, variables, user_task });
+        batch.jobs.push(ActivatedJob { key, job: job.record, variables, user_task });
     }
     batch
 }

@@ -106,7 +106,7 @@ impl Engine {
     #[must_use]
     pub fn incidents(&self) -> Option<Vec<(ErrorType, u64)>> {
         let counts = &self.state.incident_counts;
-        counts.is_complete().then(|| counts.by_type().collect())
+        counts.is_complete().then(|| counts.by_type())
     }
 
     /// Every live row of state as bytes (table, key, value), sorted by table and key: equal states

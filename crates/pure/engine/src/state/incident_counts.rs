@@ -82,9 +82,11 @@ impl IncidentCounts {
     }
 
     /// The counts of all error types.
-    pub(crate) fn by_type(&self) -> impl Iterator<Item = (ErrorType, u64)> {
+    pub(crate) fn by_type(&self) -> Vec<(ErrorType, u64)> {
         let types = (0..).map_while(|number| ErrorType::try_from(number).ok());
-        types.zip(self.by_type)
+        let mut counts = Vec::with_capacity(TYPES);
+        counts.extend(types.zip(self.by_type));
+        counts
     }
 
     /// How many there are together.
