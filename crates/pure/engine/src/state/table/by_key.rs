@@ -2,6 +2,7 @@
 //! order, and a direct-mapped cache in front of it.
 
 use std::collections::BTreeMap;
+use std::mem::replace;
 use std::ops::Bound;
 
 use skep_protocol::Key;
@@ -12,28 +13,65 @@ use super::layer::{Layer, Slot, is_within};
 /// Entries of the cache. Keys are consecutive, so the rows of the last so many keys never share one.
 const HINTS: usize = 2_048;
 
-/// Entries for which an empty slab keeps memory.
-const IDLE_ENTRIES: usize = 64;
+/// The slab grows by so many entries at a time, so that no command has to move all of it.
+const CHUNK_ENTRIES: usize = 64;
 
-type Entry<V> = Option<(Key, Slot<V>)>;
+#[derive(Clone)]
+enum Entry<V> {
+    Used(Key, Slot<V>),
+    /// With the position of the next free entry.
+    Free(Option<usize>),
+}
+
+impl<V> Entry<V> {
+    #[inline]
+    fn slot_mut(&mut self) -> Option<&mut Slot<V>> {
+        if let Self::Used(_, slot) = self { Some(slot) } else { None }
+    }
+}
 
 #[derive(Clone, Default)]
 pub(crate) struct ByKey<V> {
-    /// The position of each key in `entries`.
+    /// The position of each key in the slab.
     positions: BTreeMap<Key, usize>,
-    entries: Vec<Entry<V>>,
-    /// The positions of the empty entries.
-    free: Vec<usize>,
+    /// The slab. All chunks but the last are full.
+    chunks: Vec<Vec<Entry<V>>>,
+    first_free: Option<usize>,
     /// By the lowest bits of a key: the position that was last written for such a key. Empty until the first write.
     hints: Vec<u32>,
 }
 
 impl<V> ByKey<V> {
+    #[inline]
+    fn row(&self, at: usize) -> Option<(Key, &Slot<V>)> {
+        match self.chunks.get(at / CHUNK_ENTRIES)?.get(at % CHUNK_ENTRIES)? {
+            Entry::Used(key, slot) => Some((*key, slot)),
+            Entry::Free(_) => None,
+        }
+    }
+
+    #[inline]
+    fn entry_mut(&mut self, at: usize) -> Option<&mut Entry<V>> {
+        self.chunks.get_mut(at / CHUNK_ENTRIES)?.get_mut(at % CHUNK_ENTRIES)
+    }
+
+    /// Entries of the slab, used or free.
+    fn slab_entries(&self) -> usize {
+        self.chunks.split_last().map_or(0, |(last, full)| full.len() * CHUNK_ENTRIES + last.len())
+    }
+
     /// The position of a key, if the cache has it.
     #[inline]
     fn hinted(&self, key: Key) -> Option<usize> {
         let at = *self.hints.get(key as usize % HINTS)? as usize;
-        (self.entries.get(at)?.as_ref()?.0 == key).then_some(at)
+        (self.row(at)?.0 == key).then_some(at)
+    }
+
+    #[inline]
+    fn set_hint(&mut self, key: Key, at: usize) {
+        if let Some(hint) = self.hints.get_mut(key as usize % HINTS) {
+            *hint = at as u32;
+        }
     }
 
     #[inline]
@@ -41,63 +79,66 @@ impl<V> ByKey<V> {
         self.hinted(key).or_else(|| self.positions.get(&key).copied())
     }
 
-    #[inline]
-    fn slot_at(&self, at: usize) -> Option<&Slot<V>> {
-        self.entries.get(at)?.as_ref().map(|(_, slot)| slot)
-    }
-
-    /// The entry of a key, to write to. The cache has it afterwards.
-    #[inline]
-    fn entry_mut(&mut self, key: Key, at: usize) -> Option<&mut Entry<V>> {
-        if let Some(hint) = self.hints.get_mut(key as usize % HINTS) {
-            *hint = at as u32;
-        }
-        self.entries.get_mut(at)
-    }
-
-    /// The position of a key; that of an empty entry if the key is new.
-    fn position_or_free(&mut self, key: Key) -> usize {
+    /// The position of a key. A new key gets the first free entry, or the one after the last.
+    fn assign(&mut self, key: Key) -> usize {
         if self.hints.is_empty() {
             self.hints = vec![0; HINTS];
         }
-        *self.positions.entry(key).or_insert_with(|| {
-            self.free.pop().unwrap_or_else(|| {
-                self.entries.push(None);
-                self.entries.len() - 1
-            })
-        })
+        let free = self.first_free.unwrap_or_else(|| self.slab_entries());
+        *self.positions.entry(key).or_insert(free)
+    }
+
+    fn push(&mut self, entry: Entry<V>) {
+        if self.chunks.last().is_none_or(|last| last.len() == CHUNK_ENTRIES) {
+            self.chunks.push(Vec::with_capacity(CHUNK_ENTRIES));
+        }
+        if let Some(last) = self.chunks.last_mut() {
+            last.push(entry);
+        }
     }
 }
 
 impl<V: TableValue> Layer<Key, V> for ByKey<V> {
     #[inline]
     fn slot(&self, key: &Key) -> Option<&Slot<V>> {
-        self.slot_at(self.position(*key)?)
+        self.row(self.position(*key)?).map(|(_, slot)| slot)
     }
 
     #[inline]
     fn slot_mut(&mut self, key: &Key) -> Option<&mut Slot<V>> {
         let at = self.position(*key)?;
-        self.entry_mut(*key, at)?.as_mut().map(|(_, slot)| slot)
+        self.set_hint(*key, at);
+        self.entry_mut(at)?.slot_mut()
     }
 
     fn set_slot(&mut self, key: Key, slot: Slot<V>) -> Option<Slot<V>> {
-        let at = self.hinted(key).unwrap_or_else(|| self.position_or_free(key));
-        let Some(entry) = self.entry_mut(key, at) else { unreachable!("{at} is outside the slab") };
-        entry.replace((key, slot)).map(|(_, old)| old)
+        let at = self.hinted(key).unwrap_or_else(|| self.assign(key));
+        self.set_hint(key, at);
+        let Some(entry) = self.entry_mut(at) else {
+            self.push(Entry::Used(key, slot));
+            return None;
+        };
+        match replace(entry, Entry::Used(key, slot)) {
+            Entry::Used(_, old) => Some(old),
+            Entry::Free(next) => {
+                self.first_free = next;
+                None
+            }
+        }
     }
 
     fn take_slot(&mut self, key: &Key) -> Option<(Key, Slot<V>)> {
         let at = self.positions.remove(key)?;
-        let taken = self.entries.get_mut(at)?.take();
-        self.free.push(at);
+        let next = self.first_free.replace(at);
+        let Entry::Used(key, slot) = replace(self.entry_mut(at)?, Entry::Free(next)) else {
+            unreachable!("the key {key} has a free entry")
+        };
         if self.positions.is_empty() {
-            self.entries.clear();
-            self.entries.shrink_to(IDLE_ENTRIES);
-            self.free.clear();
-            self.free.shrink_to(IDLE_ENTRIES);
+            self.chunks.truncate(1);
+            self.chunks.iter_mut().for_each(Vec::clear);
+            self.first_free = None;
         }
-        taken
+        Some((key, slot))
     }
 
     fn slots<'a>(
@@ -107,11 +148,11 @@ impl<V: TableValue> Layer<Key, V> for ByKey<V> {
     ) -> impl Iterator<Item = (&'a Key, &'a Slot<V>)> {
         let rest = self.positions.range::<Key, _>((lower, Bound::Unbounded));
         rest.take_while(move |(key, _)| is_within(*key, upper))
-            .filter_map(move |(key, at)| Some((key, self.slot_at(*at)?)))
+            .filter_map(move |(key, at)| Some((key, self.row(*at)?.1)))
     }
 
     fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>> {
-        self.entries.iter_mut().flatten().map(|(_, slot)| slot)
+        self.chunks.iter_mut().flatten().filter_map(Entry::slot_mut)
     }
 
     fn has_slots(&self) -> bool {
@@ -123,7 +164,7 @@ impl<V: TableValue> Layer<Key, V> for ByKey<V> {
     }
 
     fn overhead_bytes(&self) -> usize {
-        self.free.len() * size_of::<Entry<V>>()
+        (self.slab_entries() - self.positions.len()) * size_of::<Entry<V>>()
     }
 }
 
@@ -146,8 +187,8 @@ mod tests {
         for seed in 0..20 {
             let mut chance = skep_random::Chance::new(seed);
             let (mut layer, mut plain) = (ByKey::<u32>::default(), Tree::<Key, u32>::new());
-            // With few keys the slab is often empty.
-            let spread = 1 + chance.below(8);
+            // With few keys the slab is often empty, and with many it has several chunks.
+            let (spread, mut most) = (if seed < 10 { 2 } else { 200 }, 0_usize);
             for number in 0..500 {
                 let [key, other] =
                     [(); 2].map(|()| (chance.below(spread) + HINTS * chance.below(3)) as Key);
@@ -170,7 +211,8 @@ mod tests {
                 assert_eq!(rows(&layer, key, other), rows(&plain, key, other), "seed {seed}");
                 assert_eq!(layer.last_key(), plain.keys().next_back(), "seed {seed}");
                 assert_eq!(layer.slots_mut().count(), plain.len(), "seed {seed}");
-                assert_eq!(layer.entries.len(), plain.len() + layer.free.len(), "seed {seed}");
+                most = if plain.is_empty() { 0 } else { most.max(plain.len()) };
+                assert_eq!(layer.slab_entries(), most, "seed {seed}");
             }
         }
     }
