@@ -121,6 +121,12 @@ pub(crate) const RECYCLED_RECORDS_MAX: usize = 1_024;
 /// Capacity of a string that is kept, in bytes: that of a long element id.
 pub(crate) const RECYCLED_STRING_BYTES_MAX: usize = 128;
 
+/// Rows of element instances, and of jobs, whose memory is kept for new ones: two usual batches of jobs.
+pub(crate) const SPARE_ROWS_MAX: usize = 64;
+
+/// Estimated bytes of a row that is kept: a job with a few headers.
+pub(crate) const SPARE_ROW_BYTES_MAX: usize = 2_048;
+
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
 pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
 
@@ -392,6 +398,9 @@ pub const START_TIMER_RETRY_MS: i64 = 60_000;
 
 /// Longest scope nesting that a variable look-up walks; models are far below, damage is not.
 pub const SCOPE_DEPTH_MAX: usize = 1_000;
+
+/// Variables that an insertion moves within the sorted vector of a scope. Beyond that, the scope becomes a B-tree.
+pub(crate) const SCOPE_ROWS_MOVED_MAX: usize = 128;
 
 /// Variables of a document from which one scan of their scope is quicker than a lookup for each.
 pub(crate) const VARIABLES_SCANNED_MIN: usize = 8;

@@ -1,7 +1,6 @@
 //! The lifecycle that all elements share.
 
 use std::ops::ControlFlow;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind, EventDefinition, Listener, Listening};
@@ -11,12 +10,17 @@ use skep_protocol::{
 
 use super::Current;
 
-use crate::behavior::variables;
+use crate::behavior::{unchanged, variables};
 use crate::context::Context;
 use crate::limits::TERMINATE_CHILDREN_MAX;
 use crate::problem::{Outcome, Problem};
 use crate::state::{ElementInstance, Lifecycle};
 use crate::step::Step;
+
+/// Variables of an error stay with the event that catches it, unless it maps them.
+fn keeps_variables(current: &Current) -> bool {
+    matches!(current.element().kind.event(), Some(EventDefinition::Error { .. }))
+}
 
 impl Context<'_> {
     /// A token reached an element. A parallel gateway waits for one token on each of its flows.
@@ -25,8 +29,8 @@ impl Context<'_> {
         if !scope.instance.runs() {
             return;
         }
-        let definition = Arc::clone(&scope.definition);
-        let Some((index, element)) = definition.process.find(element_id) else { return };
+        let definition = &*scope.definition;
+        let Some((index, element)) = definition.find(element_id) else { return };
         let step = || Step::Enter {
             scope_key,
             element_id: element_id.to_owned(),
@@ -41,7 +45,7 @@ impl Context<'_> {
             let Some(tokens) = self.tokens_of_inclusive_join(&scope, index) else { return };
             tokens
         } else if element.kind.joins() {
-            if !self.has_all_tokens(&definition, element, scope_key) {
+            if !self.has_all_tokens(definition, element, scope_key) {
                 return;
             }
             u32::try_from(element.incoming.len()).unwrap_or(u32::MAX)
@@ -59,16 +63,16 @@ impl Context<'_> {
         tokens: u32,
         triggered: Option<Bytes>,
     ) {
-        let definition = Arc::clone(&scope.definition);
+        let definition = &*scope.definition;
         let problem = self.endless_loop();
         self.path.enter();
         let around = (scope.key, &*scope.instance.record);
-        let key = self.write_activating(&definition, index, around, tokens, 0);
+        let key = self.write_activating(definition, index, around, tokens, 0);
         let listens = |listener: &Listener| listener.event == Listening::Start;
         if let Some(variables) = &triggered
             && definition.process.element(index).listeners.iter().any(listens)
         {
-            self.keep_start(key, &definition, index, variables.clone());
+            self.keep_start(key, definition, index, variables.clone());
             self.attempt(key, |context| context.activate(key, false));
         } else if let Some(variables) = triggered {
             self.activated_and_completed(key, variables);
@@ -103,8 +107,7 @@ impl Context<'_> {
         if current.is_body() {
             return self.activate_body(&current);
         }
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         let hides_targets = again && !self.restore_item(&current);
         let mapped = self.map_inputs(element, key, hides_targets);
         let again = again || (mapped.is_ok() && !element.inputs.is_empty());
@@ -204,7 +207,11 @@ impl Context<'_> {
             self.resolve_incident_of(key);
         }
         self.write(&current, ProcessInstanceIntent::ElementCompleting);
-        let mut entries = variables::entries(&event_variables)?;
+        let mut entries = if current.element().outputs.is_empty() && !keeps_variables(&current) {
+            unchanged::entries_to_merge(&self.state, key, &event_variables)?
+        } else {
+            variables::entries(&event_variables)?
+        };
         if matches!(current.element().kind, ElementKind::CallActivity(_)) {
             // A slice would keep all of the child's variables in memory, where no limit counts them.
             entries.iter_mut().for_each(|(_, value)| *value = Bytes::copy_from_slice(value));
@@ -241,8 +248,7 @@ impl Context<'_> {
         if matches!(kind, ElementKind::CallActivity(_)) {
             Self::drop_copied_collections(current, &mut entries);
         }
-        // Variables of an error stay with the event that catches it, unless it maps them.
-        if matches!(kind.event(), Some(EventDefinition::Error { .. })) {
+        if keeps_variables(current) {
             self.set_local_all(current.key, entries);
         } else {
             self.merge(current.key, entries);
@@ -250,8 +256,7 @@ impl Context<'_> {
     }
 
     fn finish_completion(&mut self, current: &Current) -> Outcome {
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         if !element.outputs.is_empty() {
             // One of many leaves its results to itself: what they become together, the activity says.
             let around =
@@ -263,8 +268,7 @@ impl Context<'_> {
 
     /// An element is done, and its listeners are.
     pub(super) fn end_element(&mut self, current: &Current) -> Outcome {
-        let definition = Arc::clone(&current.definition);
-        let element = definition.process.element(current.index);
+        let element = current.element();
         if current.index == ElementIndex::PROCESS {
             if !element.kind.scope().is_none_or(|scope| scope.event_sub_processes.is_empty()) {
                 self.close_waits(current.key);

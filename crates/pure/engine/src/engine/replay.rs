@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use skep_protocol::{Key, Payload, PurgeIntent, Record, RecordType, ValueType};
 
 use super::{Engine, panic_message};
-use crate::apply;
+use crate::apply::Batcher;
 
 /// A record cannot be applied: this replica must stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +20,9 @@ impl std::fmt::Display for ReplayError {
 
 impl std::error::Error for ReplayError {}
 
+/// Applies one committed record.
+pub type Replayer<'a> = dyn FnMut(&Record) -> Result<(), ReplayError> + 'a;
+
 impl Engine {
     /// Applies records that were committed before: the events change state, the rest is skipped.
     ///
@@ -30,15 +33,35 @@ impl Engine {
         &mut self,
         records: impl IntoIterator<Item: Borrow<Record>>,
     ) -> Result<(), ReplayError> {
-        #[cfg(feature = "mutation")]
-        crate::mutation::set_replaying(true);
-        let mut current = None;
-        let replayed = catch_unwind(AssertUnwindSafe(|| {
+        self.replay_with(|apply| {
             records.into_iter().try_for_each(|record| {
                 let record: &Record = record.borrow();
-                current = Some(Label::of(record));
-                self.replay_one(record)
+                apply(record)
             })
+        })
+    }
+
+    /// [`Engine::replay`] for records that are only borrowed in turn. `visit` must return the first error of the function
+    /// that it is given. No applier reads the `path` of an element.
+    ///
+    /// # Errors
+    /// As [`Engine::replay`].
+    pub fn replay_with(
+        &mut self,
+        visit: impl FnOnce(&mut Replayer<'_>) -> Result<(), ReplayError>,
+    ) -> Result<(), ReplayError> {
+        #[cfg(feature = "mutation")]
+        crate::mutation::set_replaying(true);
+        self.next_due = None;
+        let mut current = None;
+        let replayed = catch_unwind(AssertUnwindSafe(|| {
+            let mut batcher = Batcher::default();
+            let replayed = visit(&mut |record: &Record| {
+                current = Some(Label::of(record));
+                self.replay_one(record, &mut batcher)
+            });
+            batcher.flush(&mut self.state);
+            replayed
         }));
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(false);
@@ -56,7 +79,7 @@ impl Engine {
         replayed
     }
 
-    fn replay_one(&mut self, record: &Record) -> Result<(), ReplayError> {
+    fn replay_one(&mut self, record: &Record, batcher: &mut Batcher) -> Result<(), ReplayError> {
         let last = self.state.meta.last_position;
         if record.position <= self.stored_position && record.position <= last {
             return Ok(());
@@ -71,7 +94,7 @@ impl Engine {
         if record.record_type == RecordType::Event {
             self.forget_parsed(&record.payload);
         }
-        apply::apply(&mut self.state, self.settings.partition_id, record);
+        batcher.apply(&mut self.state, self.settings.partition_id, record);
         Ok(())
     }
 

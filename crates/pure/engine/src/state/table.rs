@@ -9,6 +9,8 @@
 //! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
 //! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
 
+mod by_key;
+mod by_scope;
 mod clear;
 mod layer;
 mod scan;
@@ -17,16 +19,17 @@ mod used;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::collections::btree_map::Entry;
 use std::marker::PhantomData;
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use prost::Message;
 
+pub(crate) use self::by_key::ByKey;
+pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
-pub(crate) use self::layer::{ByScope, Layer};
-use self::layer::{Slot, Tree};
+use self::layer::Slot;
+pub(crate) use self::layer::{Layer, Tree};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
@@ -58,7 +61,7 @@ impl<K: TableKey> LastKey<K> {
 /// A typed ordered table.
 pub(crate) struct Table<K, V, L = Tree<K, V>> {
     id: u8,
-    /// Has `id` once anything was written, remembered or has failed.
+    /// Has `id` while there is anything to commit, and after a failure.
     used: UsedTables,
     meter: RowMeter,
     recent: L,
@@ -77,6 +80,8 @@ pub(crate) struct Table<K, V, L = Tree<K, V>> {
     empty_ranges: RefCell<EmptyRanges<K>>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
+    /// What the state's total has of them.
+    counted_bytes: usize,
     /// Estimates the bytes that a value has on the heap.
     heap_bytes: fn(&V) -> usize,
     /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
@@ -109,13 +114,14 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             head: RefCell::new(Some(K::smallest())),
             empty_ranges: RefCell::new(EmptyRanges::new()),
             recent_bytes: 0,
+            counted_bytes: 0,
             heap_bytes: V::encoded_len,
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
         })
     }
 
-    /// Notes its first use in this set, and its reads in this meter.
+    /// Notes its use in this set, and its reads in this meter.
     pub(crate) fn noting(self, used: &UsedTables, meter: &RowMeter) -> Self {
         Self { used: used.clone(), meter: meter.clone(), ..self }
     }
@@ -211,7 +217,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     }
 
     fn fail(&self, error: BackingError) {
-        self.used.add(self.id);
+        self.used.add_failed(self.id);
         self.failure.borrow_mut().get_or_insert(error);
     }
 
@@ -245,6 +251,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// The value of a key that is there.
     pub(crate) fn expect(&self, key: &K) -> V {
         self.get(key).unwrap_or_else(|| self.contradicted("has no row for", key))
+    }
+
+    /// Looks at a row that is there.
+    pub(crate) fn expect_with<R>(&self, key: &K, look: impl FnOnce(&V) -> R) -> R {
+        self.read(key, look).unwrap_or_else(|| self.contradicted("has no row for", key))
     }
 
     /// Removes a row that is there, after a last look at it.
@@ -290,6 +301,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Accounts for a slot that has left `recent`: its weight, its undo entry, and a tombstone unless it is fresh.
     #[inline]
     fn note_removal(&mut self, key: K, old: Slot<V>) {
+        self.used.add(self.id);
         self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
         if !old.fresh {
             let weight = Self::weight(self.heap_bytes, None);
@@ -302,6 +314,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Changes a row that is there.
     pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
         if let Some(slot) = self.recent.slot_mut(key).filter(|slot| slot.value.is_some()) {
+            self.used.add(self.id);
             // A rollback restores the earlier copy anyway, and a growing row would be copied with every change.
             if self.undo.iter().rev().take(UNDO_SEARCHED_MAX).all(|(other, _)| other != key) {
                 self.undo.push((key.clone(), Some(slot.clone())));
@@ -360,20 +373,18 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         if value.is_some() {
             self.reveal(&key);
         }
-        match self.recent.slot_entry(key.clone()) {
-            Entry::Vacant(entry) => {
-                entry.insert(Slot { value, fresh, weight });
-                self.undo.push((key, None));
-                false
-            }
-            Entry::Occupied(mut entry) => {
-                let fresh = entry.get().fresh;
-                let old = entry.insert(Slot { value, fresh, weight });
-                self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
-                self.undo.push((key, Some(old)));
-                true
+        let old = self.recent.set_slot(key.clone(), Slot { value, fresh, weight });
+        if let Some(old) = &old {
+            self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
+            if old.fresh != fresh
+                && let Some(slot) = self.recent.slot_mut(&key)
+            {
+                slot.fresh = old.fresh;
             }
         }
+        let was_known = old.is_some();
+        self.undo.push((key, old));
+        was_known
     }
 
     fn weight(heap_bytes: fn(&V) -> usize, value: Option<&V>) -> u32 {
@@ -409,8 +420,20 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         }
     }
 
+    /// The same for any key.
+    fn reveal_all(&mut self) {
+        self.empty_ranges.get_mut().clear();
+        *self.head.get_mut() = Some(K::smallest());
+    }
+
+    /// Takes the values that a rollback would restore, oldest first. A commit must follow.
+    pub(super) fn take_replaced(&mut self) -> impl Iterator<Item = V> {
+        self.undo.iter_mut().filter_map(|(_, old)| old.as_mut()?.value.take())
+    }
+
     /// Forgets how to undo: the command is done.
     pub(crate) fn commit(&mut self) {
+        self.recent.commit_bulk();
         if let Some(written) = &mut self.written {
             written.extend(self.undo.drain(..).map(|(key, _)| key));
         }
@@ -427,8 +450,16 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         }
     }
 
+    /// Takes the last undo entry of a row, after undoing the bulk changes that followed it.
+    fn pop_undo(&mut self) -> Option<(K, Option<Slot<V>>)> {
+        if self.recent.undo_bulk(self.undo.len(), &mut self.recent_bytes) {
+            self.reveal_all();
+        }
+        self.undo.pop()
+    }
+
     fn undo_writes(&mut self) {
-        while let Some((key, old)) = self.undo.pop() {
+        while let Some((key, old)) = self.pop_undo() {
             if let Some(written) = &mut self.written {
                 written.insert(key.clone());
             }
@@ -449,6 +480,17 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Estimated bytes of changes since the last checkpoint.
     pub(crate) fn recent_bytes(&self) -> usize {
         self.recent_bytes + self.recent.overhead_bytes()
+    }
+
+    /// Updates this table's share in a total of [`Table::recent_bytes`].
+    pub(crate) fn recount(&mut self, total: &mut usize) {
+        let bytes = self.recent_bytes();
+        *total = *total + bytes - std::mem::replace(&mut self.counted_bytes, bytes);
+    }
+
+    /// Whether nothing can be undone.
+    pub(crate) fn is_committed(&self) -> bool {
+        self.undo.is_empty()
     }
 
     /// Moves the recent changes into the frozen layer and hands it out for writing.

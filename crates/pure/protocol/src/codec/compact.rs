@@ -19,6 +19,7 @@
 //! value lies at `place - 1` within the protobuf of the entry's first record.
 
 mod element;
+mod frequent;
 
 use bytes::{Buf, Bytes};
 use prost::Message;
@@ -67,7 +68,9 @@ pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
     out.extend_from_slice(&caller);
     let mut writer = Writer { first_position: first.position, ..Writer::default() };
     for record in records {
-        writer.record(record, out);
+        if !writer.sibling(record, out) {
+            writer.record(record, out);
+        }
     }
 }
 
@@ -89,6 +92,8 @@ struct Writer<'a> {
     /// The variables of the first record, and their offset in its protobuf.
     document: (&'a [u8], usize),
     element: Previous<'a, ProcessInstanceRecord>,
+    /// What [`element::encode_instance`] wrote of it.
+    instance_bytes: usize,
     variable: Previous<'a, VariableRecord>,
 }
 
@@ -102,16 +107,21 @@ struct Previous<'a, T> {
 impl<T> Previous<'_, T> {
     /// Writes the delta to the value that `encode` appends.
     fn delta(&mut self, encode: impl FnOnce(&mut Vec<u8>), out: &mut Vec<u8>) {
+        self.delta_after(0, encode, out);
+    }
+
+    /// The same for a value that begins with the first `kept` bytes of the previous one, which `encode` leaves out.
+    fn delta_after(&mut self, kept: usize, encode: impl FnOnce(&mut Vec<u8>), out: &mut Vec<u8>) {
         let before = self.encoded.len();
         self.encoded.reserve(DELTA_BYTES.saturating_sub(before));
         encode(&mut self.encoded);
         let (old, new) = self.encoded.split_at(before);
-        let shared = common_prefix(old, new);
+        let shared = common_prefix(old.get(kept..).unwrap_or_default(), new);
         let rest = new.get(shared..).unwrap_or_default();
-        put_length(shared, out);
+        put_length(kept + shared, out);
         put_length(rest.len(), out);
         out.extend_from_slice(rest);
-        self.encoded.drain(..before);
+        self.encoded.drain(kept..before);
     }
 
     /// Writes the delta to the same value.
@@ -123,13 +133,38 @@ impl<T> Previous<'_, T> {
 }
 
 fn common_prefix(one: &[u8], other: &[u8]) -> usize {
-    let words = one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0);
-    let at = 8 * words.take_while(|(one, other)| one == other).count();
+    let mut at = 0;
+    for (one, other) in one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0) {
+        let difference = u64::from_le_bytes(*one) ^ u64::from_le_bytes(*other);
+        if difference != 0 {
+            return at + difference.trailing_zeros() as usize / 8;
+        }
+        at += 8;
+    }
     let bytes = one.iter().skip(at).zip(other.iter().skip(at));
     at + bytes.take_while(|(one, other)| one == other).count()
 }
 
 impl<'a> Writer<'a> {
+    fn element(&mut self, value: &'a ProcessInstanceRecord, out: &mut Vec<u8>) {
+        match self.element.value.replace(value).filter(|it| is_same_instance(it, value)) {
+            Some(previous) if is_same_element(previous, value) => self.element.repeat(out),
+            Some(_) => {
+                let rest = |bytes: &mut Vec<u8>| element::encode_rest(value, bytes);
+                self.element.delta_after(self.instance_bytes, rest, out);
+            }
+            None => {
+                let whole = |bytes: &mut Vec<u8>| {
+                    let start = bytes.len();
+                    element::encode_instance(value, bytes);
+                    self.instance_bytes = bytes.len() - start;
+                    element::encode_rest(value, bytes);
+                };
+                self.element.delta(whole, out);
+            }
+        }
+    }
+
     fn record(&mut self, record: &'a Record, out: &mut Vec<u8>) {
         let has_source = record.source_position != self.source_position;
         let flags = flag(record.rejection.is_some(), HAS_REJECTION) | flag(has_source, HAS_SOURCE);
@@ -150,18 +185,10 @@ impl<'a> Writer<'a> {
             encode_rejection(rejection, out);
         }
         match payload {
-            Payload::ProcessInstance(_, value) => {
-                if self.element.value.replace(value).is_some_and(|it| is_same_element(it, value)) {
-                    self.element.repeat(out);
-                } else {
-                    self.element.delta(|bytes| element::encode(value, bytes), out);
-                }
-            }
+            Payload::ProcessInstance(_, value) => self.element(value, out),
             Payload::Variable(_, value) => self.variable(value, out),
             _ => {
-                put_length(payload.encoded_len(), out);
-                let start = out.len();
-                payload.encode_value(out);
+                let start = frequent::put_value(payload, out);
                 if record.position == self.first_position {
                     let (document, value) =
                         (payload.variables(), out.get(start..).unwrap_or_default());
@@ -170,6 +197,36 @@ impl<'a> Writer<'a> {
                 }
             }
         }
+    }
+
+    /// Writes the bytes of [`Self::record`] for a further new variable of the same scope, if each number before its name
+    /// fits one byte. Returns whether it did.
+    #[inline]
+    fn sibling(&mut self, record: &Record, out: &mut Vec<u8>) -> bool {
+        /// A key that follows the previous one, as a zigzag difference.
+        const NEXT_KEY: u8 = 2;
+        let Payload::Variable(intent, variable) = &record.payload else { return false };
+        let (shared, length) = (self.variable.encoded.len(), variable.name.len());
+        let is_sibling = record.key == self.key.wrapping_add(1)
+            && record.source_position == self.source_position
+            && record.rejection.is_none()
+            && shared.max(length) < 0x80
+            && self.variable.value.is_some_and(|it| has_same_owner(it, variable));
+        if is_sibling {
+            self.key = record.key;
+            let (flags, intent) = (record.record_type as u8, *intent as u8);
+            out.extend_from_slice(&[
+                flags,
+                VARIABLE,
+                intent,
+                NEXT_KEY,
+                shared as u8,
+                0,
+                length as u8,
+            ]);
+            self.name_and_value(variable, out);
+        }
+        is_sibling
     }
 
     fn variable(&mut self, variable: &'a VariableRecord, out: &mut Vec<u8>) {
@@ -181,6 +238,12 @@ impl<'a> Writer<'a> {
             self.variable.delta(|bytes| owner.encode_raw(bytes), out);
         }
         put_length(variable.name.len(), out);
+        self.name_and_value(variable, out);
+    }
+
+    /// Writes what follows the length of a variable's name.
+    #[inline(always)]
+    fn name_and_value(&self, variable: &VariableRecord, out: &mut Vec<u8>) {
         out.extend_from_slice(variable.name.as_bytes());
         put_length(variable.value.len(), out);
         // The engine slices a command's document without copying it, so the addresses tell.
@@ -199,6 +262,7 @@ impl<'a> Writer<'a> {
 }
 
 /// Whether two variables differ in name and value at most.
+#[inline]
 fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
     let VariableRecord {
         name: _,
@@ -218,19 +282,29 @@ fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
         && is_same_text(tenant_id, &other.tenant_id)
 }
 
-/// `==`, with [`is_same_text`].
+/// Whether [`element::encode_instance`] writes the same of both.
+fn is_same_instance(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
+    one.process_instance_key == other.process_instance_key
+        && one.process_definition_key == other.process_definition_key
+        && one.version == other.version
+        && is_same_text(&one.bpmn_process_id, &other.bpmn_process_id)
+}
+
+/// `==` for two values of the same instance. Numbers come first: they mostly tell the difference.
 fn is_same_element(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
     macro_rules! compare {
-        ($($text:ident),*; $($field:ident),*) => {{
-            let ProcessInstanceRecord { $($text,)* $($field,)* } = one;
-            $(is_same_text($text, &other.$text) &&)* $(*$field == other.$field)&&*
+        ($($field:ident),*; $($text:ident),*) => {{
+            let ProcessInstanceRecord {
+                bpmn_process_id: _, version: _, process_definition_key: _, process_instance_key: _,
+                $($field,)* $($text,)*
+            } = one;
+            $(*$field == other.$field &&)* $(is_same_text($text, &other.$text))&&*
         }};
     }
     compare!(
-        element_id, bpmn_process_id, tenant_id, business_id, join_element_id;
-        version, process_definition_key, process_instance_key, flow_scope_key, element_type, event_type,
-        parent_process_instance_key, parent_element_instance_key, tags, call_depth, tokens_taken,
-        root_process_instance_key, loop_counter, path
+        element_type, tokens_taken, flow_scope_key, event_type, parent_process_instance_key,
+        parent_element_instance_key, call_depth, root_process_instance_key, loop_counter, tags, path;
+        element_id, tenant_id, business_id, join_element_id
     )
 }
 
@@ -437,6 +511,7 @@ impl Reader {
 }
 
 pub(super) mod lend;
+pub(super) mod lender;
 
 #[cfg(test)]
 mod tests;
