@@ -174,6 +174,9 @@ pub(crate) const CACHE_KIB: i64 = 32 * 1024;
 /// journals of the partitions, which everybody waits for, are behind that at the disk: with 32 MiB for some 100 ms.
 pub(crate) const LOG_PAGES: i64 = 500;
 
+/// Bytes of consecutive pages that are written with one system call. SQLite's default VFS takes less than 128 KiB at once.
+pub(crate) const WRITE_BYTES_MAX: usize = 120 * 1024;
+
 /// Bytes of a variable's name and value that are indexed: longer ones are compared one by one.
 pub(crate) const TERM_BYTES_MAX: usize = 1_024;
 

@@ -4,6 +4,7 @@
 //! them. Other SQLite tools ignore reserved bytes, so they can read the file. Pages in the WAL are verified with the
 //! checksum of their frame, which SQLite itself uses only for recovery.
 
+mod buffers;
 mod vfs;
 
 pub(crate) use vfs::{open, read_page, request_checksums, set_temporary_folder};
@@ -121,6 +122,39 @@ mod tests {
             std::fs::write(&path, flipped).unwrap();
             assert!(Database::open(&path).is_err_and(|it| it.is_damage()), "bit {bit}");
         }
+    }
+
+    #[test]
+    fn other_connections_see_every_commit_and_every_checkpoint() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("db");
+        let writers = [(); 2].map(|()| Database::open(&path).unwrap());
+        let replace = |letter: char| {
+            format!(
+                "PRAGMA cache_size = 5; WITH RECURSIVE n (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM n WHERE n < 100)
+                 INSERT OR REPLACE INTO variable_row (key, value) SELECT n, printf('%.*c', 3000, '{letter}') FROM n;"
+            )
+        };
+        let mut pin = None;
+        for (round, letter) in ('a'..='l').enumerate() {
+            let (writer, other) = (&writers[round % 2], &writers[1 - round % 2]);
+            // The frames of this transaction must never reach the WAL after those of the next.
+            let failing = replace('x') + "SELECT no_such_column";
+            assert!(other.change(|it| it.execute_batch(&failing)).is_err());
+            writer.change(|it| it.execute_batch(&replace(letter))).unwrap();
+            if round % 3 > 0 {
+                // The checkpoint is partial while an older snapshot is open.
+                assert_eq!(writer.settle().unwrap(), pin.is_none(), "{round}");
+            }
+            pin = (round % 6 == 0).then(|| writer.snapshot().unwrap());
+            let count = "SELECT count(*) FROM variable_row WHERE value = ?";
+            let text = letter.to_string().repeat(3000);
+            let by_writer = other.change(|it| it.query_row(count, [&text], |row| row.get(0)));
+            let by_reader = other.read(|it| Ok(it.query_row(count, [&text], |row| row.get(0))?));
+            assert_eq!((by_writer.ok(), by_reader.ok()), (Some(100), Some(100)), "{round}");
+        }
+        writers[0].snapshot().unwrap().check_structure().unwrap();
+        writers[0].snapshot().unwrap().verify().unwrap();
     }
 
     #[test]

@@ -1,4 +1,11 @@
 //! The SQLite VFS shim that writes and verifies page checksums. The only unsafe code of this crate.
+//!
+//! It also coalesces writes, but only where a later call must follow that flushes them and can report a failure:
+//!
+//! | buffered | flushed by |
+//! |---|---|
+//! | the frames of a transaction | the write of its commit frame |
+//! | the pages of a checkpoint that no reader blocks | the truncation and the sync that end such a checkpoint |
 #![allow(unsafe_code, reason = "rusqlite has no safe interface for a VFS or for file controls")]
 
 use std::ffi::{CStr, c_char, c_int, c_void};
@@ -11,9 +18,13 @@ use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_v
 use rusqlite::{Connection, OpenFlags};
 use skep_env::IncrementalSync;
 
+use super::buffers::{FrameHeaders, IoResult, WriteBuffer};
 use super::{FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal};
 
 const NAME: &CStr = c"skep-checksums";
+
+/// The number of the WAL's write lock.
+const WRITE_LOCK: c_int = 0;
 
 /// SQLite's default VFS, which does the IO.
 static BASE: AtomicPtr<sqlite3_vfs> = AtomicPtr::new(ptr::null_mut());
@@ -118,6 +129,18 @@ struct File {
     /// WAL: the open transaction has overwritten a page at this offset. From there on SQLite computes frame checksums only
     /// at the commit.
     stale_from: u64,
+    /// WAL: the frame that was written last commits its transaction.
+    is_commit: bool,
+    /// WAL: saves the reads of frame headers.
+    headers: FrameHeaders,
+    /// Database: a lock was busy since the last checkpoint, so the next one may be partial, and end without a sync.
+    was_busy: bool,
+    /// Database: a complete checkpoint is writing its pages.
+    is_checkpointing: bool,
+    /// The database file, which is this one unless it is a WAL. SQLite closes it after its WAL.
+    database: *mut File,
+    /// Database: its own buffer, and that of its WAL, whose locks it holds.
+    buffers: [WriteBuffer; 2],
     sync: IncrementalSync,
 }
 
@@ -153,14 +176,22 @@ unsafe extern "C" fn open_file(
             if let (SQLITE_OK, Some(measure)) = (code, (*(*inner(file)).pMethods).xFileSize) {
                 measure(inner(file), &raw mut size);
             }
+            let is_wal = flags & ffi::SQLITE_OPEN_WAL != 0;
+            let database = if is_wal { ffi::sqlite3_database_file_object(name) } else { file };
             file.cast::<File>().write(File {
                 base: sqlite3_file { pMethods: &raw const METHODS },
-                is_wal: flags & ffi::SQLITE_OPEN_WAL != 0,
+                is_wal,
                 has_checksums: size == 0,
                 has_wal: false,
                 is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
                 header_end: 0,
                 stale_from: u64::MAX,
+                is_commit: false,
+                headers: FrameHeaders::default(),
+                was_busy: false,
+                is_checkpointing: false,
+                database: database.cast(),
+                buffers: Default::default(),
                 sync: IncrementalSync::default(),
             });
         }
@@ -186,23 +217,37 @@ macro_rules! forward {
     }};
 }
 
+/// A method that must see all writes.
+macro_rules! flush_and_forward {
+    ($method:ident($($argument:ident: $type:ty),*)) => {{
+        unsafe extern "C" fn method(file: *mut sqlite3_file, $($argument: $type),*) -> c_int {
+            // SAFETY: SQLite passes a file from `open_file`, and arguments that are valid for this method.
+            match unsafe { flush(file) } {
+                Ok(()) => unsafe { call!(file.$method($($argument),*)) }.unwrap_or(ffi::SQLITE_IOERR),
+                Err(code) => code,
+            }
+        }
+        Some(method)
+    }};
+}
+
 /// Version 2 has no memory-mapped reads, which would bypass verification.
 static METHODS: sqlite3_io_methods = sqlite3_io_methods {
     iVersion: 2,
-    xClose: forward!(xClose()),
+    xClose: Some(close),
     xRead: Some(read),
     xWrite: Some(write),
-    xTruncate: forward!(xTruncate(size: i64)),
-    xSync: forward!(xSync(flags: c_int)),
-    xFileSize: forward!(xFileSize(size: *mut i64)),
+    xTruncate: flush_and_forward!(xTruncate(size: i64)),
+    xSync: flush_and_forward!(xSync(flags: c_int)),
+    xFileSize: flush_and_forward!(xFileSize(size: *mut i64)),
     xLock: forward!(xLock(level: c_int)),
     xUnlock: forward!(xUnlock(level: c_int)),
     xCheckReservedLock: forward!(xCheckReservedLock(out: *mut c_int)),
-    xFileControl: forward!(xFileControl(op: c_int, data: *mut c_void)),
+    xFileControl: Some(file_control),
     xSectorSize: forward!(xSectorSize()),
     xDeviceCharacteristics: Some(characteristics),
     xShmMap: Some(shm_map),
-    xShmLock: forward!(xShmLock(offset: c_int, count: c_int, flags: c_int)),
+    xShmLock: Some(shm_lock),
     xShmBarrier: Some(shm_barrier),
     xShmUnmap: forward!(xShmUnmap(delete: c_int)),
     xFetch: None,
@@ -216,7 +261,14 @@ unsafe extern "C" fn read(
     offset: i64,
 ) -> c_int {
     // SAFETY: SQLite passes a file from `open_file`, and a buffer of this length.
-    let code = unsafe { call!(file.xRead(buffer, length, offset)) }.unwrap_or(ffi::SQLITE_IOERR);
+    let code = unsafe {
+        if (*write_buffer(file)).affects((offset + i64::from(length)).cast_unsigned())
+            && let Err(code) = flush(file)
+        {
+            return code;
+        }
+        call!(file.xRead(buffer, length, offset)).unwrap_or(ffi::SQLITE_IOERR)
+    };
     if code != SQLITE_OK && code != ffi::SQLITE_IOERR_SHORT_READ {
         return code;
     }
@@ -242,10 +294,22 @@ unsafe extern "C" fn read(
         Ok(true)
     } else {
         // SAFETY: the inner file is open.
-        is_frame_intact(bytes, offset, |at, to| match unsafe { read_from(inner(file), at, to) } {
+        let stored = |at: u64, to: &mut [u8]| match unsafe { read_from(inner(file), at, to) } {
             SQLITE_OK | ffi::SQLITE_IOERR_SHORT_READ => Ok(()),
             code => Err(code),
-        })
+        };
+        let recorded = |at: u64, to: &mut [u8]| match state.headers.get(at, to.len()) {
+            Some(header) => {
+                to.copy_from_slice(header);
+                Ok(())
+            }
+            None => stored(at, to),
+        };
+        match is_frame_intact(bytes, offset, recorded) {
+            // Another connection may have written the frame since.
+            Ok(false) => is_frame_intact(bytes, offset, stored),
+            verified => verified,
+        }
     };
     match is_intact {
         Ok(true) => code,
@@ -261,40 +325,126 @@ unsafe extern "C" fn write(
     offset: i64,
 ) -> c_int {
     // SAFETY: SQLite passes a file from `open_file`, used by one thread at a time, and this many bytes.
-    let (state, mut bytes) = unsafe {
+    let (state, bytes) = unsafe {
         (&mut *file.cast::<File>(), slice::from_raw_parts(buffer.cast::<u8>(), length as usize))
     };
     let at = offset.cast_unsigned();
-    let mut sealed;
-    if !state.is_wal {
-        if at == 0 && state.has_checksums != is_enabled(bytes) {
-            // Without reserved bytes a checksum would overwrite data.
-            return ffi::SQLITE_IOERR_WRITE;
-        }
-        if state.has_checksums && is_page(bytes) {
-            sealed = bytes.to_vec();
-            seal(&mut sealed, at);
-            bytes = &sealed;
-        }
-    } else if bytes.len() == FRAME_HEADER_BYTES {
-        state.header_end = at + FRAME_HEADER_BYTES as u64;
-        if state.header_end <= state.stale_from {
-            state.stale_from = u64::MAX;
-        }
-    } else if is_page(bytes) && std::mem::take(&mut state.header_end) != at {
-        state.stale_from = state.stale_from.min(at);
+    if !state.is_wal && at == 0 && state.has_checksums != is_enabled(bytes) {
+        // Without reserved bytes a checksum would overwrite data.
+        return ffi::SQLITE_IOERR_WRITE;
     }
-    // SAFETY: `bytes` still has this length.
-    let written = unsafe { call!(file.xWrite(bytes.as_ptr().cast(), length, offset)) };
+    let needs_seal = !state.is_wal && state.has_checksums && is_page(bytes);
+    let is_buffered =
+        if state.is_wal { state.note_wal_write(at, bytes) } else { state.is_checkpointing };
+    // SAFETY: the file is open, and `write_through` does not use the buffer.
+    let written = unsafe {
+        if is_buffered {
+            let copy = (*write_buffer(file)).push(at, bytes, |at, it| write_through(file, at, it));
+            copy.map(|copy| {
+                if needs_seal {
+                    seal(copy, at);
+                }
+            })
+        } else if needs_seal {
+            let mut sealed = bytes.to_vec();
+            seal(&mut sealed, at);
+            flush(file).and_then(|()| write_through(file, at, &sealed))
+        } else {
+            flush(file).and_then(|()| write_through(file, at, bytes))
+        }
+    };
+    written.err().unwrap_or(SQLITE_OK)
+}
+
+impl File {
+    /// Follows the frames of the WAL. Returns whether these bytes are part of one that precedes a commit frame.
+    fn note_wal_write(&mut self, at: u64, bytes: &[u8]) -> bool {
+        if let Ok(header) = <[u8; FRAME_HEADER_BYTES]>::try_from(bytes) {
+            self.header_end = at + FRAME_HEADER_BYTES as u64;
+            if self.header_end <= self.stale_from {
+                self.stale_from = u64::MAX;
+            }
+            self.headers.insert(at, header);
+            // Only a commit frame has the size of the database.
+            self.is_commit = header[4..8] != [0; 4];
+        } else if !is_page(bytes) {
+            return false;
+        } else if std::mem::take(&mut self.header_end) != at {
+            self.stale_from = self.stale_from.min(at);
+            return false;
+        }
+        !self.is_commit
+    }
+}
+
+unsafe fn write_buffer(file: *mut sqlite3_file) -> *mut WriteBuffer {
+    let file = file.cast::<File>();
+    // SAFETY: the caller passes an open file from `open_file`, whose database file is open too.
+    unsafe { &raw mut (*(*file).database).buffers[usize::from((*file).is_wal)] }
+}
+
+unsafe fn flush(file: *mut sqlite3_file) -> IoResult {
+    // SAFETY: the caller passes an open file from `open_file`. `write_through` does not use the buffer.
+    unsafe { (*write_buffer(file)).flush(|at, bytes| write_through(file, at, bytes)) }
+}
+
+unsafe fn write_through(file: *mut sqlite3_file, at: u64, bytes: &[u8]) -> IoResult {
     let checked = |code: Option<c_int>| match code {
         Some(SQLITE_OK) => Ok(()),
         code => Err(code.unwrap_or(ffi::SQLITE_IOERR)),
     };
-    // SAFETY: the inner file is open.
-    let sync = || {
-        checked(unsafe { call!(file.xSync(ffi::SQLITE_SYNC_NORMAL | ffi::SQLITE_SYNC_DATAONLY)) })
-    };
-    checked(written).and_then(|()| state.sync.wrote(bytes.len(), sync)).err().unwrap_or(SQLITE_OK)
+    let length = c_int::try_from(bytes.len()).map_err(|_| ffi::SQLITE_MISUSE)?;
+    let flags = ffi::SQLITE_SYNC_NORMAL | ffi::SQLITE_SYNC_DATAONLY;
+    // SAFETY: the caller passes an open file from `open_file`, and the length is that of the bytes.
+    unsafe {
+        checked(call!(file.xWrite(bytes.as_ptr().cast(), length, at.cast_signed())))?;
+        (*file.cast::<File>()).sync.wrote(bytes.len(), || checked(call!(file.xSync(flags))))
+    }
+}
+
+unsafe extern "C" fn file_control(file: *mut sqlite3_file, op: c_int, data: *mut c_void) -> c_int {
+    let state = file.cast::<File>();
+    // SAFETY: SQLite passes a file from `open_file`, and arguments that are valid for this method.
+    unsafe {
+        if op == ffi::SQLITE_FCNTL_CKPT_START {
+            (*state).is_checkpointing = !(*state).was_busy;
+        } else if op == ffi::SQLITE_FCNTL_CKPT_DONE {
+            ((*state).is_checkpointing, (*state).was_busy) = (false, false);
+            // SQLite ignores this result. The buffer reports a failure again at the truncation.
+            let _ = flush(file);
+        }
+        call!(file.xFileControl(op, data)).unwrap_or(ffi::SQLITE_IOERR)
+    }
+}
+
+unsafe extern "C" fn shm_lock(
+    file: *mut sqlite3_file,
+    offset: c_int,
+    count: c_int,
+    flags: c_int,
+) -> c_int {
+    // SAFETY: SQLite passes a database file from `open_file`, and arguments that are valid for this method.
+    let (code, state) =
+        unsafe { (call!(file.xShmLock(offset, count, flags)), &mut *file.cast::<File>()) };
+    state.was_busy |= code != Some(SQLITE_OK);
+    if flags & ffi::SQLITE_SHM_UNLOCK != 0 {
+        // Bytes that are left belong to a failed checkpoint, or to a transaction that was rolled back.
+        let [pages, frames] = &mut state.buffers;
+        *pages = WriteBuffer::default();
+        if offset == WRITE_LOCK {
+            *frames = WriteBuffer::default();
+        }
+    }
+    code.unwrap_or(ffi::SQLITE_IOERR)
+}
+
+unsafe extern "C" fn close(file: *mut sqlite3_file) -> c_int {
+    // SAFETY: SQLite passes a file from `open_file`, and does not use it afterwards.
+    unsafe {
+        let code = call!(file.xClose()).unwrap_or(ffi::SQLITE_IOERR);
+        ptr::drop_in_place(file.cast::<File>());
+        code
+    }
 }
 
 /// Only whole pages can be verified, so SQLite must not read parts of one.
