@@ -13,6 +13,7 @@ use crate::row::{
     DecisionRequirements, ElementInstance, ImportedKey, Incident, Job, MessageCorrelation,
     MessageSubscription, ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
 };
+use crate::row_map::RowMap;
 use crate::steps::{self, Steps};
 use crate::tally::Tally;
 use crate::task_snapshot::{self, EndedTask};
@@ -32,15 +33,15 @@ pub(crate) struct Batch {
     pub(crate) tenants: BTreeMap<Key, String>,
     /// Elements of models, by definition and id.
     pub(crate) elements: BTreeMap<(Key, String), Element>,
-    pub(crate) process_instances: Rows<ProcessInstance>,
+    pub(crate) process_instances: RowMap<ProcessInstance>,
     /// Definitions that instances went from or to.
     pub(crate) migrated_definitions: BTreeSet<Key>,
-    pub(crate) element_instances: Rows<ElementInstance>,
+    pub(crate) element_instances: RowMap<ElementInstance>,
     pub(crate) variables: Variables,
     pub(crate) incidents: Rows<Incident>,
     /// Incidents that are resolved.
     pub(crate) resolved: BTreeSet<Key>,
-    pub(crate) jobs: Rows<Job>,
+    pub(crate) jobs: RowMap<Job>,
     /// The job-based user tasks that were created or ended.
     pub(crate) job_tasks: BTreeSet<Key>,
     pub(crate) user_tasks: Rows<UserTask>,
@@ -125,6 +126,17 @@ impl Batch {
             + self.tally.len()
     }
 
+    /// An empty batch that reuses the largest buffers.
+    pub(crate) fn recycled(self) -> Self {
+        Self {
+            process_instances: self.process_instances.recycled(),
+            element_instances: self.element_instances.recycled(),
+            jobs: self.jobs.recycled(),
+            variables: self.variables.recycled(),
+            ..Self::default()
+        }
+    }
+
     /// Whether a row with this start date was created by one of its records.
     pub(crate) fn creates(&self, key: Key, started: Option<i64>) -> bool {
         started.is_some() && !self.redated.contains(&key)
@@ -152,9 +164,9 @@ impl Batch {
     ) -> rusqlite::Result<()> {
         rows(transaction, &self.process_definitions)?;
         self.write_process_instances(transaction)?;
-        rows(transaction, &self.element_instances)?;
+        mapped_rows(transaction, &self.element_instances)?;
         rows(transaction, &self.incidents)?;
-        rows(transaction, &self.jobs)?;
+        mapped_rows(transaction, &self.jobs)?;
         rows(transaction, &self.user_tasks)?;
         rows(transaction, &self.decision_requirements)?;
         rows(transaction, &self.decision_definitions)?;
@@ -197,7 +209,7 @@ impl Batch {
         let last: Key = transaction.prepare_cached(last)?.query_row([], |row| row.get(0))?;
         let (merged, plain): (Vec<_>, Vec<_>) = self
             .process_instances
-            .iter()
+            .range(0..)
             .partition(|(key, it)| **key <= last && it.flows.is_some());
         upsert(transaction, merged.into_iter(), true)?;
         upsert(transaction, plain.into_iter(), false)
@@ -253,6 +265,11 @@ fn rows<K: ToSql, R: Row>(
     rows: &BTreeMap<K, R>,
 ) -> rusqlite::Result<()> {
     upsert(transaction, rows.iter(), false)
+}
+
+fn mapped_rows<R: Row>(transaction: &Transaction<'_>, rows: &RowMap<R>) -> rusqlite::Result<()> {
+    let rows: Vec<_> = rows.range(0..).collect();
+    upsert(transaction, rows.into_iter(), false)
 }
 
 fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(

@@ -245,9 +245,9 @@ mod tests {
         batch.note_time(time);
         for key in keys {
             let row = ProcessInstance { started: at, ended: at, ..Default::default() };
-            batch.process_instances.insert(key, row);
+            *batch.process_instances.row(key) = row;
             let row = ElementInstance { instance: Some(key), started: at, ..Default::default() };
-            batch.element_instances.insert(key + 1, row);
+            *batch.element_instances.row(key + 1) = row;
             let identity = Identity { key: key + 2, instance: key, scope: key, is_update: false };
             batch.variables.add(identity, "amount", |text| text.push('1'));
         }

@@ -395,7 +395,7 @@ impl<'a> Filling<'a> {
         self.view.release_snapshots(&self.partition);
         let (batch, written) = self.take_batch();
         self.partition.write(&batch, written)?;
-        self.batch.variables = batch.variables.recycled();
+        self.batch = batch.recycled();
         Ok(())
     }
 

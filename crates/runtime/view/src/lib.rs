@@ -73,6 +73,7 @@ mod restored;
 mod retention;
 mod rollback;
 mod row;
+mod row_map;
 mod schema;
 mod search;
 mod seeding;

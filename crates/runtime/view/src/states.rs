@@ -170,10 +170,10 @@ mod tests {
             0 | 1 => {
                 let instance = 100 * *next;
                 *next += 1;
-                let row = batch.process_instances.entry(instance).or_default();
+                let row = batch.process_instances.row(instance);
                 (row.definition, row.state, row.started) = (Some(definition), Some(0), Some(1));
                 for key in instance + 1..instance + random.random_range(2..5) {
-                    let row = batch.element_instances.entry(key).or_default();
+                    let row = batch.element_instances.row(key);
                     (row.instance, row.definition) = (Some(instance), Some(definition));
                     row.element_id = Some(["a", "b"][key as usize % 2].to_owned());
                     (row.scope, row.state, row.started) = (Some(instance), Some(0), Some(1));
@@ -185,11 +185,11 @@ mod tests {
                 }
             }
             2 => {
-                let row = batch.process_instances.entry(instance).or_default();
+                let row = batch.process_instances.row(instance);
                 (row.state, row.ended) = (Some(random.random_range(1..3)), Some(2));
             }
             3 => {
-                let row = batch.element_instances.entry(instance + 1).or_default();
+                let row = batch.element_instances.row(instance + 1);
                 (row.state, row.ended) = (Some(random.random_range(1..3)), Some(2));
             }
             4 => {
@@ -200,7 +200,7 @@ mod tests {
                 }
             }
             _ if random.random_bool(0.1) => {
-                let row = batch.process_instances.entry(instance).or_default();
+                let row = batch.process_instances.row(instance);
                 let before = row.definition.replace(definition);
                 batch.migrated_definitions.extend(before.into_iter().chain([definition]));
             }

@@ -125,7 +125,7 @@ fn new_and_deleted_definitions_keep_their_instances_readable() {
         let row = batch.process_definitions.entry(key).or_default();
         (row.id, row.state) =
             (Some("p".to_owned()), Some(entity::state::DefinitionState::Deleted.number()));
-        batch.process_instances.entry(100 + key).or_default().definition = Some(key);
+        batch.process_instances.row(100 + key).definition = Some(key);
         partition.write(&batch, Written::default()).unwrap();
         assert_eq!(keys(&partition, &entity::PROCESS_INSTANCES, &rights), expected);
     }

@@ -26,10 +26,10 @@ fn change(random: &mut SmallRng, batch: &mut Batch, instances: &mut Key) {
         0 | 1 => {
             *instances += 1;
             let key = 10 * *instances;
-            let row = batch.process_instances.entry(key).or_default();
+            let row = batch.process_instances.row(key);
             (row.definition, row.state, row.started) = (definition, Some(0), now);
             for (offset, kind) in [(1, ElementType::Task), (2, ElementType::MultiInstanceBody)] {
-                let row = batch.element_instances.entry(key + offset).or_default();
+                let row = batch.element_instances.row(key + offset);
                 (row.instance, row.definition, row.kind) =
                     (Some(key), definition, Some(kind as i32));
                 (row.element_id, row.state, row.started) = (id.clone(), Some(0), now);
@@ -41,16 +41,16 @@ fn change(random: &mut SmallRng, batch: &mut Batch, instances: &mut Key) {
             }
         }
         2 | 3 => {
-            let row = batch.process_instances.entry(key).or_default();
+            let row = batch.process_instances.row(key);
             (row.state, row.ended) = (state, now);
         }
         4 | 5 => {
-            let row = batch.element_instances.entry(key + random.random_range(1..=2)).or_default();
+            let row = batch.element_instances.row(key + random.random_range(1..=2));
             (row.state, row.ended) = (state, now);
         }
         _ => {
-            batch.process_instances.entry(key).or_default().definition = definition;
-            let row = batch.element_instances.entry(key + 1).or_default();
+            batch.process_instances.row(key).definition = definition;
+            let row = batch.element_instances.row(key + 1);
             (row.definition, row.element_id) = (definition, id.clone());
             let row = batch.incidents.entry(key + 3).or_default();
             (row.instance, row.definition, row.element_id) = (Some(key), definition, id);
@@ -191,7 +191,7 @@ fn a_batch_writes_each_rollup_once() {
     let database = Database::in_memory().unwrap();
     let mut batch = Batch::default();
     for key in 1..=1_000 {
-        let row = batch.process_instances.entry(key).or_default();
+        let row = batch.process_instances.row(key);
         (row.definition, row.state) = (Some(1), Some(1));
         (row.started, row.ended) = (Some(EPOCH_MS), Some(EPOCH_MS + key.cast_signed()));
     }

@@ -16,13 +16,9 @@ pub(super) fn fold(batch: &mut Batch, key: Key, value: &ImportedKeyRecord) {
         return;
     }
     let started = match value.kind() {
-        ImportedKind::ProcessInstance => {
-            &mut batch.process_instances.entry(key).or_default().started
-        }
-        ImportedKind::ElementInstance => {
-            &mut batch.element_instances.entry(key).or_default().started
-        }
-        ImportedKind::Job => &mut batch.jobs.entry(key).or_default().created,
+        ImportedKind::ProcessInstance => &mut batch.process_instances.row(key).started,
+        ImportedKind::ElementInstance => &mut batch.element_instances.row(key).started,
+        ImportedKind::Job => &mut batch.jobs.row(key).created,
         ImportedKind::UserTask => &mut batch.user_tasks.entry(key).or_default().created,
         ImportedKind::Incident => &mut batch.incidents.entry(key).or_default().created,
     };

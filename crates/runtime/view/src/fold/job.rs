@@ -13,7 +13,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
     {
         batch.job_tasks.insert(key);
     }
-    let row = batch.jobs.entry(key).or_default();
+    let row = batch.jobs.row(key);
     let state = match intent {
         JobIntent::Created => {
             create(row, now, value);
@@ -127,7 +127,7 @@ pub(super) fn fold_batch(
         return;
     }
     for key in &value.job_keys {
-        let row = batch.jobs.entry(*key).or_default();
+        let row = batch.jobs.row(*key);
         row.worker = Some(value.worker.clone());
         row.deadline = Some(value.deadline_ms);
         row.updated = Some(now);

@@ -18,7 +18,7 @@ pub(super) fn fold(
     value: &ProcessInstanceRecord,
 ) {
     if intent == ProcessInstanceIntent::SequenceFlowTaken {
-        let instance = batch.process_instances.entry(value.process_instance_key).or_default();
+        let instance = batch.process_instances.row(value.process_instance_key);
         add_word(instance.flows.get_or_insert_default(), &value.element_id);
         return;
     }
@@ -74,13 +74,13 @@ pub(super) fn fold_business_id(
     value: &ProcessInstanceBusinessIdRecord,
 ) {
     if intent == ProcessInstanceBusinessIdIntent::Assigned {
-        let row = batch.process_instances.entry(value.process_instance_key).or_default();
+        let row = batch.process_instances.row(value.process_instance_key);
         row.business_id = Some(value.business_id.clone());
     }
 }
 
 fn fold_process(batch: &mut Batch, key: Key, now: i64, turn: Turn, value: &ProcessInstanceRecord) {
-    let row = batch.process_instances.entry(key).or_default();
+    let row = batch.process_instances.row(key);
     let state = match turn {
         Turn::Begun => {
             row.definition = Some(value.process_definition_key);
@@ -126,7 +126,7 @@ fn fold_element(batch: &mut Batch, key: Key, now: i64, turn: Turn, value: &Proce
         Turn::Completed => ElementState::Completed,
         Turn::Terminated => ElementState::Terminated,
         Turn::Migrated => {
-            let row = batch.element_instances.entry(key).or_default();
+            let row = batch.element_instances.row(key);
             row.definition = Some(value.process_definition_key);
             row.element_id = Some(value.element_id.clone());
             return;
@@ -134,7 +134,7 @@ fn fold_element(batch: &mut Batch, key: Key, now: i64, turn: Turn, value: &Proce
         // Only whole instances are.
         Turn::Suspended | Turn::Resumed => return,
     };
-    let row = batch.element_instances.entry(key).or_default();
+    let row = batch.element_instances.row(key);
     row.state = Some(state.number());
     if state != ElementState::Active {
         row.ended = Some(now);

@@ -41,7 +41,7 @@ fn database(random: &mut SmallRng) -> Database {
         row.is_deleted = Some(random.random_bool(0.2));
     }
     for key in 10..40 {
-        let row = batch.process_instances.entry(key).or_default();
+        let row = batch.process_instances.row(key);
         row.definition = Some(few(random));
         row.parent = random.random_bool(0.5).then(|| random.random_range(0..20));
         row.business_id = Some(text(random));
@@ -58,7 +58,7 @@ fn database(random: &mut SmallRng) -> Database {
         let name = ["a", "b"].choose(random).expect("some");
         let value = ["1", "\"order\"", "null"].choose(random).expect("some");
         batch.variables.add(identity, name, |json| json.push_str(value));
-        let row = batch.element_instances.entry(2_000 + key).or_default();
+        let row = batch.element_instances.row(2_000 + key);
         (row.instance, row.definition) = (Some(instance), Some(few(random)));
         row.element_id = Some(text(random));
         row.kind = Some(random.random_range(1..25));
@@ -74,7 +74,7 @@ fn database(random: &mut SmallRng) -> Database {
         row.candidate_groups = Some(r#"["order","boss"]"#.to_owned());
         row.assignee = Some(text(random));
         row.due = Some(random.random_range(0..4));
-        let row = batch.jobs.entry(5_000 + key).or_default();
+        let row = batch.jobs.row(5_000 + key);
         (row.instance, row.definition) = (Some(random.random_range(10..40)), Some(few(random)));
         row.job_type = Some(text(random));
         row.retries = Some(random.random_range(0..3));

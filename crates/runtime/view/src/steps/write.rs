@@ -52,7 +52,7 @@ pub(crate) fn write(connection: &Connection, batch: &Batch, position: u64) -> ru
 /// Whether an instance starts in this batch, or later. Its first variables may precede its activation.
 fn is_new(connection: &Connection, batch: &Batch, instance: Key) -> rusqlite::Result<bool> {
     let sql = "SELECT 1 FROM process_instance WHERE key = ?";
-    Ok(batch.process_instances.get(&instance).is_some_and(|it| it.started.is_some())
+    Ok(batch.process_instances.get(instance).is_some_and(|it| it.started.is_some())
         || !connection.prepare_cached(sql)?.exists([instance])?)
 }
 

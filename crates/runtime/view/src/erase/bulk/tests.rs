@@ -34,7 +34,7 @@ fn history(seed: u64) -> (Database, Vec<Key>) {
                     started,
                     ended,
                 };
-                batch.element_instances.insert(key, row);
+                *batch.element_instances.row(key) = row;
                 scopes.insert(instance, key);
             }
             (Some(instance), 3..=7) => {
@@ -43,7 +43,7 @@ fn history(seed: u64) -> (Database, Vec<Key>) {
                 let identity = Identity { key, instance, scope, is_update: false };
                 batch.variables.add(identity, "amount", |text| text.push('1'));
             }
-            (Some(_), 8) => _ = batch.jobs.insert(key, Job { instance: owner, ..Job::default() }),
+            (Some(_), 8) => *batch.jobs.row(key) = Job { instance: owner, ..Job::default() },
             (Some(instance), 9) => {
                 let element = scopes.get(&instance).copied();
                 let row = Incident { instance: owner, definition, element, ..Incident::default() };
@@ -53,7 +53,7 @@ fn history(seed: u64) -> (Database, Vec<Key>) {
                 let parent = owner.filter(|_| seed.is_multiple_of(2) && random.random_bool(0.3));
                 let row =
                     ProcessInstance { definition, parent, state, started, ..Default::default() };
-                batch.process_instances.insert(key, ProcessInstance { ended, ..row });
+                *batch.process_instances.row(key) = ProcessInstance { ended, ..row };
                 instances.push(key);
                 roots.extend(parent.is_none().then_some(key));
             }
