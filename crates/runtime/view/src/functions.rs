@@ -99,7 +99,8 @@ fn words(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
 
 /// Adds a word to a list of words, unless it is there.
 pub(crate) fn add_word(words: &mut String, word: &str) {
-    if words.split(' ').any(|known| known == word) {
+    // Most words are new, and the substring search is much quicker than splitting.
+    if words.contains(word) && words.split(' ').any(|known| known == word) {
         return;
     }
     if !words.is_empty() {
@@ -145,7 +146,16 @@ fn meets(context: &Context<'_>) -> rusqlite::Result<bool> {
 
 #[cfg(test)]
 mod tests {
-    use super::java_hash;
+    use super::{add_word, java_hash};
+
+    #[test]
+    fn a_word_that_is_part_of_another_one_is_added() {
+        let mut words = String::new();
+        for word in ["flow_12", "flow_1", "flow_12", "12", "flow_1"] {
+            add_word(&mut words, word);
+        }
+        assert_eq!(words, "flow_12 flow_1 12");
+    }
 
     #[test]
     fn messages_have_the_numbers_that_java_gives_them() {

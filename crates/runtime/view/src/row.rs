@@ -1,9 +1,36 @@
 //! Rows as the log tells them: piece by piece.
 
+use std::ops::Deref;
+
+use compact_str::CompactString;
 use rusqlite::types::{ToSqlOutput, Value};
 use rusqlite::{CachedStatement, ToSql, Transaction};
 
 use crate::limits::ROWS_AT_ONCE;
+
+/// An id, a job type or a worker name. Most are short enough to need no allocation.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Id(CompactString);
+
+impl Id {
+    pub(crate) fn new(text: &str) -> Self {
+        Self(CompactString::new(text))
+    }
+}
+
+impl Deref for Id {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        self.0.as_str()
+    }
+}
+
+impl ToSql for Id {
+    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
+        Ok(ToSqlOutput::from(self.0.as_str()))
+    }
+}
 
 /// A row whose columns are known one after the other.
 pub(crate) trait Row: Default {
@@ -134,7 +161,7 @@ rows! {
     }
     /// See `schema`.
     ElementInstance "element_instance" {
-        instance: u64, definition: u64, element_id: String, kind: i32, scope: u64, state: u8, started: i64, ended: i64,
+        instance: u64, definition: u64, element_id: Id, kind: i32, scope: u64, state: u8, started: i64, ended: i64,
     }
     /// See `schema`.
     Incident "incident" {
@@ -143,7 +170,7 @@ rows! {
     }
     /// See `schema`.
     Job "job" {
-        instance: u64, definition: u64, element_id: String, element: u64, job_type: String, worker: String, kind: i32,
+        instance: u64, definition: u64, element_id: Id, element: u64, job_type: Id, worker: Id, kind: i32,
         listener_event: i32, state: u8, retries: i32, priority: i32, deadline: i64, headers: String,
         error_code: String, error_message: String, is_denied: bool, denied_reason: String, created: i64, updated: i64,
         ended: i64, failed: i64,

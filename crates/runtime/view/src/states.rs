@@ -160,6 +160,7 @@ mod tests {
     use crate::database::{Database, Written};
     use crate::erase;
     use crate::question::{Group, StatisticQuery};
+    use crate::row::Id;
     use crate::statistic::{ELEMENTS, INSTANCES_BY_PROCESS, Statistic};
 
     /// Something that happens to an instance or its elements, told as the log does.
@@ -175,7 +176,7 @@ mod tests {
                 for key in instance + 1..instance + random.random_range(2..5) {
                     let row = batch.element_instances.row(key);
                     (row.instance, row.definition) = (Some(instance), Some(definition));
-                    row.element_id = Some(["a", "b"][key as usize % 2].to_owned());
+                    row.element_id = Some(Id::new(["a", "b"][key as usize % 2]));
                     (row.scope, row.state, row.started) = (Some(instance), Some(0), Some(1));
                     let kinds = [ElementType::Task, ElementType::MultiInstanceBody];
                     row.kind = Some(kinds[usize::from(random.random_bool(0.5))] as i32);

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use rusqlite::{ToSql, Transaction};
 use skep_protocol::Key;
 
+use crate::row::{self, Id};
 use crate::tenant;
 
 /// Milliseconds of a minute, in which counts are kept.
 pub(crate) const MINUTE_MS: i64 = 60_000;
 
 /// A minute, a job type and a worker. A job that no worker has activated has an empty worker.
-type JobGroup = (i64, String, String);
+type JobGroup = (i64, Id, Id);
 
 /// Counts that are not written yet. They are kept by definition, and written by tenant.
 #[derive(Debug, Default)]
@@ -20,7 +21,7 @@ pub(crate) struct Tally {
     /// Activated jobs with their times. An activation names no definition, and may span tenants.
     activations: BTreeMap<JobGroup, Vec<(Key, i64)>>,
     /// By minute, what was used, whose it is, and definition.
-    usage: BTreeMap<(i64, Used, String, Key), u64>,
+    usage: BTreeMap<(i64, Used, Id, Key), u64>,
     /// Names of variables, by process definition.
     variable_names: BTreeMap<Key, Names>,
 }
@@ -103,13 +104,13 @@ impl Tally {
         now: i64,
         worker: &str,
     ) -> &mut JobCount {
-        let group = (now.div_euclid(MINUTE_MS), job_type.to_owned(), worker.to_owned());
+        let group = (now.div_euclid(MINUTE_MS), Id::new(job_type), Id::new(worker));
         self.jobs.entry((group, definition)).or_default()
     }
 
     /// A worker activated these jobs.
     pub(crate) fn activated(&mut self, job_type: &str, now: i64, worker: &str, jobs: &[Key]) {
-        let group = (now.div_euclid(MINUTE_MS), job_type.to_owned(), worker.to_owned());
+        let group = (now.div_euclid(MINUTE_MS), Id::new(job_type), Id::new(worker));
         self.activations.entry(group).or_default().extend(jobs.iter().map(|job| (*job, now)));
     }
 
@@ -122,7 +123,7 @@ impl Tally {
         whose: &str,
         count: usize,
     ) {
-        let name = (now.div_euclid(MINUTE_MS), used, whose.to_owned(), definition);
+        let name = (now.div_euclid(MINUTE_MS), used, Id::new(whose), definition);
         *self.usage.entry(name).or_default() += count as u64;
     }
 
@@ -143,14 +144,16 @@ impl Tally {
         let has_tenants = tenant::are_used(transaction)?;
         self.write_jobs(transaction, has_tenants)?;
         self.write_usage(transaction, has_tenants)?;
-        let mut add =
-            transaction.prepare_cached("INSERT OR IGNORE INTO variable_name VALUES (?, ?)")?;
-        for (definition, names) in &self.variable_names {
-            for name in names.indexes.keys() {
-                add.execute((definition, name))?;
-            }
-        }
-        Ok(())
+        let names: Vec<(&Key, &String)> = self
+            .variable_names
+            .iter()
+            .flat_map(|(key, names)| names.indexes.keys().map(move |name| (key, name)))
+            .collect();
+        let sql = "INSERT OR IGNORE INTO variable_name VALUES $rows";
+        row::write(transaction, sql, 2, names.into_iter(), |parameters, (definition, name)| {
+            parameters.bind(definition)?;
+            parameters.bind(name)
+        })
     }
 
     fn write_usage(
@@ -182,9 +185,13 @@ impl Tally {
             count.failed.merge(more.failed);
         }
         for (group, jobs) in &self.activations {
-            for (job, time) in jobs {
-                let tenant = if has_tenants { tenant::of_job(transaction, *job)? } else { None };
-                counts.entry((group, tenant)).or_default().taken.add(1, *time);
+            if has_tenants {
+                for (job, time) in jobs {
+                    let tenant = tenant::of_job(transaction, *job)?;
+                    counts.entry((group, tenant)).or_default().taken.add(1, *time);
+                }
+            } else if let Some(last) = jobs.iter().map(|(_, time)| *time).max() {
+                counts.entry((group, None)).or_default().taken.add(jobs.len(), last);
             }
         }
         for (((minute, job_type, worker), tenant), count) in &counts {

@@ -208,7 +208,8 @@ impl Spans {
         self.done.extend(self.last.into_iter().flatten());
         // Neighbours share pages.
         self.done.sort_unstable();
-        let sql = "INSERT OR REPLACE INTO variable_span VALUES $rows";
+        // `OR REPLACE` aborts for a NULL in the key, so SQLite would copy the changed pages to a statement journal.
+        let sql = "INSERT OR FAIL INTO variable_span VALUES $rows ON CONFLICT DO UPDATE SET more = excluded.more";
         row::write(transaction, sql, 4, self.done.iter(), |parameters, span| {
             parameters.bind(&span.owner)?;
             parameters.bind(&span.is_inner)?;

@@ -8,6 +8,7 @@ use super::*;
 use crate::batch::Batch;
 use crate::database::{Database, Written};
 use crate::error::ViewError;
+use crate::row::Id;
 use crate::{erase, purge};
 
 /// Histories span three days from here.
@@ -32,7 +33,8 @@ fn change(random: &mut SmallRng, batch: &mut Batch, instances: &mut Key) {
                 let row = batch.element_instances.row(key + offset);
                 (row.instance, row.definition, row.kind) =
                     (Some(key), definition, Some(kind as i32));
-                (row.element_id, row.state, row.started) = (id.clone(), Some(0), now);
+                (row.element_id, row.state, row.started) =
+                    (id.as_deref().map(Id::new), Some(0), now);
             }
             if random.random_bool(0.3) {
                 let row = batch.incidents.entry(key + 3).or_default();
@@ -51,7 +53,7 @@ fn change(random: &mut SmallRng, batch: &mut Batch, instances: &mut Key) {
         _ => {
             batch.process_instances.row(key).definition = definition;
             let row = batch.element_instances.row(key + 1);
-            (row.definition, row.element_id) = (definition, id.clone());
+            (row.definition, row.element_id) = (definition, id.as_deref().map(Id::new));
             let row = batch.incidents.entry(key + 3).or_default();
             (row.instance, row.definition, row.element_id) = (Some(key), definition, id);
         }

@@ -5,7 +5,7 @@ use skep_protocol::{JobBatchIntent, JobBatchRecord, JobIntent, JobRecord, Key};
 use super::headers;
 use crate::batch::Batch;
 use crate::entity::state::JobState;
-use crate::row::Job;
+use crate::row::{Id, Job};
 
 pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, value: &JobRecord) {
     if matches!(intent, JobIntent::Created | JobIntent::Completed | JobIntent::Canceled)
@@ -21,7 +21,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
         }
         JobIntent::Migrated => {
             row.definition = Some(value.process_definition_key);
-            row.element_id = Some(value.element_id.clone());
+            row.element_id = Some(Id::new(&value.element_id));
             JobState::Migrated
         }
         JobIntent::Completed => {
@@ -88,9 +88,9 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
 fn create(row: &mut Job, now: i64, value: &JobRecord) {
     row.instance = Some(value.process_instance_key);
     row.definition = Some(value.process_definition_key);
-    row.element_id = Some(value.element_id.clone());
+    row.element_id = Some(Id::new(&value.element_id));
     row.element = Some(value.element_instance_key);
-    row.job_type = Some(value.job_type.clone());
+    row.job_type = Some(Id::new(&value.job_type));
     row.kind = Some(value.kind);
     row.listener_event = Some(value.listener_event);
     row.retries = Some(value.retries);
@@ -128,7 +128,7 @@ pub(super) fn fold_batch(
     }
     for key in &value.job_keys {
         let row = batch.jobs.row(*key);
-        row.worker = Some(value.worker.clone());
+        row.worker = Some(Id::new(&value.worker));
         row.deadline = Some(value.deadline_ms);
         row.updated = Some(now);
     }

@@ -9,6 +9,7 @@ use super::list;
 use crate::batch::Batch;
 use crate::entity::state::{ElementState, InstanceState};
 use crate::functions::add_word;
+use crate::row::Id;
 
 pub(super) fn fold(
     batch: &mut Batch,
@@ -128,7 +129,7 @@ fn fold_element(batch: &mut Batch, key: Key, now: i64, turn: Turn, value: &Proce
         Turn::Migrated => {
             let row = batch.element_instances.row(key);
             row.definition = Some(value.process_definition_key);
-            row.element_id = Some(value.element_id.clone());
+            row.element_id = Some(Id::new(&value.element_id));
             return;
         }
         // Only whole instances are.
@@ -142,7 +143,7 @@ fn fold_element(batch: &mut Batch, key: Key, now: i64, turn: Turn, value: &Proce
     }
     row.instance = Some(value.process_instance_key);
     row.definition = Some(value.process_definition_key);
-    row.element_id = Some(value.element_id.clone());
+    row.element_id = Some(Id::new(&value.element_id));
     row.kind = Some(value.element_type);
     row.scope = Some(value.flow_scope_key);
     row.started = Some(now);

@@ -12,6 +12,7 @@ use crate::batch::{Batch, Element};
 use crate::database::{Database, Written};
 use crate::entity::{ALL, Column, PROCESS_INSTANCES, USER_TASKS};
 use crate::question::Values;
+use crate::row::Id;
 
 const TEXTS: [&str; 6] = ["", "order", "Order", "pay me", "ordér", "a_b%c"];
 
@@ -60,7 +61,7 @@ fn database(random: &mut SmallRng) -> Database {
         batch.variables.add(identity, name, |json| json.push_str(value));
         let row = batch.element_instances.row(2_000 + key);
         (row.instance, row.definition) = (Some(instance), Some(few(random)));
-        row.element_id = Some(text(random));
+        row.element_id = Some(Id::new(&text(random)));
         row.kind = Some(random.random_range(1..25));
         row.state = Some(random.random_range(0..3));
         let row = batch.incidents.entry(3_000 + key).or_default();
@@ -76,7 +77,7 @@ fn database(random: &mut SmallRng) -> Database {
         row.due = Some(random.random_range(0..4));
         let row = batch.jobs.row(5_000 + key);
         (row.instance, row.definition) = (Some(random.random_range(10..40)), Some(few(random)));
-        row.job_type = Some(text(random));
+        row.job_type = Some(Id::new(&text(random)));
         row.retries = Some(random.random_range(0..3));
         row.error_message = random.random_bool(0.5).then(|| text(random));
         let row = batch.decision_instances.entry(format!("{key}-1")).or_default();

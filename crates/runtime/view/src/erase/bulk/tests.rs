@@ -6,7 +6,7 @@ use super::*;
 use crate::batch::Batch;
 use crate::database::{Database, Written};
 use crate::erase;
-use crate::row::{ElementInstance, Incident, Job, ProcessInstance};
+use crate::row::{ElementInstance, Id, Incident, Job, ProcessInstance};
 use crate::variables::Identity;
 
 /// A history of instances whose rows interleave, with the keys of its roots. The first instance is large.
@@ -27,7 +27,7 @@ fn history(seed: u64) -> (Database, Vec<Key>) {
                 let row = ElementInstance {
                     instance: owner,
                     definition,
-                    element_id: Some(["a", "b"][random.random_range(0..2)].to_owned()),
+                    element_id: Some(Id::new(["a", "b"][random.random_range(0..2)])),
                     kind: Some(kind as i32),
                     scope: owner,
                     state,
