@@ -2,10 +2,15 @@
 
 use std::io::Write;
 
-use super::{Head, end_of_text, head, text};
+use super::{Head, JsonCache, end_of_text, head, text};
 use crate::MsgpackError;
 use crate::base64;
 use crate::limits::VALUE_DEPTH_MAX;
+
+/// Bytes that are checked or copied at once: one SIMD register.
+const BLOCK_BYTES: usize = 16;
+
+type Block = [u8; BLOCK_BYTES];
 
 /// Appends the JSON text of one value; no bytes at all stand for an empty object.
 ///
@@ -22,22 +27,71 @@ pub fn append_json(bytes: &[u8], out: &mut String) -> Result<(), MsgpackError> {
         return ends_at(bytes, end);
     }
     let buffer = if out.is_empty() { std::mem::take(out).into_bytes() } else { Vec::new() };
-    // One validation of the whole JSON is several times quicker than one for each short text in it.
-    match write(bytes, buffer, false).map(String::from_utf8) {
-        Ok(Ok(json)) if out.capacity() == 0 => *out = json,
-        Ok(Ok(json)) => out.push_str(&json),
-        // The second pass finds the first error and its offset.
-        _ => return write(bytes, Vec::new(), true).and(Err(MsgpackError::InvalidText(0))),
+    let json = convert(bytes, buffer, None)?;
+    if out.capacity() == 0 {
+        *out = json;
+    } else {
+        out.push_str(&json);
     }
     Ok(())
 }
 
-fn write(bytes: &[u8], mut out: Vec<u8>, validates_texts: bool) -> Result<Vec<u8>, MsgpackError> {
+/// Like [`append_json`], directly into a buffer of bytes. The appended bytes are UTF-8.
+///
+/// # Errors
+/// As [`append_json`]. The buffer then has its previous contents.
+pub fn append_json_bytes(bytes: &[u8], out: &mut Vec<u8>) -> Result<(), MsgpackError> {
+    append(bytes, out, None)
+}
+
+pub(super) fn append<'a>(
+    bytes: &'a [u8],
+    out: &mut Vec<u8>,
+    cache: Option<&mut JsonCache<'a>>,
+) -> Result<(), MsgpackError> {
+    let start = out.len();
+    // One validation of the whole JSON is several times quicker than one for each short text in it.
+    if write(bytes, out, false, cache).is_ok()
+        && out.get(start..).is_some_and(|json| json.is_ascii() || str::from_utf8(json).is_ok())
+    {
+        return Ok(());
+    }
+    out.truncate(start);
+    Err(first_error(bytes))
+}
+
+/// The JSON text, in an empty buffer.
+pub(super) fn convert<'a>(
+    bytes: &'a [u8],
+    mut buffer: Vec<u8>,
+    cache: Option<&mut JsonCache<'a>>,
+) -> Result<String, MsgpackError> {
+    let written = write(bytes, &mut buffer, false, cache).ok();
+    written.and_then(|()| String::from_utf8(buffer).ok()).ok_or_else(|| first_error(bytes))
+}
+
+/// A second pass, which validates each text and so finds the offset of an invalid one.
+#[cold]
+fn first_error(bytes: &[u8]) -> MsgpackError {
+    write(bytes, &mut Vec::new(), true, None).err().unwrap_or(MsgpackError::InvalidText(0))
+}
+
+fn write<'a>(
+    bytes: &'a [u8],
+    out: &mut Vec<u8>,
+    validates_texts: bool,
+    cache: Option<&mut JsonCache<'a>>,
+) -> Result<(), MsgpackError> {
+    if bytes.is_empty() {
+        out.extend_from_slice(b"{}");
+        return Ok(());
+    }
     // JSON is a little longer than MessagePack.
-    out.reserve(bytes.len() + bytes.len() / 4 + 16);
-    let mut writer = Writer { bytes, at: 0, out, validates_texts };
-    writer.value(0)?;
-    ends_at(bytes, writer.at).map(|()| writer.out)
+    out.reserve(bytes.len() + bytes.len() / 4 + 2 * BLOCK_BYTES);
+    let mut writer = Writer { bytes, at: 0, out: std::mem::take(out), validates_texts, cache };
+    let written = writer.value(0);
+    *out = writer.out;
+    written.and(ends_at(bytes, writer.at))
 }
 
 fn ends_at(bytes: &[u8], at: usize) -> Result<(), MsgpackError> {
@@ -89,7 +143,8 @@ fn escape(byte: u8) -> &'static str {
 
 #[inline]
 fn is_special(byte: u8) -> bool {
-    (byte < 0x20) | (byte == b'"') | (byte == b'\\')
+    // Flipping that bit swaps the quote with the space, which follows the control characters.
+    ((byte ^ 2) <= 0x20) | (byte == b'\\')
 }
 
 /// How many bytes at the start stand in a JSON string as they are: no control character, quote or
@@ -97,35 +152,36 @@ fn is_special(byte: u8) -> bool {
 #[inline]
 #[must_use]
 pub fn plain_length(bytes: &[u8]) -> usize {
-    let Some(last) = bytes.last_chunk() else {
+    let Some(last) = bytes.last_chunk::<BLOCK_BYTES>() else {
         return bytes.iter().position(|byte| is_special(*byte)).unwrap_or(bytes.len());
     };
     // Without a branch for each byte, the compiler checks a block with a few SIMD instructions.
-    let is_plain = |block: &&[u8; 16]| !block.iter().fold(false, |any, it| any | is_special(*it));
-    let mut at = 16 * bytes.as_chunks().0.iter().take_while(is_plain).count();
-    for word in bytes.get(at..).unwrap_or_default().as_chunks().0 {
-        let plain = plain_in_word(*word);
-        if plain < 8 {
-            return at + plain;
-        }
-        at += 8;
-    }
-    // The last word overlaps bytes that are plain.
-    bytes.len() - 8 + plain_in_word(*last)
+    let is_plain = |block: &&Block| !block.iter().fold(false, |any, it| any | is_special(*it));
+    let blocks = bytes.as_chunks::<BLOCK_BYTES>().0;
+    let plain = blocks.iter().take_while(is_plain).count();
+    let (at, block) = match blocks.get(plain) {
+        Some(block) => (plain * BLOCK_BYTES, block),
+        // The last block overlaps bytes that are plain.
+        None => (bytes.len() - BLOCK_BYTES, last),
+    };
+    at + plain_in_block(block)
 }
 
-#[inline]
-fn plain_in_word(bytes: [u8; 8]) -> usize {
+/// [`plain_length`] of a block, by [`is_special`] on eight bytes at once.
+#[inline(always)]
+fn plain_in_block(block: &Block) -> usize {
     const ONES: u64 = 0x0101_0101_0101_0101;
-    const HIGH: u64 = 0x8080_8080_8080_8080;
-    let word = u64::from_le_bytes(bytes);
-    let quote = word ^ (ONES * u64::from(b'"'));
-    let slash = word ^ (ONES * u64::from(b'\\'));
     // A byte below its bound borrows. The lowest mark is exact; false ones can only be above it.
-    let controls = word.wrapping_sub(ONES * 0x20) & !word;
-    let quotes = quote.wrapping_sub(ONES) & !quote;
-    let slashes = slash.wrapping_sub(ONES) & !slash;
-    (((controls | quotes | slashes) & HIGH).trailing_zeros() / 8) as usize
+    let marks = |word: u64| {
+        let controls_and_quotes = (word ^ (ONES * 2)).wrapping_sub(ONES * 0x21);
+        let backslashes = (word ^ (ONES * u64::from(b'\\'))).wrapping_sub(ONES);
+        (controls_and_quotes | backslashes) & !word & (ONES * 0x80)
+    };
+    let block = u128::from_le_bytes(*block);
+    match marks(block as u64) {
+        0 => 8 + (marks((block >> 64) as u64).trailing_zeros() / 8) as usize,
+        low => (low.trailing_zeros() / 8) as usize,
+    }
 }
 
 /// The magnitude of a float in millionths, if that is exact and has at most 15 digits. No two such decimals are the same
@@ -136,14 +192,16 @@ fn millionths(value: f64) -> Option<u64> {
     (is_exact && (100..1_000_000_000_000_000).contains(&millionths)).then_some(millionths)
 }
 
-struct Writer<'a> {
+/// Scalars are inlined into the loops of arrays and maps, so that only a container or a long text costs a call.
+struct Writer<'a, 'cache> {
     bytes: &'a [u8],
     at: usize,
     out: Vec<u8>,
     validates_texts: bool,
+    cache: Option<&'cache mut JsonCache<'a>>,
 }
 
-impl Writer<'_> {
+impl Writer<'_, '_> {
     #[inline(always)]
     fn head(&mut self) -> Result<Head, MsgpackError> {
         let (head, next) = head(self.bytes, self.at)?;
@@ -156,6 +214,7 @@ impl Writer<'_> {
     }
 
     /// Writes what `Debug` does. Most floats are amounts and rates, which need no search for their shortest digits.
+    #[inline(never)]
     fn float(&mut self, value: f64) {
         if let Some(millionths) = millionths(value) {
             if value < 0.0 {
@@ -179,8 +238,28 @@ impl Writer<'_> {
         }
     }
 
-    #[inline]
+    /// A short text is copied as a whole block, which needs no call of `memcpy`, and then cut to its length.
+    #[inline(always)]
     fn text(&mut self, length: usize) -> Result<(), MsgpackError> {
+        let block = self.bytes.get(self.at..).and_then(<[u8]>::first_chunk::<BLOCK_BYTES>);
+        if length <= BLOCK_BYTES
+            && !self.validates_texts
+            && let Some(block) = block
+            && plain_in_block(block) >= length
+        {
+            self.out.push(b'"');
+            let end = self.out.len() + length;
+            self.out.extend_from_slice(block);
+            self.out.truncate(end);
+            self.out.push(b'"');
+            self.at += length;
+            return Ok(());
+        }
+        self.any_text(length)
+    }
+
+    #[inline(never)]
+    fn any_text(&mut self, length: usize) -> Result<(), MsgpackError> {
         if self.validates_texts {
             text(self.bytes, self.at, length)?;
         }
@@ -191,6 +270,7 @@ impl Writer<'_> {
     }
 
     /// Bytes have no JSON form; Base64 is what JSON libraries agree on.
+    #[cold]
     fn binary(&mut self, length: usize) -> Result<(), MsgpackError> {
         let (end, mut encoded) = (end_of_text(self.bytes, self.at, length)?, String::new());
         base64::append(self.bytes.get(self.at..end).unwrap_or_default(), &mut encoded);
@@ -199,6 +279,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    #[inline(always)]
     fn value(&mut self, depth: u16) -> Result<(), MsgpackError> {
         let start = self.at;
         match self.head()? {
@@ -226,6 +307,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    #[inline(never)]
     fn array(&mut self, count: usize, depth: u16) -> Result<(), MsgpackError> {
         Self::check_depth(depth)?;
         self.out.push(b'[');
@@ -239,6 +321,7 @@ impl Writer<'_> {
         Ok(())
     }
 
+    #[inline(never)]
     fn map(&mut self, count: usize, depth: u16) -> Result<(), MsgpackError> {
         Self::check_depth(depth)?;
         self.out.push(b'{');
@@ -248,19 +331,49 @@ impl Writer<'_> {
             }
             self.key(depth)?;
             self.out.push(b':');
-            self.value(depth)?;
+            if depth == 1 && self.cache.is_some() {
+                self.cached_value(depth)?;
+            } else {
+                self.value(depth)?;
+            }
         }
         self.out.push(b'}');
         Ok(())
     }
 
-    /// JSON keys are strings; a key that is not becomes the text of its value.
-    fn key(&mut self, depth: u16) -> Result<(), MsgpackError> {
-        let start = self.at;
-        if let Head::Text(length) = self.head()? {
-            return self.text(length);
+    #[inline(never)]
+    fn cached_value(&mut self, depth: u16) -> Result<(), MsgpackError> {
+        let (rest, written) = (self.bytes.get(self.at..).unwrap_or_default(), self.out.len());
+        if let Some((length, json)) = self.cache.as_deref().and_then(|cache| cache.get(rest)) {
+            self.out.extend_from_slice(json);
+            self.at += length;
+            return Ok(());
         }
-        self.at = start;
+        let start = self.at;
+        self.value(depth)?;
+        if let Some(cache) = &mut self.cache
+            && let Some((value, json)) = rest.get(..self.at - start).zip(self.out.get(written..))
+        {
+            cache.insert(value, json);
+        }
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn key(&mut self, depth: u16) -> Result<(), MsgpackError> {
+        match head(self.bytes, self.at)? {
+            (Head::Text(length), at) => {
+                self.at = at;
+                self.text(length)
+            }
+            _ => self.quoted_value(depth),
+        }
+    }
+
+    /// JSON keys are strings; a key that is not becomes the text of its value.
+    #[cold]
+    #[inline(never)]
+    fn quoted_value(&mut self, depth: u16) -> Result<(), MsgpackError> {
         let written = self.out.len();
         self.value(depth)?;
         let text = self.out.split_off(written);

@@ -6,11 +6,13 @@
 
 mod head;
 mod json;
+mod json_cache;
 mod walk;
 mod write;
 
 pub use head::{Head, head};
-pub use json::{append_json, append_json_text, plain_length};
+pub use json::{append_json, append_json_bytes, append_json_text, plain_length};
+pub use json_cache::JsonCache;
 pub(crate) use walk::{check, end_of_text, skip_values, text, unsupported};
 pub use walk::{key, skip, skip_within};
 pub use write::{

@@ -124,6 +124,9 @@ fn json(bytes: &[u8]) -> Result<String, MsgpackError> {
     let result = append_json(bytes, &mut empty);
     assert_eq!(append_json(bytes, &mut filled), result);
     assert_eq!(filled.strip_prefix("before"), Some(empty.as_str()));
+    let mut buffer = b"before".to_vec();
+    assert_eq!(append_json_bytes(bytes, &mut buffer), result);
+    assert_eq!(buffer, if result.is_ok() { filled.as_bytes() } else { b"before".as_slice() });
     result.map(|()| empty)
 }
 
@@ -153,8 +156,24 @@ fn every_character_is_escaped_at_every_offset() {
                 write_text(&text, &mut bytes);
                 let expected = serde_json::to_string(&text).unwrap();
                 assert_eq!(json(&bytes), Ok(format!("[{expected}]")));
-                assert_eq!(json(&bytes[1..]), Ok(expected));
+                assert_eq!(json(&bytes[1..]), Ok(expected.clone()));
+                // With a block of bytes behind it, a short text is copied as one.
+                bytes[0] = 0x92;
+                write_text("0123456789abcdef", &mut bytes);
+                assert_eq!(json(&bytes), Ok(format!(r#"[{expected},"0123456789abcdef"]"#)));
             }
+        }
+    }
+}
+
+#[test]
+fn a_plain_run_ends_at_the_first_special_byte() {
+    for (length, filler) in [(15, b'!'), (16, b' '), (17, 0xa2), (40, 0xdc), (48, b']')] {
+        for (at, byte) in (0..length).flat_map(|at| (0..=255_u8).map(move |byte| (at, byte))) {
+            let mut bytes = vec![filler; length];
+            bytes[at] = byte;
+            let is_special = matches!(byte, 0..0x20 | b'"' | b'\\');
+            assert_eq!(plain_length(&bytes), if is_special { at } else { length }, "{bytes:?}");
         }
     }
 }
