@@ -259,12 +259,15 @@ impl Unread {
 /// # Errors
 /// As [`decode_entries`], as far as values need not be read.
 pub fn positions(batch: &Bytes) -> Result<Option<(u64, u64)>, DecodeError> {
-    let mut positions = None;
-    Unread::of(batch.clone()).next(|outline| {
-        positions =
-            Some((positions.map_or(outline.position, |(first, _)| first), outline.position));
-        false
-    })?;
+    let (mut unread, mut positions) = (Unread::of(batch.clone()), None);
+    while let Some((record, position)) = unread.next_header(|_| true)? {
+        unread.bytes.advance(record.length);
+        let mut last = position;
+        if record.value_type == crate::ValueType::Variable as u8 {
+            unread.siblings(|_| last += 1);
+        }
+        positions = Some((positions.map_or(position, |(first, _)| first), last));
+    }
     Ok(positions)
 }
 

@@ -35,11 +35,13 @@ pub(crate) struct Names {
 }
 
 impl Names {
-    pub(crate) fn add(&mut self, name: &str) {
-        if self.in_order.get(self.next).is_none_or(|expected| expected != name) {
-            self.next = self.indexes.get(name).copied().unwrap_or_else(|| {
-                self.indexes.insert(name.to_owned(), self.in_order.len());
-                self.in_order.push(name.to_owned());
+    /// Adds a name in UTF-8.
+    pub(crate) fn add(&mut self, name: &[u8]) {
+        if self.in_order.get(self.next).is_none_or(|expected| expected.as_bytes() != name) {
+            let name = String::from_utf8_lossy(name);
+            self.next = self.indexes.get(&*name).copied().unwrap_or_else(|| {
+                self.indexes.insert(name.to_string(), self.in_order.len());
+                self.in_order.push(name.to_string());
                 self.in_order.len() - 1
             });
         }

@@ -25,12 +25,13 @@ const TERM_BYTES: usize = 5;
 
 /// What a variable is found by; nothing when it is too long.
 pub(crate) fn term(name: &str, value: &str) -> Option<u32> {
-    (name.len() + value.len() <= TERM_BYTES_MAX).then(|| of_joined(&format!("{name}\0{value}")))?
+    (name.len() + value.len() <= TERM_BYTES_MAX)
+        .then(|| of_joined(format!("{name}\0{value}").as_bytes()))?
 }
 
 /// The same for a name, a zero byte and a value. No name has that byte in it.
-pub(crate) fn of_joined(text: &str) -> Option<u32> {
-    (text.len() <= TERM_BYTES_MAX + 1).then(|| crc32c::crc32c(text.as_bytes()))
+pub(crate) fn of_joined(text: &[u8]) -> Option<u32> {
+    (text.len() <= TERM_BYTES_MAX + 1).then(|| crc32c::crc32c(text))
 }
 
 /// The keys of variables that may have one of some checksums; `sums` names a parameter with them as a JSON array.

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use rusqlite::Transaction;
-use skep_feel::msgpack::append_json;
+use rusqlite::types::{ToSqlOutput, ValueRef};
+use skep_feel::msgpack::append_json_bytes;
 use skep_protocol::{Key, NO_KEY};
 
 use crate::limits::VALUE_REMEMBERED_BYTES_MIN;
@@ -15,13 +16,11 @@ use crate::{row, term};
 #[derive(Debug, Default)]
 pub(crate) struct Variables {
     rows: Vec<Variable>,
-    /// Each name, a zero byte and its value: the text of a term.
-    texts: String,
+    /// Each name, a zero byte and its value in UTF-8: the text of a term.
+    texts: Vec<u8>,
     /// Large values of called instances, by root instance and length: the MessagePack, and its JSON in `texts`. Every call
     /// copies the variables of its caller.
     converted: BTreeMap<(Key, usize), (Vec<u8>, Range<usize>)>,
-    /// The buffer of one value's conversion. `append_json` allocates unless its buffer is empty.
-    scratch: String,
 }
 
 /// Which variable a value is of.
@@ -53,17 +52,19 @@ impl Variables {
         self.rows.len()
     }
 
+    #[cfg(test)]
+    pub(crate) fn add(&mut self, identity: Identity, name: &str, write: impl FnOnce(&mut String)) {
+        let mut json = String::new();
+        write(&mut json);
+        self.push(identity, name.as_bytes(), |texts| texts.extend_from_slice(json.as_bytes()));
+    }
+
     /// Adds a value, whose JSON `write` appends. Returns its length.
-    pub(crate) fn add(
-        &mut self,
-        identity: Identity,
-        name: &str,
-        write: impl FnOnce(&mut String),
-    ) -> usize {
+    fn push(&mut self, identity: Identity, name: &[u8], write: impl FnOnce(&mut Vec<u8>)) -> usize {
         let start = self.texts.len();
-        self.texts.push_str(name);
+        self.texts.extend_from_slice(name);
         let name = start..self.texts.len();
-        self.texts.push('\0');
+        self.texts.push(0);
         write(&mut self.texts);
         let row = Variable { identity, name, end: self.texts.len() };
         let length = row.value().len();
@@ -76,7 +77,7 @@ impl Variables {
         &mut self,
         identity: Identity,
         root: Key,
-        name: &str,
+        name: &[u8],
         value: &[u8],
     ) -> usize {
         let may_be_copy = root != NO_KEY && value.len() >= VALUE_REMEMBERED_BYTES_MIN;
@@ -85,13 +86,13 @@ impl Variables {
             && known == value
         {
             let json = json.clone();
-            return self.add(identity, name, |texts| texts.extend_from_within(json));
+            return self.push(identity, name, |texts| texts.extend_from_within(json));
         }
-        let mut json = std::mem::take(&mut self.scratch);
-        json.clear();
-        let text = append_json(value, &mut json).map_or("null", |()| json.as_str());
-        let length = self.add(identity, name, |texts| texts.push_str(text));
-        self.scratch = json;
+        let length = self.push(identity, name, |texts| {
+            if append_json_bytes(value, texts).is_err() {
+                texts.extend_from_slice(b"null");
+            }
+        });
         if may_be_copy {
             let json = self.texts.len() - length..self.texts.len();
             self.converted.insert((root, value.len()), (value.to_vec(), json));
@@ -106,15 +107,28 @@ impl Variables {
         self.rows.clear();
         self.texts.clear();
         self.converted.clear();
-        self.scratch = String::new();
         self
     }
 
     /// Each name and value, in the order of the log.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Identity, &str, &str)> {
-        self.rows
-            .iter()
-            .map(|row| (row.identity, &self.texts[row.name.clone()], &self.texts[row.value()]))
+        self.rows.iter().map(|row| self.read(row))
+    }
+
+    /// The same for one instance, among the first `count` variables.
+    pub(crate) fn of_instance(
+        &self,
+        instance: Key,
+        count: usize,
+    ) -> impl Iterator<Item = (Identity, &str, &str)> {
+        let rows = self.rows.iter().take(count);
+        rows.filter(move |row| row.identity.instance == instance).map(|row| self.read(row))
+    }
+
+    fn read(&self, row: &Variable) -> (Identity, &str, &str) {
+        let [name, value] = [row.name.clone(), row.value()]
+            .map(|range| str::from_utf8(&self.texts[range]).expect("names and JSON are UTF-8"));
+        (row.identity, name, value)
     }
 
     /// The last value of each variable, by key.
@@ -155,12 +169,16 @@ impl Variables {
             last = last.max(key);
             parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
             parameters.bind(&Some(scope).filter(|scope| *scope != instance))?;
-            parameters.bind(&&self.texts[row.name.clone()])?;
-            parameters.bind(&&self.texts[row.value()])
+            parameters.bind(&text(&self.texts[row.name.clone()]))?;
+            parameters.bind(&text(&self.texts[row.value()]))
         })?;
         spans.write(transaction)?;
         term::add(transaction, &terms)
     }
+}
+
+fn text(utf8: &[u8]) -> ToSqlOutput<'_> {
+    ToSqlOutput::Borrowed(ValueRef::Text(utf8))
 }
 
 const REPLACE: &str = "INSERT OR REPLACE INTO variable_row VALUES $rows";
@@ -251,7 +269,7 @@ mod tests {
             for text in &texts {
                 let head = [[0xdb].as_slice(), &u32::try_from(length).unwrap().to_be_bytes()];
                 let value = [head.concat(), text.clone().into_bytes()].concat();
-                variables.add_encoded(identity(2), 7, "copy", &value);
+                variables.add_encoded(identity(2), 7, b"copy", &value);
             }
             let values: Vec<&str> = variables.iter().map(|(.., value)| value).collect();
             assert_eq!(values, texts.map(|it| format!("\"{it}\"")));

@@ -30,7 +30,7 @@ pub(super) fn fold(tally: &mut Tally, now: i64, payload: &Payload) {
         tally.used(value.process_definition_key, Used::Assignee, now, &value.assignee, 1);
     }
     if let Payload::Variable(VariableIntent::Created, value) = payload {
-        tally.variable_names(value.process_definition_key).add(&value.name);
+        tally.variable_names(value.process_definition_key).add(value.name.as_bytes());
     }
 }
 

@@ -7,7 +7,7 @@ use crate::batch::Batch;
 use crate::variables::{Identity, Variables};
 
 pub(super) fn fold(batch: &mut Batch, key: Key, intent: VariableIntent, value: &VariableRecord) {
-    let variable = Sibling { key, intent, name: &value.name, value: &value.value };
+    let variable = Sibling { key, intent, name: value.name.as_bytes(), value: &value.value };
     batch.bytes += add(&mut batch.variables, value, variable);
 }
 

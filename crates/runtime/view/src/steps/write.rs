@@ -125,10 +125,8 @@ fn variables(
     }
     // Only a migration starts a recording in the middle of a batch.
     let before = if next.migration.is_some() { next.variables_before } else { 0 };
-    for (it, name, value) in batch.variables.iter().take(before) {
-        if it.instance == instance {
-            add((it.key, it.scope, name.to_owned(), value.to_owned()));
-        }
+    for (it, name, value) in batch.variables.of_instance(instance, before) {
+        add((it.key, it.scope, name.to_owned(), value.to_owned()));
     }
     Ok(found)
 }

@@ -1,17 +1,19 @@
 //! Reads the most frequent records without allocating, for a reader that keeps none of them.
 
-use prost::encoding::decode_varint;
+mod overwrite;
 
+use self::overwrite::take_varint;
 use super::*;
+use crate::JobIntent;
 use crate::codec::{Outline, Unread};
 
-/// The field `path` of a [`ProcessInstanceRecord`].
-const PATH_TAG: u32 = 19;
+const JOB: u8 = ValueType::Job as u8;
 
 /// Holds the record that [`Unread::lend`] returns, and its buffers for the next one.
 #[derive(Default)]
 pub struct Slot {
     element: Option<Record>,
+    job: Option<Record>,
     other: Option<Record>,
 }
 
@@ -22,8 +24,8 @@ pub struct Sibling<'a> {
     pub key: Key,
     /// Whether it is created or updated.
     pub intent: VariableIntent,
-    /// Its name.
-    pub name: &'a str,
+    /// Its name in UTF-8.
+    pub name: &'a [u8],
     /// Its value in MessagePack.
     pub value: &'a [u8],
 }
@@ -39,15 +41,15 @@ impl Unread {
         is_wanted: impl FnMut(&Outline) -> bool,
     ) -> Result<Option<&'a Record>, DecodeError> {
         let Some((header, position)) = self.next_header(is_wanted)? else { return Ok(None) };
-        if header.value_type != ELEMENT || !self.header.is_compact {
-            return Ok(Some(slot.other.insert(self.value(header, position)?)));
-        }
-        if let Some(record) = &mut slot.element
-            && let Payload::ProcessInstance(intent, value) = &mut record.payload
-            && let Some(next) = ProcessInstanceIntent::from_number(header.intent)
+        let kept = match header.value_type {
+            ELEMENT if self.header.is_compact => &mut slot.element,
+            JOB => &mut slot.job,
+            _ => return Ok(Some(slot.other.insert(self.value(header, position)?))),
+        };
+        if let Some(record) = kept.as_mut()
+            && self.overwrite(&header, &mut record.payload).is_some()
         {
-            *intent = next;
-            decode_without_path(&self.compact.element, value)?;
+            self.bytes.advance(header.length);
             record.position = position;
             record.source_position = header.source_position;
             record.key = header.key;
@@ -57,9 +59,20 @@ impl Unread {
             record.caller.clone_from(&self.header.caller);
             record.rejection = header.rejection;
         } else {
-            slot.element = Some(self.value(header, position)?);
+            *kept = Some(self.value(header, position)?);
         }
-        Ok(slot.element.as_ref())
+        Ok(kept.as_ref())
+    }
+
+    /// Decodes the next value into the payload of an earlier record of its type.
+    fn overwrite(&self, header: &RecordHeader, payload: &mut Payload) -> Option<()> {
+        if let Payload::ProcessInstance(intent, value) = payload {
+            *intent = ProcessInstanceIntent::from_number(header.intent)?;
+            return overwrite::element(&self.compact.element, value);
+        }
+        let Payload::Job(intent, value) = payload else { return None };
+        *intent = JobIntent::from_number(header.intent)?;
+        overwrite::job(&self.bytes, header.length, value)
     }
 
     /// Reads the siblings of the variable event that was just returned. It stops before any other record, also before a
@@ -80,35 +93,24 @@ impl Unread {
     }
 }
 
-fn decode_without_path(
-    mut bytes: &[u8],
-    value: &mut ProcessInstanceRecord,
-) -> Result<(), prost::DecodeError> {
-    value.clear();
-    while !bytes.is_empty() {
-        match decode_key(&mut bytes)? {
-            (PATH_TAG, kind) => skip_field(kind, PATH_TAG, &mut bytes, DecodeContext::default())?,
-            (tag, kind) => value.merge_field(tag, kind, &mut bytes, DecodeContext::default())?,
-        }
-    }
-    Ok(())
-}
-
 /// The first record and the bytes after it, if it is a sibling.
 #[inline]
 fn sibling<'r, 'b: 'r>(reader: &'r Reader, bytes: &'b [u8]) -> Option<(Sibling<'r>, &'b [u8])> {
-    let length = |bytes: &mut &[u8]| usize::try_from(decode_varint(bytes).ok()?).ok();
+    let length = |number: u64| usize::try_from(number).ok();
     // An event has no flag.
     let (&[0, VARIABLE, intent], mut rest) = bytes.split_first_chunk()? else { return None };
-    let step = decode_varint(&mut rest).ok()?;
+    let step = take_varint(&mut rest)?;
     let key = reader.key.wrapping_add((step >> 1) ^ (step & 1).wrapping_neg());
-    if length(&mut rest)? != reader.owner.len() || length(&mut rest)? != 0 {
+    if length(take_varint(&mut rest)?)? != reader.owner.len() || take_varint(&mut rest)? != 0 {
         return None;
     }
-    let name_length = length(&mut rest)?;
-    let name = str::from_utf8(rest.split_off(..name_length)?).ok()?;
-    let value_length = length(&mut rest)?;
-    let value = match length(&mut rest)?.checked_sub(1) {
+    let name_length = length(take_varint(&mut rest)?)?;
+    let name = rest.split_off(..name_length)?;
+    if !name.is_ascii() && str::from_utf8(name).is_err() {
+        return None;
+    }
+    let value_length = length(take_varint(&mut rest)?)?;
+    let value = match length(take_varint(&mut rest)?)?.checked_sub(1) {
         Some(start) => reader.first.as_deref()?.get(start..)?.get(..value_length)?,
         None => rest.split_off(..value_length)?,
     };

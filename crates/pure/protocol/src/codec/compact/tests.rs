@@ -125,7 +125,8 @@ fn lent(bytes: &[u8]) -> Result<(Vec<Record>, usize), DecodeError> {
         let Payload::Variable(_, first) = &record.payload else { continue };
         let mut position = record.position;
         unread.siblings(|it| {
-            let (name, value) = (it.name.to_owned(), it.value.to_vec().into());
+            let (name, value) =
+                (String::from_utf8(it.name.to_vec()).unwrap(), it.value.to_vec().into());
             let payload =
                 Payload::Variable(it.intent, VariableRecord { name, value, ..first.clone() });
             (position, siblings) = (position + 1, siblings + 1);
@@ -149,6 +150,14 @@ fn lent_records_equal_decoded_ones() {
     let whole = encoded(&sample());
     for length in 1..whole.len() {
         assert!(lent(&whole[..length]).is_err(), "{length}");
+    }
+}
+
+#[test]
+fn the_last_position_may_be_that_of_a_sibling() {
+    for count in 1..=sample().len() {
+        let bytes = encoded(&sample()[..count]).into();
+        assert_eq!(positions(&bytes), Ok(Some((7, 6 + count as u64))));
     }
 }
 
