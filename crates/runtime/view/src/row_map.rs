@@ -87,7 +87,7 @@ mod tests {
             let mut plain = BTreeMap::<Key, u64>::new();
             for step in 0..steps {
                 let distance = [0, 3, 1_000][random.random_range(0..3)];
-                let key = (2 * step).saturating_sub(random.random_range(0..=distance));
+                let key = (step * 2).saturating_sub(random.random_range(0..=distance));
                 *map.row(key) += step;
                 *plain.entry(key).or_default() += step;
             }

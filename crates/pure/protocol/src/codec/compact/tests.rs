@@ -90,6 +90,14 @@ fn entries_of_all_versions_read_back_from_one_batch() {
 }
 
 #[test]
+fn the_last_position_may_be_that_of_a_sibling() {
+    for count in 1..=sample().len() {
+        let bytes = encoded(&sample()[..count]).into();
+        assert_eq!(positions(&bytes), Ok(Some((7, 6 + count as u64))));
+    }
+}
+
+#[test]
 fn an_entry_may_begin_with_any_record() {
     for first in 0..8 {
         let records: Vec<_> = sample()[first..8]
@@ -150,14 +158,6 @@ fn lent_records_equal_decoded_ones() {
     let whole = encoded(&sample());
     for length in 1..whole.len() {
         assert!(lent(&whole[..length]).is_err(), "{length}");
-    }
-}
-
-#[test]
-fn the_last_position_may_be_that_of_a_sibling() {
-    for count in 1..=sample().len() {
-        let bytes = encoded(&sample()[..count]).into();
-        assert_eq!(positions(&bytes), Ok(Some((7, 6 + count as u64))));
     }
 }
 
