@@ -52,7 +52,7 @@ pub(crate) fn write(connection: &Connection, batch: &Batch, position: u64) -> ru
 /// Whether an instance starts in this batch, or later. Its first variables may precede its activation.
 fn is_new(connection: &Connection, batch: &Batch, instance: Key) -> rusqlite::Result<bool> {
     let sql = "SELECT 1 FROM process_instance WHERE key = ?";
-    Ok(batch.process_instances.get(&instance).is_some_and(|it| it.started.is_some())
+    Ok(batch.process_instances.get(instance).is_some_and(|it| it.started.is_some())
         || !connection.prepare_cached(sql)?.exists([instance])?)
 }
 
@@ -125,10 +125,8 @@ fn variables(
     }
     // Only a migration starts a recording in the middle of a batch.
     let before = if next.migration.is_some() { next.variables_before } else { 0 };
-    for (it, name, value) in batch.variables.iter().take(before) {
-        if it.instance == instance {
-            add((it.key, it.scope, name.to_owned(), value.to_owned()));
-        }
+    for (it, name, value) in batch.variables.of_instance(instance, before) {
+        add((it.key, it.scope, name.to_owned(), value.to_owned()));
     }
     Ok(found)
 }
