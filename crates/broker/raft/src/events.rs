@@ -25,6 +25,8 @@ pub struct EventQueue {
 #[derive(Default)]
 struct State {
     is_held: bool,
+    /// The consumer is running, and will check the queue before it waits.
+    is_consumer_awake: bool,
     replaced: Option<EntryId>,
     /// The last entry reported as committed, or covered by an installed snapshot.
     committed: Option<EntryId>,
@@ -67,8 +69,18 @@ impl EventQueue {
             state.bytes += bytes_of(&event);
             state.events.push_back(event);
         }
+        let wakes = !state.is_consumer_awake;
         drop(state);
-        self.wake.notify_one();
+        if wakes {
+            self.wake.notify_one();
+        }
+    }
+
+    /// Runs `work` for the consumer, which must check the queue afterwards: events that arrive meanwhile do not wake it.
+    pub(crate) fn without_waking(&self, work: impl FnOnce()) {
+        self.state.lock().is_consumer_awake = true;
+        work();
+        self.state.lock().is_consumer_awake = false;
     }
 
     /// Takes the pending snapshot notification: the last entry that the snapshot covers.

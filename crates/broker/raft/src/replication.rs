@@ -22,6 +22,9 @@ pub trait Replication: Send + Sync + 'static {
     /// when it is committed. Batches commit in proposal order; a lost leadership may drop a batch,
     /// and then drops all later ones.
     ///
+    /// The caller must check [`Replication::events`] before it waits again: an event that arrives during this call
+    /// may not wake it.
+    ///
     /// # Errors
     /// When the replica has stopped.
     fn propose(

@@ -225,6 +225,7 @@ async fn open_and_run(
         wake: wake.clone(),
         members: settings.members,
         joins: settings.joins,
+        is_standalone: false,
         forced: None,
         peers: settings.peers,
         timeouts: raft_timeouts(settings.timeouts),

@@ -341,6 +341,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         wake: inbox.wake.clone(),
         members: setup.membership.members,
         joins: setup.membership.joins,
+        is_standalone: setup.cluster.is_none(),
         forced: setup.forced,
         peers: setup.peers,
         timeouts: raft_timeouts(setup.config.timeouts),

@@ -23,7 +23,20 @@ use crate::events::{EventQueue, ReplicationEvent};
 use crate::limits;
 use crate::replica::types::TypeConfig;
 
-type Flushed = IOFlushed<TypeConfig>;
+/// Receives the result of an append.
+pub(crate) enum Flushed {
+    Raft(IOFlushed<TypeConfig>),
+    Standalone(Done),
+}
+
+impl Flushed {
+    fn io_completed(self, result: io::Result<()>) {
+        match self {
+            Self::Raft(flushed) => flushed.io_completed(result),
+            Self::Standalone(done) => done(result),
+        }
+    }
+}
 
 /// Appends to one journal stream. Everything except the journal's callbacks runs on the thread of
 /// one `current_thread` runtime.

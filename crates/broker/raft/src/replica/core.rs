@@ -23,6 +23,7 @@ use crate::replica::hard_state::HardStateStore;
 use crate::replica::heartbeats::Acknowledged;
 use crate::replica::proposals::Refusals;
 use crate::replica::quiescence::Quiescence;
+use crate::replica::standalone::StandaloneLog;
 use crate::replica::state_machine::StateMachine;
 use crate::replica::status::ReplicaStatus;
 use crate::replica::ticks::LeaderContact;
@@ -36,6 +37,8 @@ pub(crate) const NOBODY: u64 = u64::MAX;
 pub(crate) struct Core {
     pub(crate) node_id: u64,
     pub(crate) raft: Raft<TypeConfig, StateMachine>,
+    /// Appends and purges instead of openraft, on a standalone broker.
+    pub(crate) standalone: Option<StandaloneLog>,
     pub(crate) events: Arc<EventQueue>,
     pub(crate) applied: Arc<Mutex<Applied>>,
     pub(crate) hard: HardStateStore,
@@ -68,7 +71,11 @@ impl Core {
     pub(crate) fn look(&self) -> ReplicaStatus {
         let (metrics, absent_after) = (self.raft.metrics(), self.timeouts.quorum_lost());
         let accepted_at = |node| self.quiescence.accepted_at(node);
-        ReplicaStatus::of(&metrics.borrow_watched(), accepted_at, absent_after)
+        let mut status = ReplicaStatus::of(&metrics.borrow_watched(), accepted_at, absent_after);
+        if let Some(standalone) = &self.standalone {
+            standalone.update_indexes(&mut status);
+        }
+        status
     }
 
     /// The time since a quorum last acknowledged this leader, by an append or a coalesced heartbeat.

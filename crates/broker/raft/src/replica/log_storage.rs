@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 
 use crate::events::{EventQueue, ReplicationEvent};
 use crate::limits;
-use crate::replica::appender::Appender;
+use crate::replica::appender::{Appender, Flushed};
 use crate::replica::election_hold::ElectionHold;
 use crate::replica::hard_state::HardStateStore;
 use crate::replica::log_copy::LogCopy;
@@ -64,6 +64,10 @@ impl LogStorage {
         self.hard.clone()
     }
 
+    pub(crate) fn appender(&self) -> Appender {
+        self.appender.clone()
+    }
+
     pub(crate) fn reader(&self) -> LogReader {
         let (stream, appender) = (self.stream.clone(), self.appender.clone());
         LogReader { stream, appender, hard: self.hard.clone(), copy: Arc::default() }
@@ -86,6 +90,17 @@ pub(super) async fn durable(change: impl Fn(skep_storage::journal::Done)) -> io:
             result => return result,
         }
     }
+}
+
+/// Purges the log up to and including this entry. The hard state comes first, because it keeps the entry's term.
+pub(super) async fn purge_to(
+    hard: HardStateStore,
+    stream: StreamHandle,
+    log_id: LogId,
+) -> io::Result<()> {
+    hard.save(|hard| hard.purged = hard.purged.max(Some(log_id))).await?;
+    stream.purge_to(log_id.index());
+    Ok(())
 }
 
 impl LogReader {
@@ -289,7 +304,9 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             encoded.push(types::encode(&entry)?);
         }
         match first_index {
-            Some(first_index) => self.appender.append(first_index, encoded, callback),
+            Some(first_index) => {
+                self.appender.append(first_index, encoded, Flushed::Raft(callback))
+            }
             None => callback.io_completed(Ok(())),
         }
         Ok(())
@@ -312,12 +329,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     }
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), io::Error> {
-        let (hard, stream) = (self.hard.clone(), self.stream.clone());
-        let purge = async move {
-            hard.save(|hard| hard.purged = hard.purged.max(Some(log_id))).await?;
-            stream.purge_to(log_id.index());
-            Ok(())
-        };
+        let purge = purge_to(self.hard.clone(), self.stream.clone(), log_id);
         if self.stream.last_index() < Some(log_id.index()) {
             // After a snapshot, the next append directly follows the purged entry, so the purge
             // must finish first.

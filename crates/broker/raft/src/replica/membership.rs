@@ -72,6 +72,7 @@ impl RaftReplication {
 
     /// Wakes an idle leader, whose change openraft would reject for lack of a lease.
     async fn prepare_change(&self) -> Result<(), ReplicationError> {
+        self.ensure_not_standalone()?;
         let lease = self.wait_for_lease(self.core.look().term);
         let _ = tokio::time::timeout(self.core.timeouts.election, lease).await;
         self.ensure_own_term_committed()

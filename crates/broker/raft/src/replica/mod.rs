@@ -9,6 +9,7 @@
 //!   (server).
 //! - Elections and leadership: `timing`, `campaign`, `observe`, `transfer`.
 //! - Idle groups: `coalescing`, `quiescence` (leader), `ticks` (follower).
+//! - Standalone brokers, which need openraft only for their start: `standalone`.
 //! - Empty replicas: `admission`, `bootstrap`, `vote_recovery`.
 
 mod admission;
@@ -19,6 +20,7 @@ mod bootstrap;
 mod campaign;
 mod coalescing;
 mod commit_notices;
+mod committer;
 mod consistency_check;
 mod core;
 mod deadline;
@@ -42,6 +44,7 @@ mod restored;
 mod runtime;
 mod snapshot_receive;
 mod snapshot_send;
+mod standalone;
 mod state_machine;
 mod status;
 mod stopped;
@@ -135,7 +138,7 @@ impl RaftReplication {
         }
     }
 
-    /// Subscribes to the replica's status.
+    /// Subscribes to the replica's status. On a standalone broker, appends do not update it.
     pub fn status(&self) -> watch::Receiver<ReplicaStatus> {
         self.core.status.subscribe()
     }
@@ -163,10 +166,19 @@ impl RaftReplication {
     /// Steps down without naming a successor. Does nothing when this node is not the leader.
     ///
     /// # Errors
-    /// When the replica has stopped.
+    /// When the replica has stopped, or the broker is standalone.
     pub async fn step_down(&self) -> Result<(), ReplicationError> {
+        self.ensure_not_standalone()?;
         let term = self.core.look().term;
         self.core.step_down(term, "it was requested").await.map_err(stopped)
+    }
+
+    /// Rejects what would make openraft append: it does not know where a standalone broker's log ends.
+    fn ensure_not_standalone(&self) -> Result<(), ReplicationError> {
+        match self.core.standalone {
+            Some(_) => Err(stopped("a standalone broker cannot change its leader or its members")),
+            None => Ok(()),
+        }
     }
 
     /// Why openraft has stopped, if it has.
@@ -267,6 +279,9 @@ fn stopped(error: impl std::fmt::Display) -> ReplicationError {
 
 impl Replication for RaftReplication {
     async fn propose(&self, term: u64, batch: Bytes) -> Result<(), ReplicationError> {
+        if let Some(standalone) = &self.core.standalone {
+            return standalone.append(self.next_proposal(term, batch)).map_err(stopped);
+        }
         self.wait_for_lease(term).await;
         let proposal = Proposal { term, refusals: self.core.refusals.clone() };
         let batch = self.next_proposal(term, batch);
@@ -339,7 +354,9 @@ impl Replication for RaftReplication {
             before <= Some(entry.index),
             "the checkpoint at {entry:?} is older than that at {before:?}"
         );
-        self.core.raft.trigger().snapshot().await.map_err(stopped)?;
+        if self.core.standalone.is_none() {
+            self.core.raft.trigger().snapshot().await.map_err(stopped)?;
+        }
         let keeps_some =
             !self.core.look().is_alone(self.core.node_id) && !self.reader.needs_space();
         let upto = if keeps_some { before } else { Some(entry.index) };

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{BasicNode, Raft};
 use parking_lot::Mutex;
 use skep_env::{Random, Tasks, task, watch};
@@ -15,6 +17,7 @@ use crate::peers::Peers;
 use crate::replica::admission::Admission;
 use crate::replica::applied::Applied;
 use crate::replica::bootstrap::FirstMembers;
+use crate::replica::committer::Committer;
 use crate::replica::core::Core;
 use crate::replica::election_hold::ElectionHold;
 use crate::replica::forced::ForcedMembership;
@@ -25,10 +28,12 @@ use crate::replica::network::Network;
 use crate::replica::proposals::Refusals;
 use crate::replica::quiescence::Quiescence;
 use crate::replica::snapshot_receive::SnapshotReceive;
+use crate::replica::standalone::StandaloneLog;
 use crate::replica::state_machine::{SnapshotStore, StateMachine};
 use crate::replica::status::ReplicaStatus;
 use crate::replica::ticks::LeaderContact;
 use crate::replica::timing::RaftTimeouts;
+use crate::replica::types::TypeConfig;
 use crate::replica::{RaftReplication, campaign, consistency_check, observe, runtime, timing};
 
 /// The configuration and dependencies of a replica.
@@ -51,6 +56,8 @@ pub struct RaftSettings {
     pub members: BTreeMap<u64, u32>,
     /// The group is known to exist, so an empty node must not initialise another one.
     pub joins: bool,
+    /// The node is in no cluster, so the group cannot get another member or leader while this replica runs.
+    pub is_standalone: bool,
     /// The outcome of a forced reconfiguration that this replica has survived.
     pub forced: Option<ForcedMembership>,
     /// The transport to the other members.
@@ -78,6 +85,13 @@ fn refused(error: impl std::fmt::Display) -> OpenError {
     OpenError::Raft(error.to_string())
 }
 
+/// Whether the stored membership names no other node. openraft must have served a request, so that its metrics are set.
+fn has_no_other_member(raft: &Raft<TypeConfig, StateMachine>, node_id: u64) -> bool {
+    let metrics = raft.metrics();
+    let status = ReplicaStatus::of(&metrics.borrow_watched(), |_| None, Duration::ZERO);
+    status.is_alone(node_id)
+}
+
 /// Capacity of the queue of connection events. Further events are dropped, and the election
 /// timeouts apply instead.
 const LINK_EVENTS_MAX: usize = 64;
@@ -95,7 +109,7 @@ impl RaftReplication {
         let events = Arc::new(EventQueue::new(settings.wake));
         let last = stream.last_index();
         let hold = ElectionHold::new(timeouts.vote());
-        let log = LogStorage::open(node_id, stream, events.clone(), hold.clone())?;
+        let log = LogStorage::open(node_id, stream.clone(), events.clone(), hold.clone())?;
         let (reader, hard, refusals) = (log.reader(), log.hard(), Arc::new(Refusals::default()));
         let applied = Applied::load(checkpoint_meta.as_deref())?;
         let alone = settings.members.keys().all(|member| *member == node_id) && !settings.joins;
@@ -108,14 +122,16 @@ impl RaftReplication {
         let checkpoint = Mutex::new(applied.last.map(|last| last.index()));
         let is_only_node = settings.peers.possible().iter().all(|node| *node == node_id);
         let applied = Arc::new(Mutex::new(applied));
-        let machine = StateMachine {
+        let committer = Arc::new(Committer {
             node_id,
             events: events.clone(),
             hard: hard.clone(),
             refusals: refusals.clone(),
             applied: applied.clone(),
-            snapshots: snapshots.clone(),
-        };
+        });
+        let standalone = (settings.is_standalone && alone && settings.forced.is_none())
+            .then(|| StandaloneLog::new(stream, log.appender(), committer.clone()));
+        let machine = StateMachine { committer, snapshots: snapshots.clone() };
         let quiescence = Arc::new(Quiescence::new(timeouts));
         let network = Network {
             peers: settings.peers.clone(),
@@ -135,6 +151,7 @@ impl RaftReplication {
         let is_started = has_data || alone && is_only_node;
         let core = Arc::new(Core {
             node_id,
+            standalone: standalone.filter(|_| has_no_other_member(&raft, node_id)),
             events,
             applied,
             hard: hard.clone(),

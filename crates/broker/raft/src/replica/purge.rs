@@ -14,6 +14,12 @@ impl Core {
     /// Purges the log up to `upto`, once openraft has a snapshot at `checkpoint`: it never purges
     /// beyond its snapshot. It also postpones the purge while it replicates those entries.
     pub(crate) async fn purge(&self, checkpoint: u64, upto: u64) {
+        if let Some(standalone) = &self.standalone {
+            if let Err(error) = standalone.purge(upto).await {
+                tracing::warn!(%error, "the log is not purged; the next checkpoint retries");
+            }
+            return;
+        }
         let known = async {
             let mut metrics = self.raft.metrics();
             loop {

@@ -5,21 +5,19 @@ use std::io::Read;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
-use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, Snapshot};
+use openraft::{OptionalSend, RaftSnapshotBuilder, Snapshot};
 use parking_lot::Mutex;
 use skep_storage::journal::is_passing;
 use skep_storage::snapshot::SnapshotReceiver;
 
-use crate::events::{EventQueue, ReplicationEvent};
+use crate::events::ReplicationEvent;
 use crate::limits;
 use crate::replica::applied::{Applied, CheckpointMeta};
-use crate::replica::hard_state::HardStateStore;
-use crate::replica::proposals::Refusals;
+use crate::replica::committer::Committer;
 use crate::replica::types;
-use crate::replica::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::replica::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
 /// Snapshots of a partition: its last checkpoint, for replicas that are too far behind.
 pub trait SnapshotStore: Send + Sync {
@@ -137,11 +135,7 @@ type StateSnapshotOf = openraft::type_config::alias::SnapshotOf<TypeConfig, Stat
 
 /// The state machine of one replica.
 pub(crate) struct StateMachine {
-    pub(crate) node_id: u64,
-    pub(crate) events: Arc<EventQueue>,
-    pub(crate) hard: HardStateStore,
-    pub(crate) refusals: Arc<Refusals>,
-    pub(crate) applied: Arc<Mutex<Applied>>,
+    pub(crate) committer: Arc<Committer>,
     pub(crate) snapshots: Arc<dyn SnapshotStore>,
 }
 
@@ -149,7 +143,7 @@ impl StateMachine {
     /// Installs the received snapshot, and retries while the disk is full. Events are paused
     /// meanwhile, so that the partition does not read a partial state.
     async fn install(&self) -> io::Result<()> {
-        self.events.hold(true);
+        self.committer.events.hold(true);
         let result = loop {
             match self.snapshots.install() {
                 Err(error) if is_passing(&error) => {
@@ -159,61 +153,8 @@ impl StateMachine {
                 result => break result,
             }
         };
-        self.events.hold(false);
+        self.committer.events.hold(false);
         result
-    }
-
-    /// Delivers a committed entry to the partition; returns whether the partition must replay it.
-    fn commit(&self, entry: Entry) -> bool {
-        let _guard = self.events.fail_on_panic();
-        let id = types::entry_id(&entry.log_id);
-        let mut applied = self.applied.lock();
-        let last = applied.last.as_ref().map(types::entry_id);
-        assert_eq!(
-            id.index,
-            last.map_or(0, |it| it.index + 1),
-            "entries are applied without a gap"
-        );
-        assert!(last < Some(id), "the term of {id:?} is lower than that of {last:?}");
-        let (mut batch, mut own) = (Bytes::new(), false);
-        let mut leads = false;
-        match entry.payload {
-            EntryPayload::Blank => {
-                // The no-op that starts a term: all entries of earlier terms have been delivered.
-                leads = self.hard.own_term(self.node_id) == Some(id.term);
-                applied.take_other(id);
-            }
-            EntryPayload::Membership(membership) => {
-                let voters = membership.get_joint_config();
-                assert!(
-                    !voters.is_empty() && voters.iter().all(|set| !set.is_empty()),
-                    "the membership at {id:?} has no quorum: {voters:?}"
-                );
-                let stored = StoredMembership::new(Some(entry.log_id), membership);
-                applied.take_membership(stored);
-                skep_env::simulation::probe("membership.applied", 0, id.index);
-                applied.take_other(id);
-            }
-            EntryPayload::Normal(value) => {
-                let proposed_here = applied.leading_term == Some(id.term);
-                if applied.take_batch(id, &value) {
-                    (batch, own) = (value.bytes, proposed_here);
-                } else if proposed_here {
-                    self.refusals.add(id.term);
-                }
-            }
-        }
-        applied.advance(entry.log_id);
-        if leads {
-            applied.leading_term = Some(id.term);
-        }
-        drop(applied);
-        let replayed = !own && !batch.is_empty();
-        self.events.push(ReplicationEvent::Committed { entry: id, batch, own });
-        if leads {
-            self.events.push(ReplicationEvent::Leading { term: id.term });
-        }
-        replayed
     }
 }
 
@@ -222,7 +163,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = Builder;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
-        let applied = self.applied.lock();
+        let applied = self.committer.applied.lock();
         Ok((applied.last, applied.membership_at(applied.last.as_ref())))
     }
 
@@ -231,8 +172,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Strm: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
         while let Some((entry, responder)) = entries.try_next().await? {
-            if self.commit(entry) {
-                self.events.wait_for_room().await;
+            if self.committer.commit(entry) {
+                self.committer.events.wait_for_room().await;
             }
             if let Some(responder) = responder {
                 responder.send(());
@@ -250,8 +191,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: StateSnapshot,
     ) -> Result<(), io::Error> {
-        let _guard = self.events.fail_on_panic();
-        let applied = self.applied.lock().last;
+        let _guard = self.committer.events.fail_on_panic();
+        let applied = self.committer.applied.lock().last;
         assert!(
             applied <= meta.last_log_id,
             "the snapshot {meta} is older than the applied {applied:?}"
@@ -268,8 +209,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             let reason = format!("the snapshot of {log_id} has the state of {:?}", applied.last);
             return Err(io::Error::other(reason));
         }
-        *self.applied.lock() = applied;
-        self.events.push(ReplicationEvent::StateReplaced { entry: types::entry_id(&log_id) });
+        *self.committer.applied.lock() = applied;
+        self.committer
+            .events
+            .push(ReplicationEvent::StateReplaced { entry: types::entry_id(&log_id) });
         Ok(())
     }
 

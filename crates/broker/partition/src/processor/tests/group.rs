@@ -406,6 +406,7 @@ async fn start_node(start: Start) -> Node {
         wake: inbox.wake.clone(),
         members: start.members,
         joins: start.joins,
+        is_standalone: false,
         peers: start.network.peers(start.node),
         timeouts: TIMEOUTS,
         tasks: Arc::new(LocalTasks),

@@ -39,7 +39,7 @@ impl OnDisk {
     ) -> OneshotReceiverOf<TypeConfig, io::Result<()>> {
         let (sender, flushed) = TypeConfig::oneshot();
         let entries = vec![Bytes::from(vec![7; bytes]); count];
-        self.appender.append(first_index, entries, Flushed::signal(sender));
+        self.appender.append(first_index, entries, Flushed::Raft(IOFlushed::signal(sender)));
         flushed
     }
 
