@@ -45,6 +45,9 @@ pub(crate) const LINGER_FACTOR: u32 = 3;
 /// Longest time from a proposal to the end of its linger: what it can add to the latency of a request.
 pub(crate) const LINGER_MAX: std::time::Duration = std::time::Duration::from_millis(30);
 
+/// Interval at which a partition that never waits publishes its gauges, in microseconds: far below a scrape interval.
+pub(crate) const BUSY_METRICS_INTERVAL_US: u64 = 100_000;
+
 /// Time between two samples of CPU contention, in microseconds: several rounds, and each sample reads a file in `/proc`.
 pub(crate) const CONTENTION_SAMPLE_US: u64 = 250_000;
 

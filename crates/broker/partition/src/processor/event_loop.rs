@@ -184,6 +184,8 @@ pub struct Partition<E, R> {
     pub(super) failure: Option<BackingError>,
     stopping: bool,
     started_us: u64,
+    /// When a partition that never waits next publishes its gauges, in monotonic microseconds.
+    metrics_due_us: u64,
 }
 
 /// Why the event loop exits.
@@ -259,6 +261,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             failure: None,
             stopping: false,
             started_us: now_us,
+            metrics_due_us: now_us,
             parts,
         })
     }
@@ -312,12 +315,14 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.engine.set_model_cache_bytes(self.parts.memory.model_cache_bytes());
         // Work may become due when the level rises.
         self.engine.set_feature_level((self.parts.feature_level)());
-        self.answer_readers();
-        self.watch_space();
-        self.publish_distributions();
-        self.return_misrouted();
+        self.follow_up_events();
         if self.may_process() && self.batching_delay().is_none() {
             self.round().await?;
+            // After an inline flush, a standalone broker has already committed the round.
+            if !self.parts.replication.events().is_empty() {
+                self.take_events()?;
+                self.follow_up_events();
+            }
         }
         self.advance_reads()?;
         let now_us = self.parts.clock.monotonic_us();
@@ -331,6 +336,10 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         }
         let delay = self.batching_delay();
         if self.has_work(delay.is_some()) {
+            if now_us >= self.metrics_due_us {
+                self.metrics_due_us = now_us.saturating_add(limits::BUSY_METRICS_INTERVAL_US);
+                self.publish_metrics();
+            }
             // Raft runs on this thread too.
             tokio::task::yield_now().await;
         } else {
@@ -343,6 +352,14 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             self.wait(delay).await;
         }
         Ok(())
+    }
+
+    /// Updates what depends on the committed state and on the role.
+    fn follow_up_events(&mut self) {
+        self.answer_readers();
+        self.watch_space();
+        self.publish_distributions();
+        self.return_misrouted();
     }
 
     async fn take_controls(&mut self) -> Step {
