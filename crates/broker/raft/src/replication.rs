@@ -5,6 +5,7 @@
 //! of replicas. [`crate::MemoryReplication`] is for tests and for nodes without a data folder.
 
 use std::future::Future;
+use std::time::Duration;
 
 use bytes::Bytes;
 use skep_protocol::EntryId;
@@ -35,6 +36,12 @@ pub trait Replication: Send + Sync + 'static {
 
     /// Hints, before a proposal, that the caller's thread is idle until the commit.
     fn set_idle(&self, _is_idle: bool) {}
+
+    /// For a leader, the time since it won its election. `None` if it has neither followed nor led since its start, so
+    /// that all that time went into becoming the leader.
+    fn takeover_time(&self) -> Option<Duration> {
+        None
+    }
 
     /// The queue of this replica's events.
     fn events(&self) -> &EventQueue;

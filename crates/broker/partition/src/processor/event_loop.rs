@@ -440,7 +440,10 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         );
         self.assert_at_committed();
         self.handing_over = false;
-        let replay_us = self.parts.clock.monotonic_us().saturating_sub(self.started_us);
+        let replay_us = match self.parts.replication.takeover_time() {
+            Some(time) => u64::try_from(time.as_micros()).unwrap_or(u64::MAX),
+            None => self.parts.clock.monotonic_us().saturating_sub(self.started_us),
+        };
         tracing::info!(
             partition = self.parts.id,
             term,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use skep_storage::StreamHandle;
+use tokio::time::Instant;
 
 use crate::replica::log_storage::durable;
 use crate::replica::types::{LogId, Vote};
@@ -59,6 +60,8 @@ struct Shared {
     state: Mutex<HardState>,
     /// The last vote that openraft has accepted, durable or not.
     newest_vote: Mutex<Option<Vote>>,
+    /// How many elections this process has won, and when it won the last one.
+    elections_won: Mutex<Option<(u64, Instant)>>,
     /// Serialises updates, because each one writes the whole state.
     saving: tokio::sync::Mutex<()>,
 }
@@ -70,7 +73,8 @@ impl HardStateStore {
             None => HardState::default(),
         };
         let (saving, newest_vote) = (tokio::sync::Mutex::default(), Mutex::new(state.vote));
-        Ok(Self(Arc::new(Shared { stream, state: Mutex::new(state), newest_vote, saving })))
+        let (state, elections_won) = (Mutex::new(state), Mutex::default());
+        Ok(Self(Arc::new(Shared { stream, state, newest_vote, elections_won, saving })))
     }
 
     pub(crate) fn read(&self) -> HardState {
@@ -90,10 +94,19 @@ impl HardStateStore {
         before: impl Future<Output = ()>,
     ) -> io::Result<()> {
         *self.0.newest_vote.lock() = Some(vote);
-        before.await;
         let led_term = (is_own && vote.committed).then_some(vote.leader_id.term);
+        if led_term.is_some() {
+            let mut won = self.0.elections_won.lock();
+            *won = Some((won.map_or(0, |(count, _)| count) + 1, Instant::now()));
+        }
+        before.await;
         self.save(|hard| (hard.vote, hard.led_term) = (Some(vote), led_term.or(hard.led_term)))
             .await
+    }
+
+    /// How many elections this process has won, and when it won the last one.
+    pub(crate) fn elections_won(&self) -> Option<(u64, Instant)> {
+        *self.0.elections_won.lock()
     }
 
     /// The current term, if this node is its leader or candidate.

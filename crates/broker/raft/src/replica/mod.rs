@@ -293,6 +293,11 @@ impl Replication for RaftReplication {
         self.reader.set_inline(is_idle && self.core.status.borrow().is_alone(self.core.node_id));
     }
 
+    fn takeover_time(&self) -> Option<Duration> {
+        let (count, won_at) = self.core.hard.elections_won()?;
+        (count > 1 || self.core.contact.has_occurred()).then(|| won_at.elapsed())
+    }
+
     fn events(&self) -> &EventQueue {
         &self.core.events
     }

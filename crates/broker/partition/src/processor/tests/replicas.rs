@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use skep_raft::Replication;
 use tokio::time::Instant;
 
 use crate::processor::tests::group::{Group, Look, with_local};
@@ -233,6 +234,21 @@ async fn a_node_that_is_gone_is_not_asked_without_a_pause() {
         // 100 heartbeats to each follower, and a try every 160 ms.
         assert!(requests < 400, "{requests} requests in 10 idle seconds");
         group.publish("m").await;
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_time_as_a_follower_is_no_part_of_a_takeover() {
+    with_local(async {
+        let mut group = Group::start(3).await;
+        let (leader, other) = group.until_one_of_two_leads().await;
+        group.until_all_vote().await;
+        group.sleep_ms(10_000).await;
+        group.node(leader).replica.transfer_leader(other).await.unwrap();
+        group.publish("after").await;
+        let takeover = group.node(other).replica.takeover_time().unwrap();
+        assert!(takeover.as_millis() < 10_000, "{takeover:?} of virtual time");
     })
     .await;
 }
