@@ -1,16 +1,14 @@
 //! Payloads in frames: value type u8, intent u8, value as a byte string. Commands have a layout of
 //! their own (`skep_protocol::wire`) and come last in a frame.
 
-use bytes::{BufMut, BytesMut};
+use bytes::BufMut;
 use skep_protocol::wire::{decode_command, encode_command};
 use skep_protocol::{Command, Payload};
 
-use crate::network::frame::wire::{FrameError, Reader, put_len};
+use crate::network::frame::wire::{FrameError, Reader, put_bytes_with};
 
-pub(super) fn encode(command: &Command, out: &mut BytesMut) {
-    let mut bytes = Vec::with_capacity(32 + command.payload.bytes_estimate());
-    encode_command(command, &mut bytes);
-    out.put_slice(&bytes);
+pub(super) fn encode(command: &Command, out: &mut Vec<u8>) {
+    encode_command(command, out);
 }
 
 /// Decodes the rest of the frame as a command.
@@ -18,13 +16,10 @@ pub(super) fn decode(reader: &mut Reader) -> Result<Command, FrameError> {
     decode_command(reader.rest()).map_err(|error| FrameError::Unknown(error.to_string()))
 }
 
-pub(super) fn encode_payload(payload: &Payload, out: &mut BytesMut) {
+pub(super) fn encode_payload(payload: &Payload, out: &mut Vec<u8>) {
     out.put_u8(payload.value_type() as u8);
     out.put_u8(payload.intent_number());
-    let mut value = Vec::with_capacity(payload.bytes_estimate());
-    payload.encode_value(&mut value);
-    put_len(out, value.len());
-    out.put_slice(&value);
+    put_bytes_with(out, |out| payload.encode_value(out));
 }
 
 pub(super) fn decode_payload(reader: &mut Reader) -> Result<Payload, FrameError> {

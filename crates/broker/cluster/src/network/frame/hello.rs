@@ -1,6 +1,6 @@
 //! The handshake frames.
 
-use bytes::{BufMut, BytesMut};
+use bytes::BufMut;
 use skep_broker_api::{NodeName, Protection, Zone};
 use skep_protocol::FeatureLevel;
 
@@ -79,7 +79,7 @@ impl Destination {
     /// The tag of this optional field at the end of a hello.
     const TAG: u8 = b'D';
 
-    fn encode(&self, out: &mut BytesMut) {
+    fn encode(&self, out: &mut Vec<u8>) {
         out.put_u8(Self::TAG);
         put_text(out, &self.address);
         out.put_u64_le(self.node.map_or(u64::MAX, u64::from));
@@ -100,7 +100,7 @@ impl Hello {
         self.claim.as_deref().cloned().unwrap_or_else(Claim::legacy)
     }
 
-    pub(super) fn encode(&self, out: &mut BytesMut) {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.put_u16_le(self.protocol);
         out.put_u16_le(self.protocol_min);
         put_text(out, &self.version);
@@ -253,7 +253,7 @@ impl HandshakeRejection {
         Self { fatal: true, reason: reason.into() }
     }
 
-    pub(super) fn encode(&self, out: &mut BytesMut) {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.put_u8(u8::from(self.fatal));
         put_text(out, &self.reason);
     }

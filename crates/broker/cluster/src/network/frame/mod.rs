@@ -11,9 +11,9 @@ mod status;
 mod tests;
 mod wire;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::{BufMut, Bytes};
 use skep_broker_api::{BrokerError, RpcError};
-use skep_engine::ActivatedJob;
+use skep_engine::{ActivatedJob, Response};
 use skep_partition::JobStreamSpec;
 use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload};
 
@@ -173,16 +173,32 @@ impl Frame {
         }
     }
 
+    /// About the size of the payload of a frequent frame, so that its buffer seldom grows.
+    fn payload_bytes_estimate(&self) -> usize {
+        match self {
+            Self::RaftRequest { bytes, .. } => bytes.len(),
+            Self::Command { command, .. } => command.payload.bytes_estimate(),
+            Self::Answer { answer, .. } => match &**answer {
+                Ok(RemoteResponse::Response(Response::Accepted { payload, .. })) => {
+                    payload.bytes_estimate()
+                }
+                _ => 0,
+            },
+            _ => 0,
+        }
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
-        let mut out = BytesMut::new();
-        out.put_u8(self.kind() as u8);
+        let mut out = begin(self.kind(), self.payload_bytes_estimate());
         match self {
             Self::Hello(hello) => hello.encode(&mut out),
             Self::Refused(refusal) => refusal.encode(&mut out),
             Self::Heartbeat => {}
             Self::Status(status) => status.encode(&mut out),
             Self::RaftRequest { request, partition, bytes } => {
-                return encode_raft(*request, *partition, bytes);
+                out.put_u64_le(*request);
+                out.put_u32_le(*partition);
+                out.put_slice(bytes);
             }
             Self::RaftReply { request, result } | Self::Managed { request, result } => {
                 out.put_u64_le(*request);
@@ -224,7 +240,7 @@ impl Frame {
                 put_bytes(&mut out, document);
             }
         }
-        out.freeze()
+        out.into()
     }
 
     /// Reads a frame.
@@ -283,6 +299,16 @@ impl Frame {
     }
 }
 
+/// Buffer capacity for the fixed fields of a frequent frame.
+const FIELDS_BYTES: usize = 64;
+
+/// Starts a frame, with room for its fields and a payload of this size.
+fn begin(kind: FrameKind, payload_bytes: usize) -> Vec<u8> {
+    let mut out = Vec::with_capacity(FIELDS_BYTES + payload_bytes);
+    out.put_u8(kind as u8);
+    out
+}
+
 /// Encodes a `Submit` frame from a borrowed command, which may have to be sent again.
 pub(crate) fn encode_submit(
     request: u64,
@@ -290,23 +316,12 @@ pub(crate) fn encode_submit(
     timeout_ms: u64,
     command: &Command,
 ) -> Bytes {
-    let mut out = BytesMut::with_capacity(64 + command.payload.bytes_estimate());
-    out.put_u8(FrameKind::Submit as u8);
+    let mut out = begin(FrameKind::Submit, command.payload.bytes_estimate());
     out.put_u64_le(request);
     out.put_u32_le(partition);
     out.put_u64_le(timeout_ms);
     command::encode(command, &mut out);
-    out.freeze()
-}
-
-/// Encodes a `RaftRequest` frame.
-pub(crate) fn encode_raft(request: u64, partition: PartitionId, bytes: &[u8]) -> Bytes {
-    let mut out = BytesMut::with_capacity(16 + bytes.len());
-    out.put_u8(FrameKind::RaftRequest as u8);
-    out.put_u64_le(request);
-    out.put_u32_le(partition);
-    out.put_slice(bytes);
-    out.freeze()
+    out.into()
 }
 
 /// Encodes an `Answer` frame from borrowed jobs.
@@ -316,12 +331,11 @@ pub(crate) fn encode_answer_jobs(
     truncated: bool,
     jobs: &[ActivatedJob],
 ) -> Bytes {
-    let mut out = BytesMut::new();
-    out.put_u8(FrameKind::Answer as u8);
+    let mut out = begin(FrameKind::Answer, response::jobs_bytes_estimate(jobs));
     out.put_u64_le(request);
     out.put_u8(response::JOBS);
     response::encode_delivery(delivery, truncated, jobs, &mut out);
-    out.freeze()
+    out.into()
 }
 
 /// Encodes a `StreamJobs` frame from borrowed jobs.
@@ -331,14 +345,13 @@ pub(crate) fn encode_stream_jobs(
     truncated: bool,
     jobs: &[ActivatedJob],
 ) -> Bytes {
-    let mut out = BytesMut::new();
-    out.put_u8(FrameKind::StreamJobs as u8);
+    let mut out = begin(FrameKind::StreamJobs, response::jobs_bytes_estimate(jobs));
     out.put_u64_le(stream);
     response::encode_delivery(delivery, truncated, jobs, &mut out);
-    out.freeze()
+    out.into()
 }
 
-fn put_result(out: &mut BytesMut, result: &Result<Bytes, RpcError>) {
+fn put_result(out: &mut Vec<u8>, result: &Result<Bytes, RpcError>) {
     match result {
         Ok(bytes) => {
             out.put_u8(0);
@@ -355,7 +368,7 @@ fn result(reader: &mut Reader) -> Result<Result<Bytes, RpcError>, FrameError> {
     Ok(if reader.bool()? { Err(RpcError::refused(reader.text()?)) } else { Ok(reader.bytes()?) })
 }
 
-fn put_spec(out: &mut BytesMut, spec: &JobStreamSpec) {
+fn put_spec(out: &mut Vec<u8>, spec: &JobStreamSpec) {
     put_text(out, &spec.job_type);
     put_text(out, &spec.worker);
     out.put_i64_le(spec.timeout_ms);

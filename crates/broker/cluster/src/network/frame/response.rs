@@ -1,13 +1,15 @@
 //! The encoding of a partition's responses in frames.
 
-use bytes::{BufMut, BytesMut};
+use bytes::BufMut;
 use prost::Message;
 use skep_broker_api::BrokerError;
 use skep_engine::{ActivatedJob, Response};
 use skep_protocol::{JobKind, JobRecord, Rejection, RejectionType, UserTaskRecord};
 
 use crate::network::frame::command::{decode_payload, encode_payload};
-use crate::network::frame::wire::{FrameError, Reader, put_bytes, put_len, put_text};
+use crate::network::frame::wire::{
+    FrameError, Reader, put_bytes, put_bytes_with, put_len, put_text,
+};
 
 /// The response of a partition on another node.
 #[derive(Clone, Debug, PartialEq)]
@@ -36,8 +38,16 @@ struct JobMetadata {
 /// The minimum encoded size of a job.
 const JOB_BYTES_MIN: usize = 8 + 4 + 4;
 
+/// The usual encoded size of a job without its variables, rounded up.
+const JOB_BYTES_USUAL: usize = 256;
+
+/// About the encoded size of these jobs.
+pub(super) fn jobs_bytes_estimate(jobs: &[ActivatedJob]) -> usize {
+    jobs.iter().map(|job| JOB_BYTES_USUAL + job.variables.len()).sum()
+}
+
 impl RemoteJobs {
-    pub(super) fn encode(&self, out: &mut BytesMut) {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
         encode_delivery(self.delivery, self.truncated, &self.jobs, out);
     }
 
@@ -66,18 +76,17 @@ pub(super) fn encode_delivery(
     delivery: u64,
     truncated: bool,
     jobs: &[ActivatedJob],
-    out: &mut BytesMut,
+    out: &mut Vec<u8>,
 ) {
     out.put_u64_le(delivery);
     out.put_u8(u8::from(truncated));
     put_len(out, jobs.len());
     for job in jobs {
         out.put_u64_le(job.key);
-        let metadata = JobMetadata { user_task: job.user_task.clone() };
-        put_len(out, job.job.encoded_len() + metadata.encoded_len());
-        // Writing to a growable buffer cannot fail.
-        job.job.encode_raw(out);
-        metadata.encode_raw(out);
+        put_bytes_with(out, |out| {
+            job.job.encode_raw(out);
+            JobMetadata { user_task: job.user_task.clone() }.encode_raw(out);
+        });
         put_bytes(out, &job.variables);
     }
 }
@@ -96,7 +105,7 @@ const TIMEOUT: u8 = 5;
 
 const INTERNAL: u8 = 6;
 
-pub(super) fn encode(answer: &Result<RemoteResponse, BrokerError>, out: &mut BytesMut) {
+pub(super) fn encode(answer: &Result<RemoteResponse, BrokerError>, out: &mut Vec<u8>) {
     match answer {
         Ok(RemoteResponse::Response(Response::Accepted { key, position, payload })) => {
             out.put_u8(ACCEPTED);
@@ -122,7 +131,7 @@ pub(super) fn encode(answer: &Result<RemoteResponse, BrokerError>, out: &mut Byt
     }
 }
 
-fn encode_error(error: &BrokerError, out: &mut BytesMut) {
+fn encode_error(error: &BrokerError, out: &mut Vec<u8>) {
     match error {
         BrokerError::Exhausted { reason } => {
             out.put_u8(EXHAUSTED);

@@ -1,6 +1,6 @@
 //! The status frame: a node's roles in its partitions.
 
-use bytes::{BufMut, BytesMut};
+use bytes::BufMut;
 use skep_broker_api::{
     DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus, Protection,
 };
@@ -41,7 +41,7 @@ const REPLICA_BYTES_MIN: usize = 4 + 1 + 8 + 1 + 4 + 8 + 4;
 const DISTRIBUTION_BYTES_MIN: usize = 4 + 8 + 8 + 8 + 4 + 4 + 4 + 1;
 
 impl NodeStatus {
-    pub(super) fn encode(&self, out: &mut BytesMut) {
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.put_u64_le(self.incarnation);
         out.put_u64_le(self.sequence);
         put_len(out, self.replicas.len());
@@ -115,7 +115,7 @@ fn replica(reader: &mut Reader) -> Result<ReplicaState, FrameError> {
     Ok(ReplicaState { term, status, distributions })
 }
 
-fn encode_distribution(distribution: &DistributionStatus, out: &mut BytesMut) {
+fn encode_distribution(distribution: &DistributionStatus, out: &mut Vec<u8>) {
     out.put_u32_le(distribution.receiver);
     out.put_u64_le(distribution.count);
     out.put_u64_le(distribution.oldest_key);

@@ -2,7 +2,7 @@
 //!
 //! Integers are little-endian. Strings and byte strings have a u32 length prefix.
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use bytes::{Buf, BufMut, Bytes};
 
 /// Why a frame cannot be decoded. Its link is closed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -97,17 +97,42 @@ impl Reader {
 }
 
 /// Appends a length.
-pub(super) fn put_len(out: &mut BytesMut, length: usize) {
+pub(super) fn put_len(out: &mut Vec<u8>, length: usize) {
     out.put_u32_le(u32::try_from(length).unwrap_or(u32::MAX));
 }
 
 /// Appends a byte string.
-pub(super) fn put_bytes(out: &mut BytesMut, bytes: &[u8]) {
+pub(super) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     put_len(out, bytes.len());
     out.put_slice(bytes);
 }
 
+/// Appends the byte string that `write` appends, without a buffer for it or a pass to measure it.
+pub(super) fn put_bytes_with(out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
+    let length_at = out.len();
+    put_len(out, 0);
+    let start = out.len();
+    write(out);
+    let length = u32::try_from(out.len() - start).unwrap_or(u32::MAX);
+    out[length_at..start].copy_from_slice(&length.to_le_bytes());
+}
+
 /// Appends a text.
-pub(super) fn put_text(out: &mut BytesMut, text: &str) {
+pub(super) fn put_text(out: &mut Vec<u8>, text: &str) {
     put_bytes(out, text.as_bytes());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_byte_string_that_is_written_in_place_has_the_same_encoding() {
+        for length in [0, 1, 300, 70_000] {
+            let (bytes, mut plain, mut in_place) = (vec![7; length], vec![1, 2], vec![1, 2]);
+            put_bytes(&mut plain, &bytes);
+            put_bytes_with(&mut in_place, |out| out.extend_from_slice(&bytes));
+            assert_eq!(in_place, plain);
+        }
+    }
 }
