@@ -147,9 +147,14 @@ impl<'a> Writing<'a> {
             }
         };
         for change in changes {
-            // Rows are mostly deleted in runs, which need no search.
-            let (at, found) =
-                if leaf.has_key_at(next, &change.0) { (next, true) } else { leaf.find(&change.0) };
+            // Rows are mostly appended, or deleted in runs. Neither needs a search.
+            let (at, found) = if next == leaf.len() {
+                (next, false)
+            } else if leaf.has_key_at(next, &change.0) {
+                (next, true)
+            } else {
+                leaf.find(&change.0)
+            };
             stay(entries, next, at);
             next = at;
             if found {
