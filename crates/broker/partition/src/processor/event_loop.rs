@@ -4,83 +4,33 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker_api::{BrokerError, Inspection, PartitionHealth, StateSummary};
+use skep_broker_api::PartitionHealth;
 use skep_engine::{BackingError, Effect, Outcome};
-use skep_env::Clock;
-use skep_protocol::{Command, EntryId, IncidentRecord, Key, PartitionId};
+use skep_protocol::{Command, EntryId, IncidentRecord, Key};
 use skep_raft::limits::DISK_FULL_PROBE_MS;
 use skep_raft::{Replication, ReplicationEvent};
 use tokio::sync::oneshot;
 
-use crate::feed::Feeds;
-use crate::handle::{
-    ClientRequest, ControlMessage, Inbox, Inspector, RequestLimiter, SharedStatus,
-};
-use crate::jobs::{CommandResult, JobHub, ResultSender, StreamSlot};
+use crate::handle::{ControlMessage, Inspector};
+use crate::jobs::{ResultSender, StreamSlot};
 use crate::limits;
-use crate::metrics::{PartitionMetrics, metric_value, seconds};
+use crate::metrics::PartitionMetrics;
 use crate::processor::batching::Batching;
-use crate::processor::captures::{Captures, PartWriter};
-use crate::processor::checkpoint::{CheckpointSettings, Checkpoints};
+use crate::processor::captures::Captures;
+use crate::processor::checkpoint::Checkpoints;
 use crate::processor::committed_readers::PendingReaders;
 use crate::processor::contention::CpuContention;
 use crate::processor::distributions::Distributions;
 use crate::processor::due_queue::DueQueue;
 use crate::processor::failure::ReplicaFailure;
 use crate::processor::incident_log::IncidentLog;
-use crate::processor::keys::KeyPolicy;
-use crate::processor::memory::MemoryShare;
 use crate::processor::pacing::Pacing;
+use crate::processor::parts::PartitionParts;
 use crate::processor::push::JobReminder;
 use crate::processor::reads::Reads;
 use crate::processor::scheduler::FairScheduler;
-use crate::processor::space::{DiskBudget, PendingBytes};
-use crate::state::{Committed, EngineFactory, Processed, StateMachine, StoreError};
-use crate::transport::Transport;
-
-/// The dependencies of a stream processor.
-pub struct PartitionParts<E, R> {
-    /// The partition.
-    pub id: PartitionId,
-    /// The node's clock.
-    pub clock: Arc<dyn Clock>,
-    /// The replica's inbox.
-    pub inbox: Arc<Inbox>,
-    /// Backpressure for the replica's requests.
-    pub limiter: Arc<RequestLimiter>,
-    /// Publishes role, health and position.
-    pub status: Arc<SharedStatus>,
-    /// The node's job streams and long polls.
-    pub hub: Arc<JobHub>,
-    /// Sends commands to other partitions.
-    pub transport: Arc<dyn Transport>,
-    /// The replicated log.
-    pub replication: Arc<R>,
-    /// Builds the engine from the last checkpoint.
-    pub factory: EngineFactory<E>,
-    /// When and how checkpoints are written.
-    pub checkpoints: CheckpointSettings,
-    /// The replica's memory budget.
-    pub memory: MemoryShare,
-    /// The last entry of the stored checkpoint.
-    pub checkpoint: Option<EntryId>,
-    /// Writes backup parts; `None` without a backup store.
-    pub backup: Option<Box<dyn PartWriter>>,
-    /// Bytes of records after which a round ends.
-    pub round_bytes_max: usize,
-    /// The readers of the committed log.
-    pub feeds: Feeds,
-    /// Returns the feature level at which commands are processed.
-    pub feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
-    /// The floor above which a leader issues keys.
-    pub keys: KeyPolicy,
-    /// The first command of the cluster's incarnation. Each leader writes it until a new key is committed.
-    pub first_command: Option<Command>,
-    /// Called if the state shows that the cluster has run with authentication.
-    pub on_protected_state: Box<dyn Fn() + Send>,
-    /// Returns the disk budget, given the bytes that this replica has yet to write.
-    pub disk_budget: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
-}
+use crate::processor::space::DiskBudget;
+use crate::state::{Committed, Processed, StateMachine, StoreError};
 
 /// The recipient of a response.
 pub(super) enum PendingResponse {
@@ -172,18 +122,18 @@ pub struct Partition<E, R> {
     /// Why the log cannot be written at present.
     pub(super) stalled: Option<String>,
     /// A leadership transfer is in progress, and processing is paused.
-    handing_over: bool,
+    pub(super) handing_over: bool,
     pub(super) disk_budget: DiskBudget,
     /// The activity counter. Two equal readings of an idle partition mean that nothing happened in between.
     pub(super) activity: u64,
-    quiesce: Vec<oneshot::Sender<u64>>,
-    inspections: Vec<Inspector>,
+    pub(super) quiesce: Vec<oneshot::Sender<u64>>,
+    pub(super) inspections: Vec<Inspector>,
     pub(super) pending_readers: Option<PendingReaders>,
     pub(super) needs_rebuild: bool,
     /// The engine could not read its state, so the partition must stop.
     pub(super) failure: Option<BackingError>,
     stopping: bool,
-    started_us: u64,
+    pub(super) started_us: u64,
     /// When a partition that never waits next publishes its gauges, in monotonic microseconds.
     metrics_due_us: u64,
 }
@@ -430,123 +380,6 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         assert!(committed.is_at(processed), "the engine is at {processed:?}, not at {committed:?}");
     }
 
-    fn lead(&mut self, term: u64) {
-        assert!(self.leading.is_none(), "term {term} begins while {:?} is led", self.leading);
-        assert!(self.in_flight.is_empty(), "term {term} begins with rounds in flight");
-        let last = self.applied.entry;
-        assert!(
-            last.is_none_or(|it| it.term <= term),
-            "term {term} is older than the applied {last:?}"
-        );
-        self.assert_at_committed();
-        self.handing_over = false;
-        let replay_us = match self.parts.replication.takeover_time() {
-            Some(time) => u64::try_from(time.as_micros()).unwrap_or(u64::MAX),
-            None => self.parts.clock.monotonic_us().saturating_sub(self.started_us),
-        };
-        tracing::info!(
-            partition = self.parts.id,
-            term,
-            position = self.applied.position.get(),
-            replay_us,
-            "leading"
-        );
-        self.metrics.replay_time.set(seconds(replay_us));
-        self.metrics.leader.set(1.0);
-        skep_env::simulation::probe("leader.elected", self.parts.id, term);
-        self.leading = Some(term);
-        let (keys, counter) = (self.parts.keys, self.engine.key_counter());
-        self.key_floor = keys.floor_of_term(counter, term, (self.parts.feature_level)());
-        self.first_command = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
-        self.nothing_due_at_ms = None;
-        self.parts.status.set_position(self.applied.position);
-        self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
-        self.engine.has_run_protected().then(&self.parts.on_protected_state);
-        self.parts.status.set_leading(Some(term));
-        self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
-    }
-
-    /// Steps down as leader of any term up to `term`. The uncommitted state is discarded and its effects are never
-    /// released.
-    fn follow(&mut self, term: u64) {
-        if self.leading.is_some_and(|leading| leading <= term) {
-            self.leading = None;
-            tracing::info!(partition = self.parts.id, "not leading any more");
-            self.handing_over = false;
-            self.parts.status.set_leading(None);
-            self.parts.feeds.follow();
-            self.metrics.leader.set(0.0);
-            self.abandon("this node is no longer the leader of the partition");
-            #[cfg(feature = "mutation")]
-            if skep_engine::mutation::is("lost leadership is not followed by a rebuild") {
-                return;
-            }
-            self.needs_rebuild = true;
-        }
-    }
-
-    /// Drops all uncommitted work. Processed requests fail with an unknown outcome; unprocessed ones are returned.
-    pub(super) fn abandon(&mut self, reason: &str) {
-        let now_us = self.parts.clock.monotonic_us();
-        for round in self.in_flight.drain(..) {
-            for taken in round.requests {
-                self.parts.limiter.done(taken.bytes, None, now_us);
-            }
-        }
-        self.in_flight_bytes = 0;
-        skep_env::simulation::probe("rounds.in-flight", self.parts.id, 0);
-        self.reads.abandon(reason);
-        self.incident_log.flush(self.parts.id);
-        let mut slots: Vec<_> = self.slots.drain().collect();
-        // Sort by request id, to keep the simulation deterministic.
-        slots.sort_unstable_by_key(|(request, _)| *request);
-        for (_, slot) in slots {
-            match slot {
-                PendingResponse::Caller(reply) => {
-                    reply.send(Err(BrokerError::interrupted(reason)));
-                }
-                PendingResponse::Push { stream, granted } => {
-                    self.parts.hub.release_credit(&stream, granted)
-                }
-            }
-        }
-        for request in self.scheduler.take_all() {
-            self.return_request(request);
-        }
-        self.commands.clear();
-        self.due.clear();
-    }
-
-    /// Returns requests to their callers for rerouting: all of them on a follower, and the heavy ones during a
-    /// shutdown.
-    fn return_misrouted(&mut self) {
-        if self.leading.is_none() {
-            for request in self.parts.inbox.take_requests() {
-                self.return_request(request);
-            }
-        }
-        if self.stopping {
-            // They would delay the shutdown. The next leader can process them.
-            for request in self.scheduler.take_heavy() {
-                self.return_request(request);
-            }
-        }
-    }
-
-    /// Returns an unprocessed request to its caller, with the command, so that it can be resent.
-    fn return_request(&self, request: Box<ClientRequest>) {
-        self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
-        let ClientRequest { command, reply, .. } = *request;
-        reply.send(Ok(CommandResult::Returned(Box::new(command))));
-    }
-
-    /// Rejects an unprocessed request.
-    pub(super) fn refuse(&self, request: Box<ClientRequest>, error: BrokerError) {
-        metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
-        self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
-        request.reply.send(Err(error));
-    }
-
     pub(super) fn may_process(&self) -> bool {
         self.leading.is_some()
             && !self.needs_rebuild
@@ -597,40 +430,6 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.stopping
     }
 
-    fn answer_quiesce(&mut self) {
-        if self.in_flight.is_empty() && !self.quiesce.is_empty() {
-            for reply in self.quiesce.drain(..) {
-                let _ = reply.send(self.activity);
-            }
-        }
-    }
-
-    fn answer_inspections(&mut self) {
-        if self.in_flight.is_empty() && !self.needs_rebuild {
-            for inspector in std::mem::take(&mut self.inspections) {
-                self.inspect(inspector);
-            }
-        }
-    }
-
-    fn inspect(&self, inspector: Inspector) {
-        let (entry, position) = (self.applied.entry, self.applied.position.get());
-        match inspector {
-            Inspector::Rows(reply) => {
-                let mut rows = Vec::new();
-                self.engine.visit_rows(&mut |table, key, value| {
-                    rows.push((table, key.to_vec(), value.to_vec()));
-                });
-                let _ = reply.send(Inspection { entry, position, rows });
-            }
-            Inspector::Summary(reply) => {
-                let mut summary = StateSummary::of(entry, position);
-                self.engine.visit_rows(&mut |table, key, value| summary.add(table, key, value));
-                let _ = reply.send(summary);
-            }
-        }
-    }
-
     async fn wait(&mut self, batching_delay: Option<Duration>) {
         self.publish_metrics();
         let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
@@ -660,19 +459,6 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         } else {
             let _ = tokio::time::timeout(timeout, inbox.wake.notified()).await;
         }
-    }
-
-    fn publish_metrics(&mut self) {
-        let incidents = self.leading.and_then(|_| self.engine.incidents()).unwrap_or_default();
-        self.metrics.incidents(&incidents);
-        let (in_flight, limit) = self.parts.limiter.usage();
-        let metrics = &self.metrics;
-        metrics.requests_queued.set(metric_value(self.parts.inbox.requests() as u64));
-        metrics.requests_in_flight.set(metric_value(in_flight as u64));
-        metrics.requests_limit.set(metric_value(limit as u64));
-        metrics.rounds_in_flight.set(metric_value(self.in_flight.len() as u64));
-        metrics.last_position.set(metric_value(self.applied.position.get()));
-        metrics.dirty_bytes.set(metric_value(self.engine.dirty_bytes() as u64));
     }
 }
 

@@ -23,7 +23,8 @@ use crate::handle::{
 };
 use crate::jobs::{CommandResult, JobHub};
 use crate::processor::checkpoint::{CheckpointJob, CheckpointSettings};
-use crate::processor::event_loop::{Partition, PartitionParts};
+use crate::processor::event_loop::Partition;
+use crate::processor::parts::PartitionParts;
 use crate::processor::space::DiskBudget;
 use crate::processor::tests::clock::VirtualClock;
 use crate::processor::tests::counter::Counter;

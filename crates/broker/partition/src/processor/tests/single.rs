@@ -23,7 +23,8 @@ use crate::handle::{
 use crate::jobs::{CommandResult, JobHub};
 use crate::limits::{ROUND_BYTES_MAX, ROUND_VALUE_BYTES_MAX};
 use crate::processor::checkpoint::{CheckpointJob, CheckpointSettings};
-use crate::processor::event_loop::{Partition, PartitionParts};
+use crate::processor::event_loop::Partition;
+use crate::processor::parts::PartitionParts;
 use crate::processor::space::DiskBudget;
 use crate::processor::tests::counter::{Counter, HEAVY, HELD_UP, SCOPES, Time};
 use crate::state::{Store, StoredMeta};
