@@ -279,7 +279,8 @@ impl Writer<'_, '_> {
         Ok(())
     }
 
-    #[inline(always)]
+    // Without optimization, inlining would only enlarge the frames of the recursion.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn value(&mut self, depth: u16) -> Result<(), MsgpackError> {
         let start = self.at;
         match self.head()? {
@@ -359,7 +360,7 @@ impl Writer<'_, '_> {
         Ok(())
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn key(&mut self, depth: u16) -> Result<(), MsgpackError> {
         match head(self.bytes, self.at)? {
             (Head::Text(length), at) => {
