@@ -4,12 +4,14 @@
 //! [`skip`] finds its end, `write_…` write one in its shortest form, [`append_json`] shows it to others. What the
 //! bytes mean is for the caller: [`Value`](crate::Value) reads them as FEEL.
 
+mod digits;
 mod head;
 mod json;
 mod json_cache;
 mod walk;
 mod write;
 
+pub use digits::loses_digits;
 pub use head::{Head, head};
 pub use json::{append_json, append_json_bytes, append_json_text, plain_length};
 pub use json_cache::JsonCache;

@@ -7,12 +7,11 @@
 
 use skep_feel::msgpack::plain_length;
 
-mod digits;
 mod read;
 mod write;
 
-pub(crate) use read::large_document_to_msgpack;
 pub use read::{document_to_msgpack, document_to_msgpack_or_empty, headers_to_json};
+pub(crate) use read::{large_document_to_msgpack, member_to_msgpack};
 pub use write::{append_json_string, msgpack_to_json};
 
 /// An empty MessagePack map.

@@ -1,15 +1,20 @@
 //! JSON text to MessagePack.
 
+use std::ops::Range;
+
 use skep_feel::msgpack;
 
 use crate::limits::{
     DOCUMENT_DEPTH_MAX, KEYS_COMPARED_MAX, NAME_BYTES_MAX, REQUEST_BYTES_MAX, VARIABLES_MAX,
 };
 
-use super::{EMPTY_DOCUMENT, TranscodeError, digits};
+use super::{EMPTY_DOCUMENT, TranscodeError};
 
-/// The magnitude from which a double does not have every integer: 2^53.
-const WHOLE_DIGITS_LOST_FROM: f64 = 9_007_199_254_740_992.0;
+/// A string of up to this length is copied as a whole block, which needs no call of `memcpy`.
+const BLOCK_BYTES: usize = 32;
+
+/// An integer of up to this many digits fits into an `i64`.
+const SMALL_INTEGER_DIGITS: usize = 18;
 
 /// What editors and languages of Windows write in front of a text.
 const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -32,13 +37,7 @@ pub fn document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
 
 /// Like [`document_to_msgpack`], for a text from an import, whose requests have their own limit.
 pub(crate) fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
-    let mut reader = Reader {
-        text: text.as_bytes(),
-        at: 0,
-        out: Vec::with_capacity(text.len() + 8),
-        keys: Vec::new(),
-        scratch: Vec::new(),
-    };
+    let mut reader = Reader::new(text);
     reader.skip_space();
     if reader.peek() != Some(b'{') {
         let found = reader.describe();
@@ -50,6 +49,27 @@ pub(crate) fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, Transcode
         return Err(reader.error("unexpected trailing characters after the object"));
     }
     Ok(reader.out)
+}
+
+/// Transcodes the first member `name` of a JSON object like [`document_to_msgpack`], and returns its place in the text.
+/// What follows it is not read. `None` if there is none, or anything up to its end is invalid.
+pub(crate) fn member_to_msgpack(text: &str, name: &str) -> Option<(Range<usize>, Vec<u8>)> {
+    if text.len() < name.len() {
+        return None;
+    }
+    let mut reader = Reader::new(text);
+    reader.punctuation(b'{')?;
+    while reader.peek() == Some(b'"') {
+        let (start, _) = reader.string().ok()?;
+        let is_found = reader.out.get(start..) == Some(name.as_bytes());
+        reader.punctuation(b':')?;
+        if is_found {
+            return reader.into_document();
+        }
+        reader.value(1).ok()?;
+        reader.punctuation(b',')?;
+    }
+    None
 }
 
 /// Like [`document_to_msgpack`]; the empty text stands for an empty object, as over gRPC.
@@ -84,7 +104,38 @@ struct Reader<'a> {
     scratch: Vec<u8>,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    fn new(text: &'a str) -> Self {
+        let out = Vec::with_capacity(text.len() + 8 + BLOCK_BYTES);
+        Self { text: text.as_bytes(), at: 0, out, keys: Vec::new(), scratch: Vec::new() }
+    }
+
+    /// The place and the MessagePack of the document that starts here.
+    fn into_document(mut self) -> Option<(Range<usize>, Vec<u8>)> {
+        let start = self.at;
+        self.out.clear();
+        if self.peek() != Some(b'{') || self.value(0).is_err() {
+            return None;
+        }
+        let length = self.at - start;
+        // Stored variables may keep this buffer alive, which was sized for the whole text.
+        if self.text.len() - length > length.max(1024) {
+            self.out.shrink_to_fit();
+        }
+        (length <= REQUEST_BYTES_MAX).then_some((start..self.at, self.out))
+    }
+
+    /// Moves over this byte and the space around it.
+    fn punctuation(&mut self, byte: u8) -> Option<()> {
+        self.skip_space();
+        if self.peek() != Some(byte) {
+            return None;
+        }
+        self.at += 1;
+        self.skip_space();
+        Some(())
+    }
+
     fn peek(&self) -> Option<u8> {
         self.text.get(self.at).copied()
     }
@@ -126,6 +177,8 @@ impl Reader<'_> {
         self.error(&format!("expected {wanted}, but found {}", self.describe()))
     }
 
+    /// Inlined into the loops of objects and arrays, which saves a call for each scalar.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn value(&mut self, depth: usize) -> Result<(), TranscodeError> {
         match self.peek() {
             Some(b'"') => {
@@ -161,6 +214,7 @@ impl Reader<'_> {
         Ok(())
     }
 
+    #[inline(never)]
     fn object(&mut self, depth: usize) -> Result<(), TranscodeError> {
         self.check_depth(depth)?;
         self.at += 1;
@@ -172,6 +226,7 @@ impl Reader<'_> {
         if self.peek() == Some(b'}') {
             self.at += 1;
         } else {
+            self.keys.reserve(KEYS_COMPARED_MAX);
             loop {
                 self.skip_space();
                 if self.peek() != Some(b'"') {
@@ -231,7 +286,11 @@ impl Reader<'_> {
             let new = self.out.get(start..start + length).unwrap_or_default();
             for (other, other_length) in open {
                 let (other, other_length) = (*other as usize, *other_length as usize);
-                if other_length == length && self.out.get(other..other + other_length) == Some(new)
+                // The last byte tells most keys apart, without a call of `memcmp`.
+                if other_length == length
+                    && let Some(other) = self.out.get(other..other + length)
+                    && other.last() == new.last()
+                    && other == new
                 {
                     let name = String::from_utf8_lossy(new).into_owned();
                     return Err(self.error(&format!("the key '{name}' occurs twice in one object")));
@@ -262,6 +321,7 @@ impl Reader<'_> {
         }
     }
 
+    #[inline(never)]
     fn array(&mut self, depth: usize) -> Result<(), TranscodeError> {
         self.check_depth(depth)?;
         self.at += 1;
@@ -296,14 +356,26 @@ impl Reader<'_> {
         self.at += 1;
         let start = self.at;
         self.skip_plain();
-        if self.peek() == Some(b'"') {
-            let end = self.at;
-            self.at += 1;
-            msgpack::write_text_length(end - start, &mut self.out);
-            let written = self.out.len();
-            self.out.extend_from_slice(&self.text[start..end]);
-            return Ok((written, end - start));
+        if self.peek() != Some(b'"') {
+            return self.escaped_string(start);
         }
+        let length = self.at - start;
+        self.at += 1;
+        msgpack::write_text_length(length, &mut self.out);
+        let (written, rest) = (self.out.len(), &self.text[start..]);
+        match rest.first_chunk::<BLOCK_BYTES>() {
+            Some(block) if length <= BLOCK_BYTES => {
+                self.out.extend_from_slice(block);
+                self.out.truncate(written + length);
+            }
+            _ => self.out.extend_from_slice(&rest[..length]),
+        }
+        Ok((written, length))
+    }
+
+    /// Continues a string whose bytes from `start` up to here need no escapes.
+    #[inline(never)]
+    fn escaped_string(&mut self, start: usize) -> Result<(usize, usize), TranscodeError> {
         self.scratch.clear();
         self.scratch.extend_from_slice(&self.text[start..self.at]);
         loop {
@@ -331,6 +403,7 @@ impl Reader<'_> {
     }
 
     /// Moves over bytes that a string may hold as they are.
+    #[inline(always)]
     fn skip_plain(&mut self) {
         self.at += super::plain_length(self.text.get(self.at..).unwrap_or_default());
     }
@@ -432,6 +505,12 @@ impl Reader<'_> {
                 return Err(self.error("not a JSON number"));
             }
         }
+        if integer && whole <= SMALL_INTEGER_DIGITS {
+            let digits = self.text[self.at - whole..self.at].iter();
+            let value = digits.fold(0_i64, |value, digit| value * 10 + i64::from(digit - b'0'));
+            msgpack::write_integer(if negative { -value } else { value }, &mut self.out);
+            return Ok(());
+        }
         // Only ASCII digits and signs were read.
         let text = std::str::from_utf8(&self.text[start..self.at]).unwrap_or_default();
         if integer && !negative {
@@ -444,12 +523,7 @@ impl Reader<'_> {
             return Ok(());
         }
         match text.parse::<f64>() {
-            // A fraction may be rounded, as that of a division has to be. Whole digits may be an id.
-            Ok(value)
-                if value.is_finite()
-                    && value.abs() >= WHOLE_DIGITS_LOST_FROM
-                    && !digits::are_kept(text, value) =>
-            {
+            Ok(value) if value.is_finite() && msgpack::loses_digits(text, value) => {
                 Err(self.error("the number would lose precision; send it as a string"))
             }
             Ok(value) if value.is_finite() => {

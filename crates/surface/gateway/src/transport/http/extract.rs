@@ -32,7 +32,7 @@ impl<T: DeserializeOwned> Body<T> {
     /// Takes the bytes, so that they are freed before the handler runs.
     pub(crate) fn parse(bytes: Bytes) -> Result<Self, Problem> {
         if bytes.is_empty() {
-            return Err(Problem::bad_request("Required request body is missing"));
+            return Err(missing_body());
         }
         parse(&bytes).map(Self)
     }
@@ -77,6 +77,10 @@ pub(crate) fn is_json(headers: &HeaderMap) -> bool {
     let Ok(value) = value.to_str() else { return false };
     let kind = value.split(';').next().unwrap_or_default().trim();
     kind.eq_ignore_ascii_case(JSON) || kind.ends_with("+json")
+}
+
+pub(crate) fn missing_body() -> Problem {
+    Problem::bad_request("Required request body is missing")
 }
 
 pub(crate) fn unreadable() -> Problem {
@@ -124,13 +128,36 @@ async fn read(request: Request, bytes_max: usize) -> Result<Bytes, Problem> {
 }
 
 pub(crate) fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
-    let wrong = |error: &dyn fmt::Display| {
-        Problem::bad_request(format!("Request body cannot be parsed: {error}"))
-    };
-    let text = skep_text::plain(bytes).map_err(|error| wrong(&error))?;
-    let mut deserializer = serde_json::Deserializer::from_str(&text);
+    parse_text(&skep_text::plain(bytes).map_err(unparsable)?)
+}
+
+/// Like [`parse`], in one pass over the member `variables`: the request has `null` there, and they come with it as
+/// MessagePack. If anything is invalid they stay in the request, so every error is that of [`parse`] or [`document`].
+/// `None` for an empty body.
+pub(crate) fn parse_with_variables<T: DeserializeOwned>(
+    bytes: &[u8],
+) -> Result<Option<(T, Option<Bytes>)>, Problem> {
+    if bytes.is_empty() {
+        return Ok(None);
+    }
+    let text = skep_text::plain(bytes).map_err(unparsable)?;
+    if let Some((place, variables)) = transcode::member_to_msgpack(&text, "variables")
+        && let Ok(request) =
+            parse_text(&[&text[..place.start], "null", &text[place.end..]].concat())
+    {
+        return Ok(Some((request, Some(variables.into()))));
+    }
+    Ok(Some((parse_text(&text)?, None)))
+}
+
+fn parse_text<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
+    let mut deserializer = serde_json::Deserializer::from_str(text);
     let read = T::deserialize(Strict(&mut deserializer));
-    read.and_then(|value| deserializer.end().map(|()| value)).map_err(|error| wrong(&error))
+    read.and_then(|value| deserializer.end().map(|()| value)).map_err(unparsable)
+}
+
+fn unparsable(error: impl fmt::Display) -> Problem {
+    Problem::bad_request(format!("Request body cannot be parsed: {error}"))
 }
 
 /// The query string, parsed by `serde_urlencoded`.
@@ -196,6 +223,71 @@ pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, Gat
             transcode::document_to_msgpack(json.get()).map(Bytes::from).map_err(|error| {
                 GatewayError::invalid(format!("Expected {what} as a JSON object: {error}"))
             })
+        }
+    }
+}
+
+/// The variables of a request from [`parse_with_variables`].
+pub(crate) fn variables(
+    transcoded: Option<Bytes>,
+    json: Option<&RawValue>,
+) -> Result<Bytes, GatewayError> {
+    transcoded.map_or_else(|| document("variables", json), Ok)
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_rest_model::jobs::Completion;
+
+    use super::*;
+
+    /// What a handler gets from a body, and whether that took one pass. It has to equal the result of two.
+    fn is_read_in_one_pass(body: &[u8]) -> bool {
+        let outcome = |parsed: Result<(Completion, Option<Bytes>), Problem>| {
+            let (request, transcoded) = parsed.map_err(|problem| problem.detail)?;
+            let document = variables(transcoded, request.variables.as_deref());
+            Ok::<_, String>((document, request.business_id, request.job_lease_token))
+        };
+        let once = parse_with_variables::<Completion>(body).map(Option::unwrap);
+        let is_one_pass = matches!(once, Ok((_, Some(_))));
+        let twice = parse::<Completion>(body).map(|request| (request, None));
+        assert_eq!(outcome(once), outcome(twice), "{}", String::from_utf8_lossy(body));
+        is_one_pass
+    }
+
+    #[test]
+    fn one_pass_gives_the_variables_and_errors_of_two() {
+        for (body, is_one_pass) in [
+            (r#"{"variables":{}}"#, true),
+            ("\u{feff} {\n\"variables\" : { \"ä\": -0 } }\r\n", true),
+            (r#"{"v\u0061riables":{"a":[1.5,"\n"]}}"#, true),
+            (r#"{"result":{"activateElements":[{"elementId":"a","variables":{"b":1}}]}}"#, false),
+            (r#"{"businessId":"\"variables\":{}","variables":{"a":1}}"#, true),
+            (r#"{"variables":null}"#, false),
+            (r#"{"variables":[]}"#, false),
+            (r#"{"variables":{"a":1,"a":2}}"#, false),
+            (r#"{"variables":{"a":"\ud800"}}"#, false),
+            (r#"{"variables":{"a":1},"variables":{"b":1}}"#, false),
+            (r#"{"variables":null,"variables":{"b":1}}"#, false),
+            (r#"{"variables":{"a":1},"other":1}"#, false),
+            (r#"{"variables":{"a":1}} x"#, false),
+            (r#"[{"variables":{"a":1}}]"#, false),
+        ] {
+            assert_eq!(is_read_in_one_pass(body.as_bytes()), is_one_pass, "{body}");
+        }
+    }
+
+    #[test]
+    fn a_body_with_any_wrong_byte_is_read_alike() {
+        let body = br#"{"businessId":"b", "variables":{"a":[1,"x"],"b":{}},"jobLeaseToken":"t"}"#;
+        assert!(is_read_in_one_pass(body));
+        for at in 1..body.len() {
+            is_read_in_one_pass(&body[..at]);
+            for byte in *b"{}[]\",:\\ 0a\0\xff" {
+                let mut changed = body.to_vec();
+                changed[at] = byte;
+                is_read_in_one_pass(&changed);
+            }
         }
     }
 }

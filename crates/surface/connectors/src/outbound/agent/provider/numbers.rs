@@ -4,12 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 use serde_json::Value;
-
-/// 2^53, from which a double cannot represent every integer.
-const INTEGERS_LOST_FROM: f64 = 9_007_199_254_740_992.0;
-
-/// The significant digits with which programs write a double.
-const DOUBLE_DIGITS: usize = 17;
+use skep_feel::msgpack::loses_digits;
 
 /// `body` is the parsed `text`. Anthropic's arguments are part of that JSON, and OpenAI's are JSON in a string.
 pub(super) fn inexact_argument<'a>(text: &'a str, body: &'a Value) -> Option<&'a str> {
@@ -28,18 +23,9 @@ fn first_inexact(json: &str) -> Option<&str> {
 }
 
 fn is_inexact(token: &str) -> bool {
-    let Ok(value) = token.parse::<f64>() else { return false };
-    if value.abs() < INTEGERS_LOST_FROM
-        || token.parse::<u64>().is_ok()
-        || token.parse::<i64>().is_ok()
-    {
-        return false;
-    }
-    let digits = |number: &str| {
-        let mantissa = number.split(['e', 'E']).next().unwrap_or_default();
-        mantissa.replace(['-', '.'], "").trim_matches('0').to_owned()
-    };
-    digits(token).len() > DOUBLE_DIGITS && digits(token) != digits(&format!("{value:.0}"))
+    token.parse::<f64>().is_ok_and(|value| loses_digits(token, value))
+        && token.parse::<u64>().is_err()
+        && token.parse::<i64>().is_err()
 }
 
 #[cfg(test)]

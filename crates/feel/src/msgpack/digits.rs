@@ -7,9 +7,19 @@ const DOUBLE_DIGITS: usize = 17;
 /// Digits of the longest double.
 const DOUBLE_DIGITS_MAX: usize = 767;
 
+/// The magnitude from which a double does not have every integer: 2^53.
+const WHOLE_DIGITS_LOST_FROM: f64 = 9_007_199_254_740_992.0;
+
+/// Whether a JSON number changes its whole digits when it is stored as `double`, the value that it parses to. A
+/// fraction may be rounded, as that of a division has to be, but whole digits may be an id.
+#[must_use]
+pub fn loses_digits(number: &str, double: f64) -> bool {
+    double.abs() >= WHOLE_DIGITS_LOST_FROM && !are_kept(number, double)
+}
+
 /// Whether a double has all digits of the JSON number that it was read from. Up to 17 are taken for those of a
 /// double.
-pub(super) fn are_kept(number: &str, double: f64) -> bool {
+fn are_kept(number: &str, double: f64) -> bool {
     if number.len() <= DOUBLE_DIGITS {
         return true;
     }
