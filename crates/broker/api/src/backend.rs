@@ -15,7 +15,7 @@ use crate::clock_offset::ClockOffset;
 use crate::cluster_config::ClusterConfig;
 use crate::error::BrokerError;
 use crate::inspection::StateSummary;
-use crate::jobs::{Activation, JobStream, JobSubscription, OpenStream};
+use crate::jobs::{Activation, BoxFuture, JobStream, JobSubscription, OpenStream};
 use crate::management::{ManageRequest, ManageResult, ReplicaControl};
 use crate::protection::Protection;
 use crate::refusal::{Refusal, RefusalKind};
@@ -58,6 +58,24 @@ pub trait Backend: Send + Sync + 'static {
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
         self.submit(partition, command, timeout).await
+    }
+
+    /// [`Backend::submit`], or without `waits_for_leader` [`Backend::offer`], for a caller that ends the wait after
+    /// `timeout` itself. That saves a timer for each command. The command may be submitted before the first poll.
+    fn dispatch(
+        self: Arc<Self>,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+        waits_for_leader: bool,
+    ) -> BoxFuture<'static, Result<Response, BrokerError>> {
+        Box::pin(async move {
+            if waits_for_leader {
+                self.submit(partition, command, timeout).await
+            } else {
+                self.offer(partition, command, timeout).await
+            }
+        })
     }
 
     /// Queries the engine state of a partition.

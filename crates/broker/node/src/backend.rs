@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use skep_broker_api::{
-    Activation, Backend, BrokerError, BrokerReport, ClockControl, ClockOffset, ClusterConfig,
-    DataLoss, Delivery, DistributionStatus, JobStream, JobSubscription, ManageRequest,
-    ManageResult, NotReady, OpenStream, Protection, Refusal, ReplicaControl, ReplicaReport,
-    StateSummary, Topology, UpgradeStatus,
+    Activation, Backend, BoxFuture, BrokerError, BrokerReport, ClockControl, ClockOffset,
+    ClusterConfig, DataLoss, Delivery, DistributionStatus, JobStream, JobSubscription,
+    ManageRequest, ManageResult, NotReady, OpenStream, Protection, Refusal, ReplicaControl,
+    ReplicaReport, StateSummary, Topology, UpgradeStatus,
 };
+use skep_cluster::LeaderWaitTimeout;
 use skep_engine::Response;
 use skep_engine::read::{StateQuery, StateResult};
 use skep_partition::{JobStreamSpec, JobsAvailable};
@@ -81,6 +82,17 @@ impl Backend for RunningNode {
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
         Self::offer(self, partition, command, timeout).await
+    }
+
+    fn dispatch(
+        self: Arc<Self>,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+        waits_for_leader: bool,
+    ) -> BoxFuture<'static, Result<Response, BrokerError>> {
+        let wait = if waits_for_leader { LeaderWaitTimeout::Wait } else { LeaderWaitTimeout::None };
+        self.submit_without_timer(partition, command, timeout, wait)
     }
 
     async fn read(

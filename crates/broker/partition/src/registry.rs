@@ -269,23 +269,26 @@ impl ReplicaRegistry {
             let reason = if self.is_recovering() { RECOVERING } else { PAUSED };
             return Err(refused("paused", BrokerError::exhausted(reason)));
         }
-        let Some((taken, sender)) = command.take().zip(reply.take()) else {
+        // Borrowed, because every move copies the command.
+        let (Some(Command { payload, caller, .. }), Some(_)) = (&*command, &*reply) else {
             return Err(BrokerError::internal("there is no command to submit"));
         };
-        if let Payload::JobBatch(JobBatchIntent::Activate, request) = &taken.payload {
-            if is_authorized(&taken.caller) {
+        if let Payload::JobBatch(JobBatchIntent::Activate, request) = payload {
+            if is_authorized(caller) {
                 self.workers.record_poll(&request.job_type, &request.worker);
             } else if self.unauthorized_workers.record_poll(&request.job_type, &request.worker) {
-                warn_unauthorized(&taken.caller, &request.job_type, &request.worker);
+                warn_unauthorized(caller, &request.job_type, &request.worker);
             }
         }
-        let bytes = taken.payload.encoded_len() + COMMAND_OVERHEAD_BYTES;
-        if let Err(error) = replica.limiter.accept(&taken.payload, bytes) {
-            (*command, *reply) = (Some(taken), Some(sender));
-            return Err(refused("exhausted", error));
-        }
+        let bytes = payload.encoded_len() + COMMAND_OVERHEAD_BYTES;
+        replica.limiter.accept(payload, bytes).map_err(|error| refused("exhausted", error))?;
         let accepted_us = self.clock.monotonic_us();
-        let request = Box::new(ClientRequest { command: taken, reply: sender, bytes, accepted_us });
+        let request = Box::new(ClientRequest {
+            reply: reply.take().expect("checked above"),
+            command: command.take().expect("checked above"),
+            bytes,
+            accepted_us,
+        });
         if let Err(request) = replica.inbox.request(request) {
             replica.limiter.done(request.bytes, None, accepted_us);
             (*command, *reply) = (Some(request.command), Some(request.reply));

@@ -35,9 +35,16 @@ pub enum LeaderWaitTimeout {
 struct Deadline {
     at: Instant,
     timeout_ms: u64,
+    /// Otherwise the caller ends the wait for a response.
+    has_timer: bool,
 }
 
 impl Deadline {
+    /// `None` if the timer fires first.
+    async fn bound<T>(self, response: impl Future<Output = T>) -> Option<T> {
+        if self.has_timer { timeout_at(self.at, response).await.ok() } else { Some(response.await) }
+    }
+
     fn passed(self) -> BrokerError {
         BrokerError::Timeout { timeout_ms: self.timeout_ms }
     }
@@ -56,18 +63,41 @@ fn is_restricted(command: &Command) -> bool {
 }
 
 impl Cluster {
-    /// Sends a command to the leader of a partition, and waits for the result.
-    pub async fn route(
+    /// Sends a command to the leader of a partition, and waits for the result. The command is boxed, because each
+    /// nested future would have room for it.
+    pub fn route(
         &self,
         partition: PartitionId,
-        mut command: Command,
+        command: Box<Command>,
         timeout: Duration,
         leader_wait: LeaderWaitTimeout,
+    ) -> impl Future<Output = Result<CommandResult, BrokerError>> {
+        self.retry(partition, command, timeout, leader_wait, true)
+    }
+
+    /// Like [`Self::route`], for a caller that ends the wait after `timeout` itself.
+    pub fn route_without_timer(
+        &self,
+        partition: PartitionId,
+        command: Box<Command>,
+        timeout: Duration,
+        leader_wait: LeaderWaitTimeout,
+    ) -> impl Future<Output = Result<CommandResult, BrokerError>> {
+        self.retry(partition, command, timeout, leader_wait, false)
+    }
+
+    async fn retry(
+        &self,
+        partition: PartitionId,
+        mut command: Box<Command>,
+        timeout: Duration,
+        leader_wait: LeaderWaitTimeout,
+        has_timer: bool,
     ) -> Result<CommandResult, BrokerError> {
         let started = Instant::now();
         let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let at = started.checked_add(timeout).unwrap_or(started + WAIT_MAX);
-        let deadline = Deadline { at, timeout_ms };
+        let deadline = Deadline { at, timeout_ms, has_timer };
         let give_up = match leader_wait {
             LeaderWaitTimeout::Wait => deadline.at.min(started + skep_env::knob!(LEADER_WAIT_MAX)),
             LeaderWaitTimeout::None => started,
@@ -78,7 +108,7 @@ impl Cluster {
             let error = match self.attempt(partition, command, deadline).await {
                 Attempt::Done(result) => return result,
                 Attempt::NotAccepted(back, error) => {
-                    command = *back;
+                    command = back;
                     error
                 }
             };
@@ -97,14 +127,14 @@ impl Cluster {
     async fn attempt(
         &self,
         partition: PartitionId,
-        command: Command,
+        command: Box<Command>,
         deadline: Deadline,
     ) -> Attempt {
         if self.parts.registry.leads(partition) {
             return self.attempt_local(partition, command, deadline).await;
         }
         let not_accepted = |command, reason: String| {
-            Attempt::NotAccepted(Box::new(command), BrokerError::unavailable(reason))
+            Attempt::NotAccepted(command, BrokerError::unavailable(reason))
         };
         if self.config().is_none() {
             return not_accepted(command, "no broker has been reached yet".to_owned());
@@ -133,28 +163,33 @@ impl Cluster {
     async fn attempt_local(
         &self,
         partition: PartitionId,
-        command: Command,
+        command: Box<Command>,
         deadline: Deadline,
     ) -> Attempt {
-        let mut command = Some(command);
-        let accepted = self.parts.registry.accept(partition, &mut command);
-        let receiver = match (accepted, command) {
-            (Ok(receiver), _) => receiver,
-            (Err(error @ BrokerError::Unavailable { .. }), Some(command))
-                if self.parts.registry.is_accepting() =>
-            {
-                return Attempt::NotAccepted(Box::new(command), error);
+        // A block, so that the future has no room for the unboxed command.
+        let receiver = {
+            let mut command = Some(*command);
+            let accepted = self.parts.registry.accept(partition, &mut command);
+            match (accepted, command) {
+                (Ok(receiver), _) => receiver,
+                (Err(error @ BrokerError::Unavailable { .. }), Some(command))
+                    if self.parts.registry.is_accepting() =>
+                {
+                    return Attempt::NotAccepted(Box::new(command), error);
+                }
+                (Err(error), _) => return Attempt::Done(Err(error)),
             }
-            (Err(error), _) => return Attempt::Done(Err(error)),
         };
-        match timeout_at(deadline.at, receiver).await {
-            Ok(Ok(Ok(CommandResult::Returned(command)))) => {
+        match deadline.bound(receiver).await {
+            Some(Ok(Ok(CommandResult::Returned(command)))) => {
                 let reason = format!("this node is no longer the leader of partition {partition}");
                 Attempt::NotAccepted(command, BrokerError::unavailable(reason))
             }
-            Ok(Ok(answer)) => Attempt::Done(answer),
-            Ok(Err(_)) => Attempt::Done(Err(BrokerError::interrupted("the partition has stopped"))),
-            Err(_) => Attempt::Done(Err(deadline.passed())),
+            Some(Ok(answer)) => Attempt::Done(answer),
+            Some(Err(_)) => {
+                Attempt::Done(Err(BrokerError::interrupted("the partition has stopped")))
+            }
+            None => Attempt::Done(Err(deadline.passed())),
         }
     }
 
@@ -162,7 +197,7 @@ impl Cluster {
         &self,
         link: &Arc<Link>,
         partition: PartitionId,
-        command: Command,
+        command: Box<Command>,
         deadline: Deadline,
     ) -> Attempt {
         let left = deadline.at.saturating_duration_since(Instant::now());
@@ -181,7 +216,7 @@ impl Cluster {
             Ok(call) => call,
             Err(SendError::Broken) => {
                 let error = BrokerError::unavailable(format!("the connection to {node} was lost"));
-                return Attempt::NotAccepted(Box::new(command), error);
+                return Attempt::NotAccepted(command, error);
             }
             Err(SendError::Full) => {
                 return Attempt::Done(Err(BrokerError::exhausted(format!(
@@ -190,18 +225,18 @@ impl Cluster {
             }
         };
         metrics::counter!(ROUTED).increment(1);
-        let answer = match timeout_at(deadline.at, call.answer()).await {
-            Ok(Some(Reply::Answer(answer))) => *answer,
-            Ok(Some(Reply::Bytes(_))) => Err(BrokerError::internal("unexpected response type")),
-            Ok(None) => Err(BrokerError::interrupted(format!(
+        let answer = match deadline.bound(call.answer()).await {
+            Some(Some(Reply::Answer(answer))) => *answer,
+            Some(Some(Reply::Bytes(_))) => Err(BrokerError::internal("unexpected response type")),
+            Some(None) => Err(BrokerError::interrupted(format!(
                 "the connection to {node} was lost before it responded; the command may have been \
                  accepted"
             ))),
-            Err(_) => Err(deadline.passed()),
+            None => Err(deadline.passed()),
         };
         match answer {
             Err(error @ BrokerError::Unavailable { not_accepted: true, .. }) => {
-                Attempt::NotAccepted(Box::new(command), error)
+                Attempt::NotAccepted(command, error)
             }
             Ok(CommandResult::Response(Response::Rejected { rejection, .. })) => {
                 // The intent is not in the response, because it is that of the command.

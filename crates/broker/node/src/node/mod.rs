@@ -30,10 +30,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
+use futures::FutureExt;
 use parking_lot::Mutex;
 use skep_broker_api::{
-    BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, DistributionStatus, Environment,
-    GatewayConfig, NodeClock, Topology,
+    BoxFuture, BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, DistributionStatus,
+    Environment, GatewayConfig, NodeClock, Topology,
 };
 use skep_cluster::{
     Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
@@ -50,6 +51,7 @@ use skep_protocol::{
     Caller, Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload,
 };
 use skep_view::View;
+use tokio::sync::oneshot;
 
 use crate::chaos;
 use crate::config::BrokerConfig;
@@ -329,23 +331,56 @@ impl RunningNode {
         leader_wait: LeaderWaitTimeout,
     ) -> Result<CommandResult, BrokerError> {
         if let Some(cluster) = &self.0.cluster {
-            return cluster.route(partition, command, timeout, leader_wait).await;
+            return cluster.route(partition, Box::new(command), timeout, leader_wait).await;
         }
+        let receiver = self.accept(partition, command)?;
+        match tokio::time::timeout(timeout, receiver).await {
+            Ok(received) => received.unwrap_or_else(|_| Err(stopped())),
+            Err(_) => {
+                let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
+                Err(BrokerError::Timeout { timeout_ms })
+            }
+        }
+    }
+
+    /// Like [`RunningNode::submit`], for a caller that ends the wait after `timeout` itself.
+    pub(crate) fn submit_without_timer(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+        leader_wait: LeaderWaitTimeout,
+    ) -> BoxFuture<'static, Result<Response, BrokerError>> {
+        if let Some(cluster) = self.0.cluster.clone() {
+            let command = Box::new(command);
+            return Box::pin(async move {
+                response(
+                    cluster.route_without_timer(partition, command, timeout, leader_wait).await?,
+                )
+            });
+        }
+        match self.accept(partition, command) {
+            Ok(receiver) => Box::pin(receiver.map(|received| match received {
+                Ok(result) => result.and_then(response),
+                Err(_) => Err(stopped()),
+            })),
+            Err(error) => Box::pin(std::future::ready(Err(error))),
+        }
+    }
+
+    /// Moves a command into an inbox of a standalone broker.
+    fn accept(
+        &self,
+        partition: PartitionId,
+        command: Command,
+    ) -> Result<oneshot::Receiver<Result<CommandResult, BrokerError>>, BrokerError> {
         if partition == 0 || partition > self.0.layout.partitions {
             return Err(BrokerError::unavailable(format!(
                 "partition {partition} does not exist; there are {}",
                 self.0.layout.partitions
             )));
         }
-        let receiver = self.0.registry.accept(partition, &mut Some(command))?;
-        match tokio::time::timeout(timeout, receiver).await {
-            Ok(Ok(answer)) => answer,
-            Ok(Err(_)) => Err(BrokerError::interrupted("the partition has stopped")),
-            Err(_) => {
-                let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
-                Err(BrokerError::Timeout { timeout_ms })
-            }
-        }
+        self.0.registry.accept(partition, &mut Some(command))
     }
 
     /// The inbox of this node's replica of a partition.
@@ -425,6 +460,10 @@ fn response(answer: CommandResult) -> Result<Response, BrokerError> {
         }
         CommandResult::Returned(_) => Err(not_leading()),
     }
+}
+
+fn stopped() -> BrokerError {
+    BrokerError::interrupted("the partition has stopped")
 }
 
 fn not_leading() -> BrokerError {
