@@ -171,6 +171,9 @@ pub const DEAD_LETTERS_LISTED_MAX: usize = 1_000;
 /// Keys of one JSON object that are compared one by one; larger objects are sorted once instead.
 pub const KEYS_COMPARED_MAX: usize = 32;
 
+/// The longest time that a command waits without a timer of its own. Most have their response long before.
+pub const UNTIMED_WAIT_MAX: Duration = Duration::from_millis(250);
+
 /// How long the gateway waits for an answer of the engine when the client names no time.
 pub const REQUEST_TIMEOUT_DEFAULT: Duration = Duration::from_secs(15);
 

@@ -86,15 +86,7 @@ async fn authenticate(State(port): State<Arc<Port>>, request: Request, next: Nex
 }
 
 /// Adds the `WWW-Authenticate` header to a 401.
-pub(super) fn add_challenge(
-    authenticator: &Authenticator,
-    request: &HeaderMap,
-    response: &mut Response,
-) {
-    insert_if_unauthorized(challenge(authenticator, request), response);
-}
-
-fn insert_if_unauthorized(challenge: &'static str, response: &mut Response) {
+pub(super) fn insert_if_unauthorized(challenge: &'static str, response: &mut Response) {
     if response.status() == StatusCode::UNAUTHORIZED {
         let challenge = HeaderValue::from_static(challenge);
         response.headers_mut().insert(header::WWW_AUTHENTICATE, challenge);
@@ -141,7 +133,7 @@ impl Port {
 }
 
 /// The `WWW-Authenticate` header of a 401 (RFC 6750, RFC 7617).
-fn challenge(authenticator: &Authenticator, request: &HeaderMap) -> &'static str {
+pub(super) fn challenge(authenticator: &Authenticator, request: &HeaderMap) -> &'static str {
     if authenticator.uses_oidc() {
         return match authorization(request) {
             Some(_) => r#"Bearer realm="skep", error="invalid_token""#,

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::{CONNECTIONS_MAX, MANAGEMENT_CONNECTIONS_MAX, POOLED_BONUS};
+use crate::service::authentication::RecentToken;
 
 /// The connections that each port may have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +52,6 @@ struct Open {
 }
 
 /// The shared state of one connection.
-#[derive(Debug)]
 pub(super) struct Connection {
     start: Instant,
     requests: AtomicU32,
@@ -63,6 +63,7 @@ pub(super) struct Connection {
     pub(super) is_over_limit: bool,
     /// The client may still be sending what nobody reads.
     pub(super) has_unread: AtomicBool,
+    pub(super) recent_token: RecentToken,
 }
 
 /// A connection's slot, released on drop.
@@ -124,6 +125,7 @@ impl Connection {
             leave: CancellationToken::new(),
             is_over_limit,
             has_unread: AtomicBool::new(false),
+            recent_token: RecentToken::default(),
         };
         connection.is_idle_from_now_on();
         connection

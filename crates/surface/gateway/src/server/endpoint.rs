@@ -108,10 +108,10 @@ impl Endpoint {
         let is_grpc = is_grpc(&request);
         if let Some(fast_path) = &self.fast_path
             && self.cors.is_none()
-            && let Some(shortcut) = fast_path.shortcut(&request, is_grpc, peer)
+            && let Some(shortcut) = fast_path.shortcut(&request, is_grpc, peer, connection)
             && self.admit(&request, is_grpc, Some(peer), connection).is_ok()
         {
-            return fast_path.respond(shortcut, request, peer, connection);
+            return fast_path.respond(shortcut, request, connection);
         }
         request.extensions_mut().insert(peer.clone());
         let (this, connection) = (self.clone(), connection.clone());

@@ -14,16 +14,16 @@ use http_body_util::BodyExt;
 use hyper::body::{Body as _, Incoming};
 use tower::Service;
 
-use super::authenticate::{Authentication, add_challenge};
+use super::authenticate::{Authentication, challenge, insert_if_unauthorized};
 use super::connections::Connection;
 use super::{clear_size_error, drain, gateway_service, physical_tenant};
 use crate::limits::{BODY_PAUSE_MAX, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
-use crate::service::access::{Peer, Principal};
+use crate::service::access::{AuthenticatedCaller, Peer};
 use crate::service::authentication::Authenticator;
 use crate::service::{Call, Gateway, Protocol};
 use crate::transport::grpc::GrpcService;
-use crate::transport::http::{problem, unreadable};
+use crate::transport::http::{Problem, problem, unreadable};
 use crate::transport::rest::FrequentRoute;
 
 /// The start of the paths of the Zeebe service.
@@ -41,7 +41,7 @@ pub(super) struct FastPath {
 pub(super) struct Shortcut {
     /// `None` for a gRPC call.
     route: Option<FrequentRoute>,
-    principal: Option<Arc<Principal>>,
+    caller: Option<Arc<AuthenticatedCaller>>,
 }
 
 impl FastPath {
@@ -59,6 +59,7 @@ impl FastPath {
         request: &Request<Incoming>,
         is_grpc: bool,
         peer: &Peer,
+        connection: &Connection,
     ) -> Option<Shortcut> {
         let (path, headers) = (request.uri().path(), request.headers());
         // No frequent route has a physical tenant's prefix.
@@ -69,59 +70,72 @@ impl FastPath {
             request.body().size_hint().exact().filter(|it| *it <= REQUEST_BYTES_MAX as u64)?;
             Some(FrequentRoute::of(request.method(), path, headers)?)
         };
-        let principal = match &self.authenticator {
+        let caller = match &self.authenticator {
             Some(authenticator) => {
-                let header = headers.get(http::header::AUTHORIZATION)?;
-                Some(authenticator.verified(header.as_bytes(), Some(peer.address))?)
+                let header = headers.get(http::header::AUTHORIZATION)?.as_bytes();
+                Some(authenticator.verified_caller(
+                    header,
+                    peer.address,
+                    &connection.recent_token,
+                )?)
             }
             None => None,
         };
-        Some(Shortcut { route, principal })
+        Some(Shortcut { route, caller })
     }
 
     pub(super) fn respond(
         &self,
-        Shortcut { route, principal }: Shortcut,
+        Shortcut { route, caller }: Shortcut,
         mut request: Request<Incoming>,
-        peer: &Peer,
         connection: &Arc<Connection>,
     ) -> BoxFuture<'static, Response> {
         let Some(route) = route else {
-            if let Some(principal) = principal {
-                request.extensions_mut().insert(principal);
-                request.extensions_mut().insert(peer.clone());
+            if let Some(caller) = caller {
+                request.extensions_mut().insert(caller);
             }
             let response = self.grpc.clone().call(request.map(tonic::body::Body::new));
             return response.map(|Ok(response)| clear_size_error(response.map(Body::new))).boxed();
         };
-        let (request, body) = request.into_parts();
-        let call = Call::of(&self.gateway, Protocol::Rest, principal, Some(peer.address));
-        let call = call.at(&request.method, &request.uri);
-        let (authenticator, connection) = (self.authenticator.clone(), connection.clone());
+        let call = Call::of(&self.gateway, Protocol::Rest, caller).posted_to(route.path());
+        let challenge = self.authenticator.as_ref().map(|it| challenge(it, request.headers()));
+        let (version, connection) = (request.version(), connection.clone());
+        // The head is freed here, while it is in the CPU's cache.
+        let mut body = request.into_body();
         Box::pin(async move {
-            let Some(body) = read(body).await else {
-                let mut response = problem::write(unreadable().into_response(), request.uri.path());
-                drain::close(&connection, request.version, &mut response);
+            let Some(body) = read(&mut body).await else {
+                let mut response = failure(unreadable(), route, None);
+                drain::close(&connection, version, &mut response);
                 return response;
             };
-            route.respond(call, body).await.unwrap_or_else(|problem| {
-                let mut response = problem::write(problem.into_response(), request.uri.path());
-                if let Some(authenticator) = &authenticator {
-                    add_challenge(authenticator, &request.headers, &mut response);
-                }
-                response
-            })
+            let mut started = match route.start(call, body) {
+                Ok(started) => started,
+                Err(problem) => return failure(problem, route, challenge),
+            };
+            started.respond().await.unwrap_or_else(|problem| failure(problem, route, challenge))
         })
     }
 }
 
+#[cold]
+fn failure(problem: Problem, route: FrequentRoute, challenge: Option<&'static str>) -> Response {
+    let mut response = problem::write(problem.into_response(), &route.path().to_string());
+    if let Some(challenge) = challenge {
+        insert_if_unauthorized(challenge, &mut response);
+    }
+    response
+}
+
 /// Reads a body of a known length. `None` if it is cut off or stalls.
-async fn read(mut body: Incoming) -> Option<Bytes> {
+async fn read(body: &mut Incoming) -> Option<Bytes> {
     let mut bytes = Vec::new();
     while !body.is_end_stream() {
-        let Some(frame) = tokio::time::timeout(BODY_PAUSE_MAX, body.frame()).await.ok()? else {
-            break;
+        // A small body arrives with its head, and needs no timer.
+        let frame = match body.frame().now_or_never() {
+            Some(frame) => frame,
+            None => Box::pin(tokio::time::timeout(BODY_PAUSE_MAX, body.frame())).await.ok()?,
         };
+        let Some(frame) = frame else { break };
         let Ok(data) = frame.ok()?.into_data() else { continue };
         if bytes.is_empty() && body.is_end_stream() {
             return Some(data);

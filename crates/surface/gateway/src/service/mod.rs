@@ -21,6 +21,7 @@ pub(crate) mod physical_tenant;
 pub(crate) mod query;
 mod secrets;
 mod seen_positions;
+mod ticker;
 pub(crate) mod validate;
 
 use std::collections::BTreeMap;
@@ -37,7 +38,7 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::access::AccessPolicy;
 pub use self::access::TenantRateLimits;
-pub(crate) use self::access::{Call, Operation, Protocol, Scope};
+pub(crate) use self::access::{Call, Dispatched, Operation, Protocol, Scope};
 use self::access::{IdentitySource, Node};
 pub use self::command::Accepted;
 pub use self::documents::DocumentSettings;
@@ -68,6 +69,7 @@ struct Inner {
     next_partition: AtomicU32,
     acknowledged: Mutex<SeenPositions>,
     stop: CancellationToken,
+    ticker: Arc<ticker::Ticker>,
     address: Address,
     policy: AccessPolicy,
     /// One of its ports listens beyond loopback.
@@ -125,6 +127,7 @@ impl Gateway {
             next_partition: AtomicU32::new(0),
             acknowledged: Mutex::default(),
             stop: CancellationToken::new(),
+            ticker: Arc::default(),
             address,
             policy,
             is_reachable: AtomicBool::new(false),
@@ -144,6 +147,7 @@ impl Gateway {
     /// Begins the shutdown: ends long polls and open streams.
     pub fn stop(&self) {
         self.inner.stop.cancel();
+        self.inner.ticker.tick();
     }
 
     /// Resolves once [`Gateway::stop`] was called.

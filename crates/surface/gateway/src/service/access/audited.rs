@@ -1,5 +1,6 @@
 //! The gateway's audit log entries for calls: denials, management changes, revealed secrets and MCP tools.
 
+use std::fmt;
 use std::sync::Arc;
 
 use http::{Method, Uri};
@@ -12,6 +13,36 @@ use crate::service::audit::TOOL_CALL;
 #[derive(Clone)]
 pub(crate) struct McpTool(pub(crate) String);
 
+/// The path of a route, with `{}` in the place of a key, and that key. Unlike a URI, it keeps no read buffer alive.
+#[derive(Clone, Copy)]
+pub(crate) struct RoutePath(pub(crate) &'static str, pub(crate) i64);
+
+impl fmt::Display for RoutePath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0.split_once("{}") {
+            Some((before, after)) => write!(f, "{before}{}{after}", self.1),
+            None => f.write_str(self.0),
+        }
+    }
+}
+
+/// The method and path of an HTTP request.
+#[derive(Clone)]
+pub(super) enum Endpoint {
+    Request(Arc<(Method, Uri)>),
+    Post(RoutePath),
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            // The query of a CSV link has the values of a filter.
+            Self::Request(request) => write!(f, "{} {}", request.0, request.1.path()),
+            Self::Post(path) => write!(f, "POST {path}"),
+        }
+    }
+}
+
 /// An authenticated call whose outcome is not known yet.
 pub(super) struct Audited {
     /// `None` once the outcome is handled.
@@ -22,26 +53,40 @@ pub(super) struct Audited {
 impl Call {
     /// Adds the method and URI of an HTTP request, which its audit log entry names.
     pub(crate) fn at(mut self, method: &Method, uri: &Uri) -> Self {
-        self.endpoint = self.principal.as_ref().map(|_| Arc::new((method.clone(), uri.clone())));
+        if self.authenticated.is_some() {
+            self.endpoint = Some(Endpoint::Request(Arc::new((method.clone(), uri.clone()))));
+        }
         self
+    }
+
+    /// [`Call::at`] for a POST request.
+    pub(crate) fn posted_to(self, path: RoutePath) -> Self {
+        Self { endpoint: Some(Endpoint::Post(path)), ..self }
     }
 
     /// Adds the MCP tool that has made the request, if there is one.
     pub(crate) fn through(mut self, tool: Option<&McpTool>) -> Self {
         if let Some(McpTool(name)) = tool {
-            self.caller = self.caller.with_mcp_tool(name);
+            self.authenticated = self.authenticated.map(|it| it.with_mcp_tool(name));
         }
         self
     }
 
     pub(super) fn audited(&self, operation: Operation) -> Audited {
-        Audited { call: self.principal.as_ref().map(|_| self.clone()), operation }
+        Audited { call: self.authenticated.as_ref().map(|_| self.clone()), operation }
+    }
+
+    /// Records the end of an authenticated call, if it was denied or is a management change.
+    pub(super) fn audit_outcome(&self, operation: Operation, error: Option<&GatewayError>) {
+        let is_denied = error.is_some_and(|it| it.kind == ErrorKind::Forbidden && !it.is_rejection);
+        if self.authenticated.is_some() && (is_denied || operation.is_management_change()) {
+            let reason = error.map(|it| format!("{}: {}", it.kind.title(), it.message));
+            self.audit(operation, reason.as_deref());
+        }
     }
 
     fn audit(&self, operation: Operation, failure: Option<&str>) {
-        // The query of a CSV link has the values of a filter.
-        let endpoint =
-            self.endpoint.as_deref().map(|(method, uri)| format!("{method} {}", uri.path()));
+        let endpoint = self.endpoint.as_ref().map(Endpoint::to_string);
         self.audit_action(operation.label(), &endpoint.unwrap_or_default(), failure);
     }
 
@@ -57,7 +102,7 @@ impl Call {
             [only] if rights.is_some_and(|it| it.has_tenant(only)) => only,
             _ => "",
         };
-        self.gateway.audit_in_tenant(tenant_id, &self.caller, action, detail, failure);
+        self.gateway.audit_in_tenant(tenant_id, &self.caller(), action, detail, failure);
     }
 }
 
@@ -75,11 +120,8 @@ impl Scope {
 
 impl Audited {
     pub(super) fn ends_with(mut self, error: Option<&GatewayError>) {
-        let Some(call) = self.call.take() else { return };
-        let is_denied = error.is_some_and(|it| it.kind == ErrorKind::Forbidden && !it.is_rejection);
-        if is_denied || self.operation.is_management_change() {
-            let reason = error.map(|it| format!("{}: {}", it.kind.title(), it.message));
-            call.audit(self.operation, reason.as_deref());
+        if let Some(call) = self.call.take() {
+            call.audit_outcome(self.operation, error);
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::service::Gateway;
 impl Call {
     /// Rejects an anonymous request to a protected API, before its body is read.
     pub(crate) async fn require_login(self) -> Result<(), GatewayError> {
-        if self.principal.is_some() {
+        if self.authenticated.is_some() {
             return Ok(());
         }
         self.run(Operation::Anonymous, async |_| Ok(())).await

@@ -5,6 +5,8 @@
 //! rights to the engine, and the reads of `node.rs` filter rows.
 
 mod audited;
+mod authenticated;
+mod dispatch;
 mod guards;
 mod node;
 mod operation;
@@ -15,15 +17,18 @@ mod protection;
 mod rate_limit;
 pub(super) mod reads;
 
-use std::net::IpAddr;
+use std::borrow::Cow;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use http::{Extensions, Method, Uri};
+use http::Extensions;
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{Caller, DEFAULT_TENANT};
 
-pub(crate) use self::audited::McpTool;
+use self::audited::Endpoint;
+pub(crate) use self::audited::{McpTool, RoutePath};
+pub(crate) use self::authenticated::AuthenticatedCaller;
+pub(crate) use self::dispatch::Dispatched;
 pub(crate) use self::node::Node;
 pub(crate) use self::operation::Operation;
 use self::operation::Rule;
@@ -37,6 +42,9 @@ use super::command::outcome;
 use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError};
 
+/// The tenants of most requests.
+static ONLY_DEFAULT_TENANT: LazyLock<[String; 1]> = LazyLock::new(|| [DEFAULT_TENANT.to_owned()]);
+
 /// The transport of a request, as labelled in metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Protocol {
@@ -49,12 +57,12 @@ pub(crate) enum Protocol {
 pub(crate) struct Call {
     gateway: Gateway,
     protocol: Protocol,
-    principal: Option<Arc<Principal>>,
-    caller: Caller,
+    /// `None` for an anonymous request.
+    authenticated: Option<Arc<AuthenticatedCaller>>,
     /// The tenants that the request names, the default one as `<default>`.
-    tenant_ids: Vec<String>,
+    tenant_ids: Cow<'static, [String]>,
     /// Of an authenticated HTTP request.
-    endpoint: Option<Arc<(Method, Uri)>>,
+    endpoint: Option<Endpoint>,
 }
 
 /// A caller that is authorized for one operation. All commands and queries are its methods.
@@ -67,39 +75,44 @@ pub(crate) struct Scope {
 }
 
 impl Call {
-    /// The call of the [`Principal`] in a request's extensions; anonymous if there is none.
+    /// The call of the [`AuthenticatedCaller`] or [`Principal`] in a request's extensions; anonymous if there is none.
     pub(crate) fn new(gateway: &Gateway, protocol: Protocol, request: &Extensions) -> Self {
-        let address = request.get().map(|it: &Peer| it.address);
-        Self::of(gateway, protocol, request.get().cloned(), address)
+        let authenticated = request.get::<Arc<AuthenticatedCaller>>().cloned().or_else(|| {
+            let principal = request.get::<Arc<Principal>>()?.clone();
+            Some(AuthenticatedCaller::new(principal, request.get::<Peer>().map(|it| it.address)))
+        });
+        Self::of(gateway, protocol, authenticated)
     }
 
-    /// The call of a principal that has connected from `address`.
     pub(crate) fn of(
         gateway: &Gateway,
         protocol: Protocol,
-        principal: Option<Arc<Principal>>,
-        address: Option<IpAddr>,
+        authenticated: Option<Arc<AuthenticatedCaller>>,
     ) -> Self {
-        let caller =
-            principal.as_ref().map(|it| Caller::authenticated(&it.id, it.is_client, address));
-        let caller = caller.unwrap_or_default();
-        Self {
-            gateway: gateway.clone(),
-            protocol,
-            principal,
-            caller,
-            tenant_ids: Vec::new(),
-            endpoint: None,
-        }
+        let (gateway, tenant_ids) = (gateway.clone(), Cow::Owned(Vec::new()));
+        Self { gateway, protocol, authenticated, tenant_ids, endpoint: None }
+    }
+
+    fn principal(&self) -> Option<&Arc<Principal>> {
+        self.authenticated.as_ref().map(|it| &it.principal)
+    }
+
+    /// The caller, without rights.
+    fn caller(&self) -> Caller {
+        self.authenticated.as_ref().map(|it| it.caller.clone()).unwrap_or_default()
     }
 
     /// Sets the tenants that the request names. An empty id, or none at all, means the default tenant.
     pub(crate) fn for_tenants(mut self, tenant_ids: impl IntoIterator<Item = String>) -> Self {
+        let mut others = tenant_ids.into_iter().peekable();
+        let first = others.next().unwrap_or_default();
         let named = |id: String| if id.is_empty() { DEFAULT_TENANT.to_owned() } else { id };
-        self.tenant_ids = tenant_ids.into_iter().map(named).collect();
-        if self.tenant_ids.is_empty() {
-            self.tenant_ids.push(DEFAULT_TENANT.to_owned());
-        }
+        self.tenant_ids =
+            if (first.is_empty() || first == DEFAULT_TENANT) && others.peek().is_none() {
+                Cow::Borrowed(ONLY_DEFAULT_TENANT.as_slice())
+            } else {
+                Cow::Owned(std::iter::once(first).chain(others).map(named).collect::<Vec<_>>())
+            };
         self
     }
 
@@ -122,7 +135,8 @@ impl Call {
         let (gateway, protocol) = (self.gateway.clone(), self.protocol);
         let start_us = gateway.inner.clock.monotonic_us();
         let audited = self.audited(operation);
-        let result = match self.check(operation).and_then(Scope::within_rate_limit) {
+        let scope = self.check(operation).and_then(|it| it.check_rate_limit().map(|()| it));
+        let result = match scope {
             // Pinned here, because every async function that takes a future by value doubles its size.
             Ok(scope) => gateway.while_permitted(pin!(outcome::tracked(request(scope)))).await,
             Err(denied) => Err(denied),
@@ -142,11 +156,8 @@ impl Call {
     }
 
     fn check(self, operation: Operation) -> Result<Scope, GatewayError> {
-        self.gateway.check_protection_for(operation)?;
-        let rights = self.current_rights()?;
-        let scope = Scope { call: self, operation, rights };
-        scope.check_tenants()?;
-        scope.check_global_permission()?;
+        let mut scope = Scope { call: self, operation, rights: None };
+        scope.check()?;
         Ok(scope)
     }
 
@@ -156,8 +167,8 @@ impl Call {
             return Ok(None);
         }
         let unauthenticated = |reason| GatewayError::new(ErrorKind::Unauthenticated, reason);
-        let principal = self.principal.as_ref();
-        let principal = principal
+        let principal = self
+            .principal()
             .ok_or_else(|| unauthenticated("Expected credentials, but the request has none"))?;
         if !principal.is_valid_at(self.gateway.inner.clock.now_ms()) {
             return Err(unauthenticated("The credentials have expired: authenticate again"));
@@ -180,7 +191,7 @@ impl Scope {
 
     /// The authenticated caller.
     pub(crate) fn principal(&self) -> Option<&Arc<Principal>> {
-        self.call.principal.as_ref()
+        self.call.principal()
     }
 
     /// The caller's rights when the scope was made; `None` if the API is unprotected.
@@ -213,8 +224,17 @@ impl Scope {
 
     /// The caller of this operation's commands, with the rights that the engine has to check.
     fn caller(&self) -> Caller {
-        let needed = |rights: &Arc<Rights>| Arc::new(rights.only(self.operation.permissions()));
-        self.call.caller.with_rights(self.rights().map(needed))
+        let Some(authenticated) = &self.call.authenticated else { return Caller::default() };
+        let needed = self.rights().map(|all| authenticated.needed_rights(self.operation, all));
+        authenticated.caller.with_rights(needed)
+    }
+
+    /// Looks up the rights and makes the checks. After an error the scope must not reach the backend.
+    fn check(&mut self) -> Result<(), GatewayError> {
+        self.gateway().check_protection_for(self.operation)?;
+        self.rights = self.call.current_rights()?;
+        self.check_tenants()?;
+        self.check_global_permission()
     }
 
     fn check_tenants(&self) -> Result<(), GatewayError> {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures::TryFutureExt;
 use skep_broker_api::read::{IdentityPage, IdentityQuery, StateQuery, StateResult};
 use skep_broker_api::{
-    BrokerReport, ClockOffset, DistributionStatus, ManageRequest, ManageResult, Refusal,
-    ReplicaControl, ReplicaReport, Response, StateSummary, Topology, UpgradeStatus,
+    BrokerError, BrokerReport, ClockOffset, DistributionStatus, ManageRequest, ManageResult,
+    Refusal, ReplicaControl, ReplicaReport, Response, StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
@@ -159,6 +159,18 @@ impl Scope {
             .err_into()
     }
 
+    /// [`Backend::dispatch`] in the caller's name.
+    pub(super) fn dispatch_to(
+        &self,
+        partition: PartitionId,
+        mut command: Command,
+        waits_for_leader: bool,
+    ) -> BoxFuture<'static, Result<Response, BrokerError>> {
+        command.caller = self.caller();
+        let backend = self.gateway().node().0.clone();
+        backend.dispatch(partition, command, REQUEST_TIMEOUT_DEFAULT, waits_for_leader)
+    }
+
     pub(in crate::service) async fn activate_jobs(
         &self,
         partition: PartitionId,
@@ -244,7 +256,8 @@ impl Scope {
     }
 
     fn trace(&self, partition: PartitionId, source: &str) {
-        let (operation, caller) = (self.operation.label(), self.call.caller.name());
+        let (operation, caller) =
+            (self.operation.label(), self.principal().map(|it| it.id.as_str()));
         tracing::trace!(operation, caller, partition, source, "query");
     }
 }

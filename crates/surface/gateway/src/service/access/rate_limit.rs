@@ -88,7 +88,7 @@ impl Gateway {
 
 impl Scope {
     /// Counts a request that brings new work. Finishing work is never limited, so a backlog can drain.
-    pub(super) fn within_rate_limit(self) -> Result<Self, GatewayError> {
+    pub(super) fn check_rate_limit(&self) -> Result<(), GatewayError> {
         let is_new_work = matches!(
             self.operation,
             Operation::Deploy
@@ -104,11 +104,11 @@ impl Scope {
         );
         let gateway = &self.gateway().inner;
         let Some(limiter) = gateway.rate_limiter.get().filter(|_| is_new_work) else {
-            return Ok(self);
+            return Ok(());
         };
         let tenant_id = self.tenant_ids().first().map_or(DEFAULT_TENANT, String::as_str);
         let Err(limit) = limiter.admit(tenant_id, gateway.clock.monotonic_us()) else {
-            return Ok(self);
+            return Ok(());
         };
         counter!(RATE_LIMITED_TOTAL, "tenant" => tenant_id.to_owned()).increment(1);
         let reason = format!(

@@ -23,7 +23,7 @@ impl Scope {
         let Some(rights) = self.restriction(query.access().ok_or_else(no_rule)?) else {
             return Ok(query);
         };
-        let caller = &self.call.caller;
+        let caller = self.call.caller();
         Ok(ViewQuery::Restricted(Box::new(RestrictedView {
             rights,
             question: Some(query),

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `basic`, `hash_queue` | passwords of stored users; fair and throttled hashing |
 //! | `oidc` | access tokens, and the authorization code flow |
+//! | `recent` | the last token of each connection |
 //! | `certificate` | TLS client certificates |
 //! | `session`, `session_store` | sessions of browsers; their eviction |
 //! | `events` | the one function that receives every login, failure and logout |
@@ -17,6 +18,7 @@ pub(super) mod digest;
 mod events;
 mod hash_queue;
 mod oidc;
+mod recent;
 mod session;
 mod session_store;
 mod settings;
@@ -33,6 +35,8 @@ pub(crate) use self::events::LogLimit;
 use self::events::{Attempt, Method, Rejection};
 pub(crate) use self::oidc::Callback;
 use self::oidc::Provider;
+use self::recent::LatestToken;
+pub(crate) use self::recent::RecentToken;
 use self::session::Sessions;
 pub use self::settings::{
     AuthenticationSettings, CALLBACK_PATH, Claim, ClaimMapping, ClientSecret, HttpUrl, OidcLogin,
@@ -54,6 +58,7 @@ struct Inner {
     passwords: Passwords,
     providers: Vec<Arc<Provider>>,
     tokens: Verified,
+    latest_token: LatestToken,
     certificates: Verified,
     sessions: Sessions,
     log_limit: LogLimit,
@@ -70,6 +75,7 @@ impl Authenticator {
             mac: Mac::new(),
             passwords: Passwords::new(),
             tokens: Verified::new(),
+            latest_token: LatestToken::default(),
             certificates: Verified::new(),
             sessions: Sessions::new(),
             log_limit: LogLimit::default(),
@@ -101,11 +107,7 @@ impl Authenticator {
     }
 
     /// The principal for which [`Self::authenticate`] would only consult its cache.
-    pub(crate) fn verified(
-        &self,
-        header: &[u8],
-        address: Option<IpAddr>,
-    ) -> Option<Arc<Principal>> {
+    fn verified(&self, header: &[u8], address: Option<IpAddr>) -> Option<Arc<Principal>> {
         let credentials = self.credentials(header).ok()?;
         match self.uses_oidc() {
             true => self.verified_token(&digest::sha256(credentials)),

@@ -15,24 +15,32 @@ use skep_protocol::{
 use super::Accepted;
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
-use crate::service::{Scope, validate};
+use crate::service::{Call, Dispatched, Operation, Scope, validate};
+
+impl Call {
+    /// Creates a process instance. Its operation reference and record are made after authorization.
+    pub(crate) fn create_instance(
+        self,
+        creation: impl FnOnce() -> Result<(u64, ProcessInstanceCreationRecord), GatewayError>,
+    ) -> Dispatched {
+        self.dispatch(Operation::CreateInstance, |scope| {
+            let (operation_reference, record) = creation()?;
+            scope.creation(operation_reference, ProcessInstanceCreationIntent::Create, record)
+        })
+    }
+}
+
+/// The event of [`Call::create_instance`].
+pub(crate) fn created_instance(
+    payload: &mut Payload,
+) -> Result<&mut ProcessInstanceCreationRecord, GatewayError> {
+    match payload {
+        Payload::ProcessInstanceCreation(_, created) => Ok(created),
+        _ => Err(GatewayError::unexpected_response("CREATE")),
+    }
+}
 
 impl Scope {
-    /// Creates a process instance.
-    pub(crate) async fn create_instance(
-        &self,
-        operation_reference: u64,
-        record: ProcessInstanceCreationRecord,
-    ) -> Result<ProcessInstanceCreationRecord, GatewayError> {
-        let intent = ProcessInstanceCreationIntent::Create;
-        let accepted =
-            self.create(operation_reference, intent, record, REQUEST_TIMEOUT_DEFAULT).await?;
-        match accepted.payload {
-            Payload::ProcessInstanceCreation(_, created) => Ok(created),
-            _ => Err(GatewayError::unexpected_response("CREATE")),
-        }
-    }
-
     /// Creates a process instance and waits until it has completed.
     pub(crate) async fn create_instance_with_result(
         &self,
@@ -71,9 +79,23 @@ impl Scope {
         &self,
         operation_reference: u64,
         intent: ProcessInstanceCreationIntent,
-        mut record: ProcessInstanceCreationRecord,
+        record: ProcessInstanceCreationRecord,
         timeout: Duration,
     ) -> Result<Accepted, GatewayError> {
+        let (partition, command) = self.creation(operation_reference, intent, record)?;
+        match partition {
+            Some(partition) => self.execute_on(partition, command, timeout).await,
+            None => self.execute_anywhere(command, timeout).await,
+        }
+    }
+
+    /// The validated command, and its partition unless any will do.
+    fn creation(
+        &self,
+        operation_reference: u64,
+        intent: ProcessInstanceCreationIntent,
+        mut record: ProcessInstanceCreationRecord,
+    ) -> Result<(Option<PartitionId>, Command), GatewayError> {
         record.tenant_id = self.record_tenant();
         record.tags = validate::tags(&record.tags)?;
         validate::text("a process id", &record.bpmn_process_id)?;
@@ -88,12 +110,9 @@ impl Scope {
             &record.business_id,
             self.gateway().hash_partitions()?,
         );
-        let payload = Payload::ProcessInstanceCreation(intent, record);
-        let command = Command { operation_reference, ..Command::new(NO_KEY, payload) };
-        match partition {
-            Some(partition) => self.execute_on(partition, command, timeout).await,
-            None => self.execute_anywhere(command, timeout).await,
-        }
+        let mut command = Command::new(NO_KEY, Payload::ProcessInstanceCreation(intent, record));
+        command.operation_reference = operation_reference;
+        Ok((partition, command))
     }
 
     /// Cancels, suspends or resumes a process instance.

@@ -1,34 +1,35 @@
 //! Commands on jobs, and the result that a task listener or an ad-hoc worker completes a job with.
 
-use skep_protocol::{ActivateElement, JobIntent, JobRecord, JobResultRecord, Payload};
+use skep_protocol::{ActivateElement, Command, JobIntent, JobRecord, JobResultRecord, Payload};
 use skep_rest_model::user_tasks::TaskAttributes;
 
 use super::changed_task;
 use crate::error::GatewayError;
-use crate::service::{Call, Operation, validate};
+use crate::service::{Call, Dispatched, Operation, validate};
 
 impl Call {
     /// Completes, fails or updates a job, or throws an error from it. An invalid `record` is reported after authorization.
-    pub(crate) async fn change_job(
+    pub(crate) fn change_job(
         self,
         key: i64,
         operation_reference: u64,
         intent: JobIntent,
         record: Result<JobRecord, GatewayError>,
-    ) -> Result<(), GatewayError> {
+    ) -> Dispatched {
         let operation = match intent {
             JobIntent::Complete => Operation::CompleteJob,
             JobIntent::Fail => Operation::FailJob,
             JobIntent::ThrowError => Operation::ThrowError,
             _ => Operation::UpdateJob,
         };
-        self.run(operation, async |scope| {
+        self.dispatch(operation, |scope| {
             let record = record?;
             validate::text("an error code", &record.error_code)?;
-            let payload = |_| Payload::Job(intent, record);
-            scope.execute_by_key(key, operation_reference, payload).await.map(drop)
+            let (partition, key) = scope.gateway().locate(key)?;
+            let mut command = Command::new(key, Payload::Job(intent, record));
+            command.operation_reference = operation_reference;
+            Ok((Some(partition), command))
         })
-        .await
     }
 }
 

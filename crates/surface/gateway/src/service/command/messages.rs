@@ -7,20 +7,28 @@ use skep_protocol::{
 
 use crate::error::GatewayError;
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
-use crate::service::{Scope, validate};
+use crate::service::{Call, Dispatched, Operation, Scope, validate};
+
+impl Call {
+    /// Publishes a message, whose `record` is made after authorization. The key of the event is that of the message.
+    pub(crate) fn publish_message(
+        self,
+        record: impl FnOnce() -> Result<MessageRecord, GatewayError>,
+    ) -> Dispatched {
+        self.dispatch(Operation::PublishMessage, |scope| {
+            let mut record = record()?;
+            validate::name("the name of a message", &record.name)?;
+            validate::text("a correlation key", &record.correlation_key)?;
+            validate::text("the id of a message", &record.message_id)?;
+            let partition = scope.partition_of_message(&record.correlation_key)?;
+            record.tenant_id = scope.record_tenant();
+            let payload = Payload::Message(MessageIntent::Publish, record);
+            Ok((Some(partition), Command::new(NO_KEY, payload)))
+        })
+    }
+}
 
 impl Scope {
-    /// Publishes a message and returns its key.
-    pub(crate) async fn publish_message(&self, record: MessageRecord) -> Result<Key, GatewayError> {
-        validate::name("the name of a message", &record.name)?;
-        validate::text("a correlation key", &record.correlation_key)?;
-        validate::text("the id of a message", &record.message_id)?;
-        let partition = self.partition_of_message(&record.correlation_key)?;
-        let record = MessageRecord { tenant_id: self.record_tenant(), ..record };
-        let payload = Payload::Message(MessageIntent::Publish, record);
-        Ok(self.execute(partition, 0, payload).await?.key)
-    }
-
     /// Publishes a message and waits until it has correlated.
     pub(crate) async fn correlate_message(
         &self,

@@ -15,7 +15,7 @@ mod modification;
 pub(super) mod outcome;
 mod resources;
 mod result_timeout;
-mod span;
+pub(super) mod span;
 mod timers;
 mod user_tasks;
 
@@ -28,6 +28,7 @@ use skep_broker_api::Response;
 use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload};
 
 pub(crate) use self::evaluation::{Evaluated, value_out};
+pub(crate) use self::instances::created_instance;
 pub(crate) use self::jobs::JobResult;
 pub(crate) use self::modification::{mapping, source};
 pub(crate) use self::resources::{WAIT_FOR, WaitFor};
@@ -99,12 +100,22 @@ impl Scope {
         command: Command,
         timeout: Duration,
     ) -> Result<Accepted, GatewayError> {
+        self.fail_over(self.gateway().next_partition(), Vec::new(), command, timeout).await
+    }
+
+    /// [`Self::execute_anywhere`] from partition `first` on, without the first ones that `causes` has an error of.
+    pub(super) async fn fail_over(
+        &self,
+        first: PartitionId,
+        mut causes: Vec<(PartitionId, GatewayError)>,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Accepted, GatewayError> {
         let gateway = self.gateway();
         let partitions = gateway.node().partitions().max(1);
-        let first = gateway.next_partition();
-        let mut causes: Vec<(PartitionId, GatewayError)> = Vec::new();
+        let tried = u32::try_from(causes.len()).unwrap_or(u32::MAX);
         // A single partition needs no failover, and no clone of the command.
-        for offset in 0..if partitions > 1 { partitions } else { 0 } {
+        for offset in tried..if partitions > 1 { partitions } else { 0 } {
             let partition = (first - 1 + offset) % partitions + 1;
             let offer = self.offer(partition, command.clone(), timeout);
             match gateway.response(offer).await {
@@ -138,9 +149,8 @@ impl Scope {
         match response {
             Response::Accepted { key, position, payload } => {
                 self.gateway().acknowledge(partition, position);
-                let accepted = Accepted { key, partition, position, payload: *payload };
-                span::record(&accepted);
-                Ok(accepted)
+                span::record(partition, key, &payload);
+                Ok(Accepted { key, partition, position, payload: *payload })
             }
             Response::Rejected { intent, rejection } => {
                 outcome::not_applied();
@@ -153,7 +163,7 @@ impl Scope {
 
 impl Gateway {
     /// Awaits `response`, for at most `grace` after the shutdown has begun.
-    async fn unless_stopping<T>(
+    pub(super) async fn unless_stopping<T>(
         &self,
         grace: Duration,
         response: impl Future<Output = T>,
@@ -175,18 +185,19 @@ impl Gateway {
         response: impl Future<Output = Result<T, SubmitError>>,
     ) -> Result<T, SubmitError> {
         outcome::submitting();
-        let response = self.unless_stopping(STOP_GRACE, response).await.unwrap_or_else(|| {
-            let advice = "The request may or may not have been applied: check before retrying";
-            Err(SubmitError {
-                error: GatewayError::stopping(advice).possibly_applied(),
-                not_accepted: false,
-            })
-        });
+        let response = self.unless_stopping(STOP_GRACE, response).await;
+        let response = response.unwrap_or_else(|| Err(stopped_while_waiting()));
         if response.as_ref().is_err_and(|refused| refused.not_accepted) {
             outcome::not_applied();
         }
         response
     }
+}
+
+/// The error of a command that had no response when the server stopped.
+pub(super) fn stopped_while_waiting() -> SubmitError {
+    let advice = "The request may or may not have been applied: check before retrying";
+    SubmitError { error: GatewayError::stopping(advice).possibly_applied(), not_accepted: false }
 }
 
 fn refused_everywhere(mut causes: Vec<(PartitionId, GatewayError)>) -> GatewayError {

@@ -2,20 +2,18 @@
 
 use opentelemetry::KeyValue;
 use opentelemetry::trace::get_active_span;
-use skep_protocol::Payload;
-
-use super::Accepted;
+use skep_protocol::{Key, PartitionId, Payload};
 
 /// Does nothing unless the request is traced. Of several commands, the last one is recorded.
-pub(super) fn record(accepted: &Accepted) {
+pub(in crate::service) fn record(partition: PartitionId, key: Key, payload: &Payload) {
     get_active_span(|span| {
         if !span.is_recording() {
             return;
         }
-        span.set_attribute(KeyValue::new("skep.partition.id", i64::from(accepted.partition)));
+        span.set_attribute(KeyValue::new("skep.partition.id", i64::from(partition)));
         // Keys are strings, as in the REST API: JavaScript would round them.
-        span.set_attribute(KeyValue::new("skep.record.key", accepted.key.to_string()));
-        let instance = match &accepted.payload {
+        span.set_attribute(KeyValue::new("skep.record.key", key.to_string()));
+        let instance = match payload {
             Payload::ProcessInstanceCreation(_, value) => value.process_instance_key,
             Payload::ProcessInstanceResult(_, value) => value.process_instance_key,
             Payload::ProcessInstance(_, value) => value.process_instance_key,

@@ -1,5 +1,6 @@
 //! The RPCs.
 
+use std::mem::take;
 use std::pin::Pin;
 
 use bytes::Bytes;
@@ -22,7 +23,7 @@ use super::status::{MessageLimit, status};
 use crate::error::GatewayError;
 use crate::proto;
 use crate::service::activation::{ActivationRequest, Messages};
-use crate::service::command::{WAIT_FOR, WaitFor};
+use crate::service::command::{WAIT_FOR, WaitFor, created_instance};
 use crate::service::{Call, Gateway, Operation, Protocol, Scope, validate};
 
 /// The service over a gateway.
@@ -56,15 +57,19 @@ async fn unary<T, F: Future<Output = Result<T, GatewayError>>>(
     Ok(Response::new(call.run(operation, request).await?))
 }
 
-async fn change_job<T: Default>(
+/// No async function, whose future would have room for the record.
+fn change_job<T: Default>(
     call: Call,
     key: i64,
     operation_reference: Option<u64>,
     intent: JobIntent,
     record: Result<JobRecord, GatewayError>,
-) -> Reply<T> {
-    call.change_job(key, operation_reference.unwrap_or(0), intent, record).await?;
-    Ok(Response::new(T::default()))
+) -> impl Future<Output = Reply<T>> {
+    let mut dispatched = call.change_job(key, operation_reference.unwrap_or(0), intent, record);
+    async move {
+        dispatched.respond(|_, _, _| Ok(())).await?;
+        Ok(Response::new(T::default()))
+    }
 }
 
 async fn deploy(
@@ -133,21 +138,21 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::CreateProcessInstanceRequest>,
     ) -> Reply<proto::CreateProcessInstanceResponse> {
         let (call, mut request) = self.call(request);
-        let call = call.for_tenants([std::mem::take(&mut request.tenant_id)]);
-        unary(call, Operation::CreateInstance, async |scope| {
-            let (operation_reference, record) = creation(request, Vec::new())?;
-            let created = scope.create_instance(operation_reference, record).await?;
+        let call = call.for_tenants([take(&mut request.tenant_id)]);
+        let mut dispatched = call.create_instance(|| creation(request, Vec::new()));
+        let response = dispatched.respond(|_, _, event| {
+            let created = created_instance(event)?;
             Ok(proto::CreateProcessInstanceResponse {
                 process_definition_key: key_out(created.process_definition_key),
-                bpmn_process_id: created.bpmn_process_id,
+                bpmn_process_id: take(&mut created.bpmn_process_id),
                 version: created.version,
                 process_instance_key: key_out(created.process_instance_key),
-                tenant_id: tenant_out(created.tenant_id),
-                tags: created.tags,
-                business_id: business_id_out(created.business_id),
+                tenant_id: tenant_out(take(&mut created.tenant_id)),
+                tags: take(&mut created.tags),
+                business_id: business_id_out(take(&mut created.business_id)),
             })
-        })
-        .await
+        });
+        Ok(Response::new(response.await?))
     }
 
     async fn create_process_instance_with_result(
@@ -156,7 +161,7 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::CreateProcessInstanceWithResultResponse> {
         let (call, request) = self.call(request);
         let mut instance = request.request.unwrap_or_default();
-        let call = call.for_tenants([std::mem::take(&mut instance.tenant_id)]);
+        let call = call.for_tenants([take(&mut instance.tenant_id)]);
         unary(call, Operation::CreateInstanceWithResult, async |scope| {
             let timeout_ms = request.request_timeout;
             let (operation_reference, record) = creation(instance, request.fetch_variables)?;
@@ -366,10 +371,10 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::PublishMessageRequest>,
     ) -> Reply<proto::PublishMessageResponse> {
         let (call, mut request) = self.call(request);
-        let call = call.for_tenants([std::mem::take(&mut request.tenant_id)]);
-        unary(call, Operation::PublishMessage, async |scope| {
+        let call = call.for_tenants([take(&mut request.tenant_id)]);
+        let mut dispatched = call.publish_message(|| {
             validate::business_id(request.business_id.as_deref())?;
-            let record = MessageRecord {
+            Ok(MessageRecord {
                 business_id: request.business_id.unwrap_or_default(),
                 variables: validate::document("variables", &request.variables)?,
                 name: request.name,
@@ -377,12 +382,13 @@ impl proto::gateway_server::Gateway for GrpcService {
                 message_id: request.message_id,
                 time_to_live_ms: request.time_to_live,
                 ..MessageRecord::default()
-            };
-            let key = scope.publish_message(record).await?;
+            })
+        });
+        let response = dispatched.respond(|scope, key, _| {
             let tenant_id = tenant_out(scope.record_tenant());
             Ok(proto::PublishMessageResponse { key: key_out(key), tenant_id })
-        })
-        .await
+        });
+        Ok(Response::new(response.await?))
     }
 
     async fn broadcast_signal(
@@ -390,7 +396,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::BroadcastSignalRequest>,
     ) -> Reply<proto::BroadcastSignalResponse> {
         let (call, mut request) = self.call(request);
-        let call = call.for_tenants([std::mem::take(&mut request.tenant_id)]);
+        let call = call.for_tenants([take(&mut request.tenant_id)]);
         unary(call, Operation::BroadcastSignal, async |scope| {
             let record = SignalRecord {
                 variables: validate::document("variables", &request.variables)?,
@@ -422,7 +428,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::EvaluateDecisionRequest>,
     ) -> Reply<proto::EvaluateDecisionResponse> {
         let (call, mut request) = self.call(request);
-        let call = call.for_tenants([std::mem::take(&mut request.tenant_id)]);
+        let call = call.for_tenants([take(&mut request.tenant_id)]);
         unary(call, Operation::EvaluateDecision, async |scope| {
             let variables = validate::document("variables", &request.variables)?;
             let key = key_in(request.decision_key);

@@ -1,5 +1,6 @@
 //! Process instances and their variables.
 
+use bytes::Bytes;
 use http::StatusCode;
 use skep_protocol::{Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent};
 use skep_rest_model::OnlyReference;
@@ -9,8 +10,9 @@ use skep_rest_model::instances::{
 
 use crate::error::GatewayError;
 use crate::json::{Json, MessagePack, non_empty, tenant};
-use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, OptionalBody, PathKey, document};
+use crate::service::command::created_instance;
+use crate::service::{Call, Dispatched, Operation, validate};
+use crate::transport::http::{Body, OptionalBody, PathKey, document, variables};
 
 /// The only type of runtime instruction.
 const TERMINATE: &str = "TERMINATE_PROCESS_INSTANCE";
@@ -50,7 +52,10 @@ fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
     }
 }
 
-fn creation(request: &mut Creation) -> Result<ProcessInstanceCreationRecord, GatewayError> {
+fn creation(
+    request: &mut Creation,
+    transcoded: Option<Bytes>,
+) -> Result<ProcessInstanceCreationRecord, GatewayError> {
     let (bpmn_process_id, process_definition_key) = definition(request)?;
     validate::business_id(request.business_id.as_deref())?;
     let starts = request.start_instructions.take().unwrap_or_default().into_iter();
@@ -59,7 +64,7 @@ fn creation(request: &mut Creation) -> Result<ProcessInstanceCreationRecord, Gat
         bpmn_process_id,
         process_definition_key,
         version: request.process_definition_version.unwrap_or(-1),
-        variables: document("variables", request.variables.as_deref())?,
+        variables: variables(transcoded, request.variables.as_deref())?,
         fetch_variables: request.fetch_variables.take().unwrap_or_default(),
         start_element_ids: starts.map(|start| start.element_id).collect(),
         terminate_after_element_ids: ends.map(last_element).collect::<Result<_, _>>()?,
@@ -71,36 +76,56 @@ fn creation(request: &mut Creation) -> Result<ProcessInstanceCreationRecord, Gat
 
 pub(super) async fn create(
     call: Call,
-    Body(mut request): Body<Creation>,
+    Body(request): Body<Creation>,
+) -> Result<Json, GatewayError> {
+    if request.await_completion.unwrap_or(false) {
+        return Box::pin(create_with_result(call, request, None)).await;
+    }
+    created(&mut dispatch_creation(call, request, None)).await
+}
+
+pub(super) async fn create_with_result(
+    call: Call,
+    mut request: Creation,
+    transcoded: Option<Bytes>,
 ) -> Result<Json, GatewayError> {
     let operation_reference = request.operation_reference.0;
     let tenant_id = request.tenant_id.take();
-    if request.await_completion.unwrap_or(false) {
-        return call
-            .for_tenants(tenant_id)
-            .run(Operation::CreateInstanceWithResult, async |scope| {
-                let timeout_ms = request.request_timeout.unwrap_or(0);
-                let record = creation(&mut request)?;
-                let result = scope
-                    .create_instance_with_result(operation_reference, record, timeout_ms)
-                    .await?;
-                Json::transcoding(&CreatedProcessInstance {
-                    process_definition_id: result.bpmn_process_id.as_str().into(),
-                    process_definition_version: result.version.into(),
-                    tenant_id: tenant(&result.tenant_id),
-                    variables: MessagePack(&result.variables),
-                    process_definition_key: result.process_definition_key.into(),
-                    process_instance_key: result.process_instance_key.into(),
-                    tags: result.tags.as_slice().into(),
-                    business_id: non_empty(&result.business_id),
-                })
-            })
-            .await;
-    }
     call.for_tenants(tenant_id)
-        .run(Operation::CreateInstance, async |scope| {
-            let record = creation(&mut request)?;
-            let created = scope.create_instance(operation_reference, record).await?;
+        .run(Operation::CreateInstanceWithResult, async |scope| {
+            let timeout_ms = request.request_timeout.unwrap_or(0);
+            let record = creation(&mut request, transcoded)?;
+            let result =
+                scope.create_instance_with_result(operation_reference, record, timeout_ms).await?;
+            Json::transcoding(&CreatedProcessInstance {
+                process_definition_id: result.bpmn_process_id.as_str().into(),
+                process_definition_version: result.version.into(),
+                tenant_id: tenant(&result.tenant_id),
+                variables: MessagePack(&result.variables),
+                process_definition_key: result.process_definition_key.into(),
+                process_instance_key: result.process_instance_key.into(),
+                tags: result.tags.as_slice().into(),
+                business_id: non_empty(&result.business_id),
+            })
+        })
+        .await
+}
+
+pub(super) fn dispatch_creation(
+    call: Call,
+    mut request: Creation,
+    transcoded: Option<Bytes>,
+) -> Dispatched {
+    let operation_reference = request.operation_reference.0;
+    call.for_tenants(request.tenant_id.take())
+        .create_instance(|| Ok((operation_reference, creation(&mut request, transcoded)?)))
+}
+
+/// The response to [`dispatch_creation`].
+pub(super) async fn created(dispatched: &mut Dispatched) -> Result<Json, GatewayError> {
+    dispatched
+        .respond(|_, _, event| {
+            let created = &*created_instance(event)?;
             Json::transcoding(&CreatedProcessInstance {
                 process_definition_id: created.bpmn_process_id.as_str().into(),
                 process_definition_version: created.version.into(),

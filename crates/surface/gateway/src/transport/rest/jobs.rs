@@ -18,8 +18,10 @@ use crate::error::GatewayError;
 use crate::json::{JsonList, MessagePack, non_empty, optional_key, tenant};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
-use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, OptionalBody, PathKey, Problem, document, json_response};
+use crate::service::{Call, Dispatched, Operation, validate};
+use crate::transport::http::{
+    Body, OptionalBody, PathKey, Problem, document, json_response, variables,
+};
 
 pub(super) async fn activate(
     call: Call,
@@ -149,18 +151,31 @@ pub(super) async fn complete(
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Completion>,
 ) -> Result<StatusCode, GatewayError> {
+    changed(&mut dispatch_completion(call, job_key, request, None)).await
+}
+
+pub(super) fn dispatch_completion(
+    call: Call,
+    job_key: i64,
+    request: Completion,
+    transcoded: Option<Bytes>,
+) -> Dispatched {
     let record = || {
         validate::business_id(request.business_id.as_deref())?;
         Ok(JobRecord {
             business_id: request.business_id.unwrap_or_default(),
-            variables: document("variables", request.variables.as_deref())?,
-            result: job_result(request.result.unwrap_or_default())?,
+            variables: variables(transcoded, request.variables.as_deref())?,
+            result: request.result.map(job_result).transpose()?.flatten(),
             lease_token: request.job_lease_token.unwrap_or_default(),
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::Complete, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    call.change_job(job_key, 0, JobIntent::Complete, record())
+}
+
+/// The response to a command on a job.
+pub(super) async fn changed(dispatched: &mut Dispatched) -> Result<StatusCode, GatewayError> {
+    dispatched.respond(|_, _, _| Ok(StatusCode::NO_CONTENT)).await
 }
 
 pub(super) async fn fail(
@@ -178,8 +193,7 @@ pub(super) async fn fail(
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::Fail, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, 0, JobIntent::Fail, record())).await
 }
 
 pub(super) async fn throw_error(
@@ -197,8 +211,7 @@ pub(super) async fn throw_error(
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::ThrowError, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, 0, JobIntent::ThrowError, record())).await
 }
 
 /// The record of the update.
@@ -233,6 +246,5 @@ pub(super) async fn update(
         Ok(JobRecord { lease_token, ..job_update(request.changeset)? })
     };
     let reference = request.operation_reference.0;
-    call.change_job(job_key, reference, JobIntent::Update, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, reference, JobIntent::Update, record())).await
 }

@@ -1,5 +1,6 @@
 //! Messages and signals.
 
+use bytes::Bytes;
 use skep_protocol::{MessageCorrelationRecord, MessageRecord, SignalRecord};
 use skep_rest_model::messages::{
     Broadcast, BroadcastSignal, CorrelatedMessage, Correlation, Publication, PublishedMessage,
@@ -7,26 +8,39 @@ use skep_rest_model::messages::{
 
 use crate::error::GatewayError;
 use crate::json::{Json, tenant};
-use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, document};
+use crate::service::{Call, Dispatched, Operation, validate};
+use crate::transport::http::{Body, document, variables};
 
 pub(super) async fn publish(
     call: Call,
     Body(request): Body<Publication>,
 ) -> Result<Json, GatewayError> {
-    call.for_tenants(request.tenant_id)
-        .run(Operation::PublishMessage, async |scope| {
-            validate::business_id(request.business_id.as_deref())?;
-            let record = MessageRecord {
-                business_id: request.business_id.unwrap_or_default(),
-                name: request.name,
-                correlation_key: request.correlation_key.unwrap_or_default(),
-                time_to_live_ms: request.time_to_live.unwrap_or(0),
-                message_id: request.message_id.unwrap_or_default(),
-                variables: document("variables", request.variables.as_deref())?,
-                ..MessageRecord::default()
-            };
-            let key = scope.publish_message(record).await?;
+    published(&mut dispatch_publication(call, request, None)).await
+}
+
+pub(super) fn dispatch_publication(
+    call: Call,
+    mut request: Publication,
+    transcoded: Option<Bytes>,
+) -> Dispatched {
+    call.for_tenants(request.tenant_id.take()).publish_message(|| {
+        validate::business_id(request.business_id.as_deref())?;
+        Ok(MessageRecord {
+            business_id: request.business_id.unwrap_or_default(),
+            name: request.name,
+            correlation_key: request.correlation_key.unwrap_or_default(),
+            time_to_live_ms: request.time_to_live.unwrap_or(0),
+            message_id: request.message_id.unwrap_or_default(),
+            variables: variables(transcoded, request.variables.as_deref())?,
+            ..MessageRecord::default()
+        })
+    })
+}
+
+/// The response to [`dispatch_publication`].
+pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json, GatewayError> {
+    dispatched
+        .respond(|scope, key, _| {
             let tenant_id = tenant(&scope.record_tenant());
             Ok(Json::of(&PublishedMessage { tenant_id, message_key: key.into() }))
         })
