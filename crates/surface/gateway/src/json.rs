@@ -41,38 +41,12 @@ impl Json {
     }
 }
 
-/// An object whose only field is a list. Its items are serialized into one buffer as they arrive.
-pub(crate) struct JsonList(Vec<u8>);
-
-impl JsonList {
-    /// The name must not need escapes.
-    pub(crate) fn named(field: &str) -> Self {
-        Self([b"{\"", field.as_bytes(), b"\":["].concat())
-    }
-
-    pub(crate) fn reserve(&mut self, bytes: usize) {
-        self.0.reserve(bytes);
-    }
-
-    /// Appends an item. It fails if stored [`MessagePack`] is corrupt.
-    pub(crate) fn with(mut self, item: &impl Serialize) -> Result<Self, GatewayError> {
-        if !self.0.ends_with(b"[") {
-            self.0.push(b',');
-        }
-        serializer::append_to(self.0, item).map(Self).map_err(corrupt)
-    }
-
-    pub(crate) fn len(&self) -> usize {
-        self.0.len()
-    }
-
-    pub(crate) fn end(mut self) -> Json {
-        self.0.extend_from_slice(b"]}");
-        Json(self.0)
-    }
+/// The error for stored variables that are not valid MessagePack.
+pub(crate) fn corrupt_document(error: skep_feel::MsgpackError) -> GatewayError {
+    corrupt(crate::transcode::corrupt(error))
 }
 
-fn corrupt(error: serde_json::Error) -> GatewayError {
+fn corrupt(error: impl std::fmt::Display) -> GatewayError {
     GatewayError::new(ErrorKind::Internal, error.to_string())
 }
 

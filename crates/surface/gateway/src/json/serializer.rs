@@ -1,7 +1,7 @@
 //! A `serde_json` serializer that embeds JSON text and does not scan field names.
 //!
 //! `serde_json` checks every string for escapes byte by byte, and field names are half of a response's text, so that scan
-//! dominates the cost of an activated job. Everything else, including the items of lists, is left to `serde_json`.
+//! dominates its cost. Everything else, including the items of lists, is left to `serde_json`.
 
 use std::io;
 
@@ -10,17 +10,12 @@ use serde_json::ser::Formatter;
 use serde_json::{Error, Result};
 use skep_feel::msgpack::plain_length;
 
-/// The initial size of a buffer. An activated job with a few variables fits.
-const BUFFER_BYTES: usize = 1024;
+/// The initial size of a buffer. The response to a command fits.
+const BUFFER_BYTES: usize = 512;
 
 /// The JSON of a value. Bytes in it have to be JSON text, and are written verbatim.
 pub(super) fn to_vec(value: &impl Serialize) -> Result<Vec<u8>> {
-    append_to(Vec::with_capacity(BUFFER_BYTES), value)
-}
-
-/// Like [`to_vec`], after the bytes of `buffer`.
-pub(super) fn append_to(buffer: Vec<u8>, value: &impl Serialize) -> Result<Vec<u8>> {
-    let mut inner = Inner::with_formatter(buffer, Verbatim);
+    let mut inner = Inner::with_formatter(Vec::with_capacity(BUFFER_BYTES), Verbatim);
     value.serialize(Writer(&mut inner))?;
     Ok(inner.into_inner())
 }

@@ -12,6 +12,7 @@ mod write;
 
 pub use read::{document_to_msgpack, document_to_msgpack_or_empty, headers_to_json};
 pub(crate) use read::{large_document_to_msgpack, member_to_msgpack};
+pub(crate) use write::corrupt;
 pub use write::{append_json_string, msgpack_to_json};
 
 /// An empty MessagePack map.

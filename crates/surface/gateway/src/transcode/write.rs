@@ -11,8 +11,11 @@ pub use msgpack::append_json_text as append_json_string;
 /// # Errors
 /// When the bytes are not one whole MessagePack value, or nested too deeply.
 pub fn msgpack_to_json(bytes: &[u8]) -> Result<String, TranscodeError> {
-    let mut out = String::with_capacity(bytes.len() + bytes.len() / 4 + 16);
-    msgpack::append_json(bytes, &mut out)
-        .map_err(|error| TranscodeError(format!("the stored document is corrupt: {error}")))?;
+    let mut out = String::with_capacity(bytes.len() + bytes.len() / 4 + 32);
+    msgpack::append_json(bytes, &mut out).map_err(corrupt)?;
     Ok(out)
+}
+
+pub(crate) fn corrupt(error: skep_feel::MsgpackError) -> TranscodeError {
+    TranscodeError(format!("the stored document is corrupt: {error}"))
 }

@@ -4,15 +4,17 @@ use std::collections::VecDeque;
 
 use prost::Message;
 use skep_broker_api::ActivatedJob;
+use skep_feel::msgpack::JsonCache;
 use skep_protocol::{
     ActivateElement, JobKind, JobRecord, JobResultRecord, Key, ListenerEvent, NO_KEY,
     UserTaskRecord,
 };
 use skep_rest_model::user_tasks::TaskAttributes;
 
-use super::convert::{document_out, key_out, tenant_out, version_out};
+use super::convert::{key_out, tenant_out, version_out};
 use crate::backend::Delivery;
 use crate::error::GatewayError;
+use crate::json::corrupt_document;
 use crate::limits::ANSWER_BYTES_MAX;
 use crate::proto;
 use crate::proto::activated_job as contract;
@@ -39,7 +41,10 @@ pub(super) fn worker(
     Ok(call.for_worker(filter == proto::TenantFilter::Assigned, tenant_ids))
 }
 
-pub(super) fn activated_job(activated: &ActivatedJob) -> Result<proto::ActivatedJob, GatewayError> {
+pub(super) fn activated_job<'a>(
+    activated: &'a ActivatedJob,
+    cache: &mut JsonCache<'a>,
+) -> Result<proto::ActivatedJob, GatewayError> {
     let job = &activated.job;
     let headers = job.headers.iter().map(|header| (header.key.as_str(), header.value.as_str()));
     Ok(proto::ActivatedJob {
@@ -55,7 +60,7 @@ pub(super) fn activated_job(activated: &ActivatedJob) -> Result<proto::Activated
         worker: job.worker.clone(),
         retries: job.retries,
         deadline: job.deadline_ms,
-        variables: document_out(&activated.variables)?,
+        variables: cache.convert(&activated.variables).map_err(corrupt_document)?,
         tenant_id: tenant_out(job.tenant_id.clone()),
         user_task: activated.user_task.as_deref().map(user_task),
         kind: kind(job.kind()) as i32,
@@ -117,8 +122,9 @@ pub(super) fn poll_response(
     const AROUND_BYTES: usize = 8;
     let mut answer = proto::ActivateJobsResponse::default();
     let mut answer_bytes = 0;
+    let mut cache = JsonCache::new(delivery.jobs().len());
     for job in delivery.jobs() {
-        let job = activated_job(job)?;
+        let job = activated_job(job, &mut cache)?;
         let job_bytes = AROUND_BYTES + job.encoded_len();
         if answer_bytes + job_bytes > ANSWER_BYTES_MAX && !answer.jobs.is_empty() {
             ready.push_back(std::mem::take(&mut answer));
@@ -135,8 +141,9 @@ pub(super) fn pushed_jobs(
     delivery: &dyn Delivery,
     ready: &mut VecDeque<proto::ActivatedJob>,
 ) -> Result<(), GatewayError> {
+    let mut cache = JsonCache::new(delivery.jobs().len());
     for job in delivery.jobs() {
-        ready.push_back(activated_job(job)?);
+        ready.push_back(activated_job(job, &mut cache)?);
     }
     Ok(())
 }

@@ -18,5 +18,6 @@ pub use service::GrpcService;
 /// Length of a job as a message.
 #[cfg(test)]
 pub(crate) fn activated_job_length(job: &skep_broker_api::ActivatedJob) -> usize {
-    prost::Message::encoded_len(&jobs::activated_job(job).expect("a job with a document"))
+    let message = jobs::activated_job(job, &mut skep_feel::msgpack::JsonCache::new(1));
+    prost::Message::encoded_len(&message.expect("a job with a document"))
 }

@@ -7,15 +7,13 @@ use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
 use hyper::body::Frame;
-use skep_protocol::{JobIntent, JobRecord, UserTaskRecord};
-use skep_rest_model::jobs::{
-    ActivatedJob, Activation, Changeset, Completion, Failure, JobUserTask, ThrownError, Update,
-};
+use skep_protocol::{JobIntent, JobRecord};
+use skep_rest_model::jobs::{Activation, Changeset, Completion, Failure, ThrownError, Update};
 
+use super::job_list::JobList;
 use super::job_result::job_result;
 use crate::backend::Delivery;
 use crate::error::GatewayError;
-use crate::json::{JsonList, MessagePack, non_empty, optional_key, tenant};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Dispatched, Operation, validate};
@@ -49,26 +47,17 @@ pub(super) async fn activate(
     };
     let mut poll = call.authorize(Operation::ActivateJobs)?.poll_jobs(request)?;
     let mut deliveries = Vec::new();
-    let mut jobs = JsonList::named("jobs");
+    let mut jobs = JobList::default();
     while let Some(delivery) = poll.next().await? {
-        jobs.reserve(delivery.jobs().iter().map(estimated_bytes).sum());
-        for job in delivery.jobs() {
-            jobs = jobs.with(&activated_job(job))?;
-        }
+        jobs.extend(delivery.jobs())?;
         deliveries.push(delivery);
         match JOBS_ANSWER_BYTES_MAX.saturating_sub(jobs.len()) {
             0 => break,
             bytes_left => poll.fit(bytes_left),
         }
     }
-    let body = Activated { text: Some(jobs.end().into_bytes().into()), deliveries };
+    let body = Activated { text: Some(jobs.end().into()), deliveries };
     Ok(json_response(axum::body::Body::new(body)))
-}
-
-/// The usual size of a job's JSON. Variables grow by about a quarter.
-fn estimated_bytes(job: &skep_broker_api::ActivatedJob) -> usize {
-    const FIELDS_BYTES: usize = 768;
-    FIELDS_BYTES + job.variables.len() / 4 * 5
 }
 
 /// A response body with jobs. They are confirmed when the connection reads it, and become
@@ -95,54 +84,6 @@ impl hyper::body::Body for Activated {
 
     fn size_hint(&self) -> hyper::body::SizeHint {
         hyper::body::SizeHint::with_exact(self.text.as_ref().map_or(0, |text| text.len() as u64))
-    }
-}
-
-pub(super) fn activated_job(
-    activated: &skep_broker_api::ActivatedJob,
-) -> ActivatedJob<'_, MessagePack<'_>> {
-    let job = &activated.job;
-    let headers = job.headers.iter().map(|it| (it.key.as_str().into(), it.value.as_str().into()));
-    ActivatedJob {
-        r#type: job.job_type.as_str().into(),
-        process_definition_id: job.bpmn_process_id.as_str().into(),
-        process_definition_version: job.process_definition_version.into(),
-        element_id: job.element_id.as_str().into(),
-        custom_headers: headers.collect(),
-        worker: job.worker.as_str().into(),
-        retries: job.retries.into(),
-        deadline: job.deadline_ms,
-        variables: MessagePack(&activated.variables),
-        tenant_id: tenant(&job.tenant_id),
-        physical_tenant_id: "default".into(),
-        job_key: activated.key.into(),
-        process_instance_key: job.process_instance_key.into(),
-        process_definition_key: job.process_definition_key.into(),
-        element_instance_key: job.element_instance_key.into(),
-        kind: job.kind().name().into(),
-        listener_event_type: job.listener_event().name().into(),
-        user_task: activated.user_task.as_deref().map(user_task),
-        tags: job.tags.as_slice().into(),
-        // An older broker does not report it.
-        root_process_instance_key: optional_key(job.root_process_instance_key),
-        business_id: non_empty(&job.business_id),
-        priority: job.priority.into(),
-        job_lease_token: non_empty(&job.lease_token),
-    }
-}
-
-fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
-    JobUserTask {
-        action: task.action.as_str().into(),
-        assignee: non_empty(&task.assignee),
-        candidate_groups: task.candidate_groups.as_slice().into(),
-        candidate_users: task.candidate_users.as_slice().into(),
-        changed_attributes: task.changed_attributes.as_slice().into(),
-        due_date: non_empty(&task.due_date),
-        follow_up_date: non_empty(&task.follow_up_date),
-        form_key: optional_key(task.form_key),
-        priority: task.priority.into(),
-        user_task_key: task.user_task_key.into(),
     }
 }
 

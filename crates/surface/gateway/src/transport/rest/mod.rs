@@ -27,6 +27,7 @@ mod imports;
 mod incidents;
 mod instances;
 mod job_limits;
+mod job_list;
 mod job_result;
 mod jobs;
 mod messages;

@@ -457,7 +457,10 @@ fn no_form_of_a_job_is_longer_than_the_engine_measures() {
     keys.into_iter().for_each(|key| *key = LONGEST_KEY);
     let task = job.user_task.as_deref();
     let measured = skep_engine::job_length(&job.job, &job.job.worker, task, &job.variables);
-    let rest = crate::json::Json::of(&jobs::activated_job(&job)).into_bytes().len();
+    let mut list = job_list::JobList::default();
+    let start = list.len();
+    list.extend(std::slice::from_ref(&job)).unwrap();
+    let rest = list.len() - start;
     let grpc = crate::transport::grpc::activated_job_length(&job);
     assert!(rest.max(grpc) <= measured && measured < rest + 300, "{grpc} {rest} {measured}");
 }
