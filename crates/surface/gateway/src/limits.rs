@@ -277,6 +277,9 @@ pub const HTTP1_IDLE_MAX: Duration = Duration::from_secs(75);
 /// is lost; one with an open stream lives on.
 pub const HTTP2_IDLE_MAX: Duration = Duration::from_secs(10 * 60);
 
+/// Requests in flight on an HTTP/2 connection from which a response lets other ready ones share its write.
+pub const SHARED_WRITE_REQUESTS_MIN: u32 = 5;
+
 /// Largest response whose head and body are copied into one write, in bytes. That of a created instance fits.
 pub const COALESCED_BYTES_MAX: usize = 512;
 

@@ -1,6 +1,7 @@
 //! Serves one connection: protocol detection, the TLS handshake, idle timeouts and graceful shutdown.
 
 use std::convert::Infallible;
+use std::future::poll_fn;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
@@ -10,9 +11,7 @@ use std::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::response::Response;
-use futures::StreamExt;
 use futures::future::BoxFuture;
-use futures::stream::FuturesUnordered;
 use http::Request;
 use hyper::body::{Frame, Incoming, SizeHint};
 use hyper::server::conn::{http1, http2};
@@ -177,7 +176,7 @@ async fn refuse_tls(mut socket: Socket, directions: &str) {
 /// requests.
 async fn watch(
     served: impl GracefulConnection,
-    connection: &Connection,
+    connection: &Arc<Connection>,
     first_max: Duration,
     idle_max: Duration,
     stop: CancellationToken,
@@ -190,17 +189,37 @@ async fn watch(
             () = stop.cancelled() => {}
         }
     };
-    // The set polls it only when it was woken itself, and not for every request.
-    let mut end = FuturesUnordered::from_iter([end]);
     tokio::select! {
-        _ = served.as_mut() => return,
-        _ = end.next() => {}
+        biased;
+        () = drive(served.as_mut(), connection) => return,
+        () = connection.poll_when_woken(end) => {}
     }
     served.as_mut().graceful_shutdown();
     while tokio::time::timeout(CLOSE_TIMEOUT, served.as_mut()).await.is_err() {
         if !connection.is_busy() {
             return;
         }
+    }
+}
+
+/// Polls a connection until it ends.
+///
+/// Each HTTP/2 stream is a task, and Tokio runs the task that it wakes next. So the responses of one commit would each get
+/// their own system call and TCP segment, unless the connection yields to the other streams first.
+async fn drive<F: Future>(mut served: Pin<&mut F>, connection: &Connection) {
+    loop {
+        let mut is_first_poll = true;
+        let has_ended = poll_fn(|context| {
+            let has_yielded = std::mem::take(&mut is_first_poll);
+            if connection.take_expects_responses() && !has_yielded {
+                return Poll::Ready(false);
+            }
+            served.as_mut().poll(context).map(|_| true)
+        });
+        if has_ended.await {
+            return;
+        }
+        tokio::task::yield_now().await;
     }
 }
 

@@ -7,16 +7,21 @@
 //! one gets an error.
 
 use std::collections::BTreeMap;
+use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
+use futures::task::AtomicWaker;
 use parking_lot::Mutex;
 use skep_env::descriptors::OpenFiles;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use crate::limits::{CONNECTIONS_MAX, MANAGEMENT_CONNECTIONS_MAX, POOLED_BONUS};
+use crate::limits::{
+    CONNECTIONS_MAX, MANAGEMENT_CONNECTIONS_MAX, POOLED_BONUS, SHARED_WRITE_REQUESTS_MIN,
+};
 use crate::service::authentication::RecentToken;
 
 /// The connections that each port may have.
@@ -59,6 +64,11 @@ pub(super) struct Connection {
     /// Since when it has no request, milliseconds from `start`.
     idle_since_ms: AtomicU64,
     leave: CancellationToken,
+    /// A response has ended while many requests were in flight.
+    expects_responses: AtomicBool,
+    /// The future of [`Connection::poll_when_woken`] has to be polled, by this task.
+    is_woken: AtomicBool,
+    task: AtomicWaker,
     /// It exceeds the limit and only gets an error response.
     pub(super) is_over_limit: bool,
     /// The client may still be sending what nobody reads.
@@ -123,6 +133,9 @@ impl Connection {
             had_requests: AtomicBool::new(false),
             idle_since_ms: AtomicU64::new(0),
             leave: CancellationToken::new(),
+            expects_responses: AtomicBool::new(false),
+            is_woken: AtomicBool::new(true),
+            task: AtomicWaker::new(),
             is_over_limit,
             has_unread: AtomicBool::new(false),
             recent_token: RecentToken::default(),
@@ -165,6 +178,26 @@ impl Connection {
         Some(self.idle_since_ms.load(Ordering::Relaxed) + bonus)
     }
 
+    /// Whether a response has ended since the last call, and more are likely to follow at once.
+    pub(super) fn take_expects_responses(&self) -> bool {
+        self.expects_responses.swap(false, Ordering::Relaxed)
+    }
+
+    /// Polls `future` only when it was woken itself, and not for every request. The flag for that is in memory that each
+    /// request touches anyway, so a connection can have only one such future.
+    pub(super) async fn poll_when_woken(self: &Arc<Self>, future: impl Future<Output = ()>) {
+        let (mut future, waker) = (Box::pin(future), Waker::from(self.clone()));
+        poll_fn(|context| {
+            self.task.register(context.waker());
+            if self.is_woken.swap(false, Ordering::AcqRel) {
+                future.as_mut().poll(&mut Context::from_waker(&waker))
+            } else {
+                Poll::Pending
+            }
+        })
+        .await;
+    }
+
     /// Resolves when the connection is evicted.
     pub(super) async fn evicted(&self) {
         self.leave.cancelled().await;
@@ -187,13 +220,22 @@ impl Connection {
     }
 }
 
+impl Wake for Connection {
+    fn wake(self: Arc<Self>) {
+        self.is_woken.store(true, Ordering::Release);
+        self.task.wake();
+    }
+}
+
 /// The guard of an in-flight request.
 pub(super) struct Busy(Arc<Connection>);
 
 impl Drop for Busy {
     fn drop(&mut self) {
         self.0.is_idle_from_now_on();
-        self.0.requests.fetch_sub(1, Ordering::AcqRel);
+        if self.0.requests.fetch_sub(1, Ordering::AcqRel) >= SHARED_WRITE_REQUESTS_MIN {
+            self.0.expects_responses.store(true, Ordering::Relaxed);
+        }
     }
 }
 
@@ -249,6 +291,33 @@ mod tests {
         assert!(told.connection.is_over_limit);
         drop((busy, told));
         assert!(!connections.admit().unwrap().connection.is_over_limit);
+    }
+
+    #[tokio::test]
+    async fn a_future_is_polled_again_only_after_its_own_wake_up() {
+        let connection = Connections::new(1).admit().unwrap().connection.clone();
+        let (mut evicted, polls) = (Box::pin(connection.evicted()), AtomicU32::new(0));
+        let counted = poll_fn(|context| {
+            polls.fetch_add(1, Ordering::Relaxed);
+            evicted.as_mut().poll(context)
+        });
+        let mut end = Box::pin(connection.poll_when_woken(counted));
+        for _ in 0..3 {
+            assert!(end.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        }
+        assert_eq!(polls.load(Ordering::Relaxed), 1);
+        connection.leave.cancel();
+        end.await;
+    }
+
+    #[tokio::test]
+    async fn only_a_crowded_connection_expects_more_responses() {
+        let connection = Connections::new(1).admit().unwrap().connection.clone();
+        let mut busy: Vec<_> = (0..SHARED_WRITE_REQUESTS_MIN).map(|_| connection.begin()).collect();
+        busy.pop();
+        assert!(connection.take_expects_responses());
+        busy.clear();
+        assert!(!connection.take_expects_responses());
     }
 
     #[tokio::test(start_paused = true)]
