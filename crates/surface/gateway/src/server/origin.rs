@@ -86,7 +86,9 @@ impl OriginPolicy {
         if let Some(reason) = self.host_rejection(uri, headers) {
             return Some(reason);
         }
-        if method.is_safe() {
+        // Comparing the few names of a request is cheaper than hashing these two.
+        let is_of_browser = |name: &HeaderName| *name == header::ORIGIN || *name == SEC_FETCH_SITE;
+        if method.is_safe() || !headers.keys().any(is_of_browser) {
             return None;
         }
         let mut origins = headers.get_all(header::ORIGIN).iter().peekable();

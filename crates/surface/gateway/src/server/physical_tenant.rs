@@ -9,7 +9,7 @@ use crate::error::GatewayError;
 use crate::service::physical_tenant::check;
 use crate::transport::http::problem;
 
-const HEADER: HeaderName = HeaderName::from_static("camunda-physical-tenant");
+static HEADER: HeaderName = HeaderName::from_static("camunda-physical-tenant");
 
 const PREFIX: &str = "/physical-tenants/";
 
@@ -18,7 +18,11 @@ const SCOPED: [&str; 4] = ["v2", "mcp", "operate", "tasklist"];
 
 /// Fails if the header names another tenant than the default one.
 pub(super) fn check_header(headers: &HeaderMap) -> Result<(), GatewayError> {
-    let mut ids = headers.get_all(HEADER).iter();
+    // Comparing the few names of a request is cheaper than hashing this one.
+    if !headers.keys().any(|name| *name == HEADER) {
+        return Ok(());
+    }
+    let mut ids = headers.get_all(&HEADER).iter();
     ids.try_for_each(|id| check(Some(&String::from_utf8_lossy(id.as_bytes()))))
 }
 
