@@ -20,6 +20,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let out_dir = std::env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?;
     std::fs::write(Path::new(&out_dir).join("grpc_methods.rs"), format!("{methods:?}"))?;
-    tonic_prost_build::configure().build_client(false).build_server(true).compile_fds(files)?;
+    tonic_prost_build::configure()
+        .build_client(false)
+        .build_server(true)
+        .codec_path("crate::transport::grpc::SmallBufferCodec")
+        .compile_fds(files)?;
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! The gRPC service: one short method per RPC of the contract.
 
+mod codec;
 mod convert;
 mod decisions;
 mod health;
@@ -10,6 +11,7 @@ mod search;
 mod service;
 mod status;
 
+pub(crate) use codec::SmallBufferCodec;
 pub(crate) use health::Health;
 pub(crate) use login::require_login;
 pub use search::SearchService;
