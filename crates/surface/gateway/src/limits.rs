@@ -171,6 +171,9 @@ pub const DEAD_LETTERS_LISTED_MAX: usize = 1_000;
 /// Keys of one JSON object that are compared one by one; larger objects are sorted once instead.
 pub const KEYS_COMPARED_MAX: usize = 32;
 
+/// The longest time that a command waits without a timer of its own. Most have their response long before.
+pub const UNTIMED_WAIT_MAX: Duration = Duration::from_millis(250);
+
 /// How long the gateway waits for an answer of the engine when the client names no time.
 pub const REQUEST_TIMEOUT_DEFAULT: Duration = Duration::from_secs(15);
 
@@ -273,6 +276,9 @@ pub const HTTP1_IDLE_MAX: Duration = Duration::from_secs(75);
 /// How long an HTTP/2 connection may be without a call. It is told before it is closed, so that no call
 /// is lost; one with an open stream lives on.
 pub const HTTP2_IDLE_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// Requests in flight on an HTTP/2 connection from which a response lets other ready ones share its write.
+pub const SHARED_WRITE_REQUESTS_MIN: u32 = 5;
 
 /// Largest response whose head and body are copied into one write, in bytes. That of a created instance fits.
 pub const COALESCED_BYTES_MAX: usize = 512;

@@ -1,5 +1,6 @@
 //! The gRPC service: one short method per RPC of the contract.
 
+mod codec;
 mod convert;
 mod decisions;
 mod health;
@@ -10,6 +11,7 @@ mod search;
 mod service;
 mod status;
 
+pub(crate) use codec::SmallBufferCodec;
 pub(crate) use health::Health;
 pub(crate) use login::require_login;
 pub use search::SearchService;
@@ -18,5 +20,6 @@ pub use service::GrpcService;
 /// Length of a job as a message.
 #[cfg(test)]
 pub(crate) fn activated_job_length(job: &skep_broker_api::ActivatedJob) -> usize {
-    prost::Message::encoded_len(&jobs::activated_job(job).expect("a job with a document"))
+    let message = jobs::activated_job(job, &mut skep_feel::msgpack::JsonCache::new(1));
+    prost::Message::encoded_len(&message.expect("a job with a document"))
 }

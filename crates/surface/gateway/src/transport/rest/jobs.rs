@@ -7,19 +7,19 @@ use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
 use hyper::body::Frame;
-use skep_protocol::{JobIntent, JobRecord, UserTaskRecord};
-use skep_rest_model::jobs::{
-    ActivatedJob, Activation, Changeset, Completion, Failure, JobUserTask, ThrownError, Update,
-};
+use skep_protocol::{JobIntent, JobRecord};
+use skep_rest_model::jobs::{Activation, Changeset, Completion, Failure, ThrownError, Update};
 
+use super::job_list::JobList;
 use super::job_result::job_result;
 use crate::backend::Delivery;
 use crate::error::GatewayError;
-use crate::json::{JsonList, MessagePack, non_empty, optional_key, tenant};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
-use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, OptionalBody, PathKey, Problem, document, json_response};
+use crate::service::{Call, Dispatched, Operation, validate};
+use crate::transport::http::{
+    Body, OptionalBody, PathKey, Problem, document, json_response, variables,
+};
 
 pub(super) async fn activate(
     call: Call,
@@ -47,26 +47,17 @@ pub(super) async fn activate(
     };
     let mut poll = call.authorize(Operation::ActivateJobs)?.poll_jobs(request)?;
     let mut deliveries = Vec::new();
-    let mut jobs = JsonList::named("jobs");
+    let mut jobs = JobList::default();
     while let Some(delivery) = poll.next().await? {
-        jobs.reserve(delivery.jobs().iter().map(estimated_bytes).sum());
-        for job in delivery.jobs() {
-            jobs = jobs.with(&activated_job(job))?;
-        }
+        jobs.extend(delivery.jobs())?;
         deliveries.push(delivery);
         match JOBS_ANSWER_BYTES_MAX.saturating_sub(jobs.len()) {
             0 => break,
             bytes_left => poll.fit(bytes_left),
         }
     }
-    let body = Activated { text: Some(jobs.end().into_bytes().into()), deliveries };
+    let body = Activated { text: Some(jobs.end().into()), deliveries };
     Ok(json_response(axum::body::Body::new(body)))
-}
-
-/// The usual size of a job's JSON. Variables grow by about a quarter.
-fn estimated_bytes(job: &skep_broker_api::ActivatedJob) -> usize {
-    const FIELDS_BYTES: usize = 768;
-    FIELDS_BYTES + job.variables.len() / 4 * 5
 }
 
 /// A response body with jobs. They are confirmed when the connection reads it, and become
@@ -96,71 +87,36 @@ impl hyper::body::Body for Activated {
     }
 }
 
-pub(super) fn activated_job(
-    activated: &skep_broker_api::ActivatedJob,
-) -> ActivatedJob<'_, MessagePack<'_>> {
-    let job = &activated.job;
-    let headers = job.headers.iter().map(|it| (it.key.as_str().into(), it.value.as_str().into()));
-    ActivatedJob {
-        r#type: job.job_type.as_str().into(),
-        process_definition_id: job.bpmn_process_id.as_str().into(),
-        process_definition_version: job.process_definition_version.into(),
-        element_id: job.element_id.as_str().into(),
-        custom_headers: headers.collect(),
-        worker: job.worker.as_str().into(),
-        retries: job.retries.into(),
-        deadline: job.deadline_ms,
-        variables: MessagePack(&activated.variables),
-        tenant_id: tenant(&job.tenant_id),
-        physical_tenant_id: "default".into(),
-        job_key: activated.key.into(),
-        process_instance_key: job.process_instance_key.into(),
-        process_definition_key: job.process_definition_key.into(),
-        element_instance_key: job.element_instance_key.into(),
-        kind: job.kind().name().into(),
-        listener_event_type: job.listener_event().name().into(),
-        user_task: activated.user_task.as_deref().map(user_task),
-        tags: job.tags.as_slice().into(),
-        // An older broker does not report it.
-        root_process_instance_key: optional_key(job.root_process_instance_key),
-        business_id: non_empty(&job.business_id),
-        priority: job.priority.into(),
-        job_lease_token: non_empty(&job.lease_token),
-    }
-}
-
-fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
-    JobUserTask {
-        action: task.action.as_str().into(),
-        assignee: non_empty(&task.assignee),
-        candidate_groups: task.candidate_groups.as_slice().into(),
-        candidate_users: task.candidate_users.as_slice().into(),
-        changed_attributes: task.changed_attributes.as_slice().into(),
-        due_date: non_empty(&task.due_date),
-        follow_up_date: non_empty(&task.follow_up_date),
-        form_key: optional_key(task.form_key),
-        priority: task.priority.into(),
-        user_task_key: task.user_task_key.into(),
-    }
-}
-
 pub(super) async fn complete(
     call: Call,
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Completion>,
 ) -> Result<StatusCode, GatewayError> {
+    changed(&mut dispatch_completion(call, job_key, request, None)).await
+}
+
+pub(super) fn dispatch_completion(
+    call: Call,
+    job_key: i64,
+    request: Completion,
+    transcoded: Option<Bytes>,
+) -> Dispatched {
     let record = || {
         validate::business_id(request.business_id.as_deref())?;
         Ok(JobRecord {
             business_id: request.business_id.unwrap_or_default(),
-            variables: document("variables", request.variables.as_deref())?,
-            result: job_result(request.result.unwrap_or_default())?,
+            variables: variables(transcoded, request.variables.as_deref())?,
+            result: request.result.map(job_result).transpose()?.flatten(),
             lease_token: request.job_lease_token.unwrap_or_default(),
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::Complete, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    call.change_job(job_key, 0, JobIntent::Complete, record())
+}
+
+/// The response to a command on a job.
+pub(super) async fn changed(dispatched: &mut Dispatched) -> Result<StatusCode, GatewayError> {
+    dispatched.respond(|_, _, _| Ok(StatusCode::NO_CONTENT)).await
 }
 
 pub(super) async fn fail(
@@ -178,8 +134,7 @@ pub(super) async fn fail(
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::Fail, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, 0, JobIntent::Fail, record())).await
 }
 
 pub(super) async fn throw_error(
@@ -197,8 +152,7 @@ pub(super) async fn throw_error(
             ..JobRecord::default()
         })
     };
-    call.change_job(job_key, 0, JobIntent::ThrowError, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, 0, JobIntent::ThrowError, record())).await
 }
 
 /// The record of the update.
@@ -233,6 +187,5 @@ pub(super) async fn update(
         Ok(JobRecord { lease_token, ..job_update(request.changeset)? })
     };
     let reference = request.operation_reference.0;
-    call.change_job(job_key, reference, JobIntent::Update, record()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    changed(&mut call.change_job(job_key, reference, JobIntent::Update, record())).await
 }
