@@ -58,21 +58,33 @@ pub(super) async fn serve(
     let Some(Ok(first)) = unless_ended(protocol(&stream), connection, &stop).await else { return };
     let socket = Socket::new(stream, connection.clone());
     let peer = Peer { address: from.ip().to_canonical(), is_encrypted: false, certificate: None };
+    // Boxed, so that a connection has memory only for the branch that it takes.
     match (first, &endpoint.tls) {
         (Protocol::Tls, Some(tls)) => {
-            let established = unless_ended(handshake(tls, socket, from), connection, &stop).await;
+            let established =
+                unless_ended(Box::pin(handshake(tls, socket, from)), connection, &stop).await;
             let Some((stream, is_http2)) = established.flatten() else { return };
             let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
             let certificate = chain.first().map(|leaf| Bytes::copy_from_slice(leaf));
             let peer = Peer { is_encrypted: true, certificate, ..peer };
-            serve_http(stream, is_http2, peer, &endpoint, connection, stop).await;
+            Box::pin(serve_http(stream, is_http2, peer, &endpoint, connection, stop)).await;
         }
         (Protocol::Tls, None) => {
             endpoint.warn_of_tls();
             refuse_tls(socket, &endpoint.directions()).await;
         }
         // On a TLS port the endpoint rejects each request, in the client's protocol.
-        _ => serve_http(socket, first == Protocol::Http2, peer, &endpoint, connection, stop).await,
+        _ => {
+            Box::pin(serve_http(
+                socket,
+                first == Protocol::Http2,
+                peer,
+                &endpoint,
+                connection,
+                stop,
+            ))
+            .await
+        }
     }
 }
 
