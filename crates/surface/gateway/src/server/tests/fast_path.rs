@@ -7,6 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::wire::{exchange, statuses};
 use super::*;
+use crate::server::{accept, endpoint};
 use crate::service::access::password;
 use crate::testing::FakeIdentity;
 
@@ -59,6 +60,10 @@ async fn both_paths_give_the_same_response() {
         (JOB, "Camunda-Physical-Tenant: risk\r\n", "{}", "404"),
         ("/v2/jobs/1/completion", "", "{}", "404"),
         ("/v2/jobs/a/completion", "", "{}", "400"),
+        ("/v2/jobs/01/completion", "", "{}", "404"),
+        (JOB, "", r#"{"variables":{"a":1,"a":2}}"#, "400"),
+        (JOB, "", r#"{"variables":{"a":1},"other":1}"#, "400"),
+        ("/v2/messages/publication", "", r#"{"variables":{"a":[1]},"name":"a"}"#, "200"),
     ] {
         let mut outcomes = Vec::new();
         for is_fast in [true, false] {
@@ -71,6 +76,47 @@ async fn both_paths_give_the_same_response() {
         assert_eq!(lines(&outcomes[0].0), lines(&outcomes[1].0));
         assert_eq!(outcomes[0].1, outcomes[1].1);
     }
+    running.servers.shutdown().await;
+}
+
+#[tokio::test]
+async fn the_frequent_requests_need_no_router() {
+    let mut running = start(FakeBroker::echo(1)).await;
+    let gateway = running.gateway.clone();
+    let logs = LogControl::new(LogLevel::Info, |_| Ok(()));
+    let management = Management::new(gateway.clone(), MetricsHandle::detached(), logs);
+    let authentication = Authentication::start(&gateway, Default::default(), &management);
+    let fast_path = Arc::new(FastPath::new(&gateway, &authentication));
+    let stop = CancellationToken::new();
+    for purpose in [Purpose::Rest, Purpose::Grpc] {
+        let listener = free_port().await;
+        let address = listener.local_addr().unwrap();
+        let policy = OriginPolicy { trusted: TrustedHosts::default(), checks_host: true };
+        let port = endpoint::Endpoint::new(purpose, running.addresses, policy, Router::new());
+        let port = port.with_fast_path(Some(fast_path.clone()));
+        tokio::spawn(accept::accept(listener, port, Connections::new(16), stop.clone()));
+        if purpose == Purpose::Rest {
+            running.addresses.rest = address;
+        } else {
+            let channel = Channel::from_shared(format!("http://{address}")).unwrap();
+            running.channel = channel.connect().await.unwrap();
+        }
+    }
+    let poll = r#"{"type":"a","timeout":1,"maxJobsToActivate":5,"requestTimeout":-1}"#;
+    for (path, body, status) in [
+        ("/v2/process-instances", r#"{"processDefinitionId":"a"}"#, "200"),
+        ("/v2/jobs/activation", poll, "200"),
+        ("/v2/messages/publication", r#"{"name":"a"}"#, "200"),
+        (JOB, "{}", "204"),
+        ("/v2/signals/broadcast", r#"{"signalName":"a"}"#, "404"),
+    ] {
+        let response = post(&running, path, "Accept: */*\r\n", body, true).await;
+        assert_eq!(statuses(&response), [status], "{path}: {response}");
+    }
+    // So many at once that their responses share writes.
+    let complete = |_| running.unary::<_, proto::CompleteJobResponse>(COMPLETE, completion("{}"));
+    futures::future::try_join_all((0..50).map(complete)).await.unwrap();
+    stop.cancel();
     running.servers.shutdown().await;
 }
 

@@ -8,6 +8,7 @@ use super::*;
 use crate::limits::{CREDENTIALS_BYTES_MAX, LOGIN_LOG_INTERVAL, OIDC_KEYS_REFRESH_INTERVAL};
 use crate::proto::{TopologyRequest, TopologyResponse};
 use crate::server::{ListenAddresses, Listeners};
+use crate::service::authentication::RecentToken;
 
 /// Moves the timers of background tasks and of the log forward.
 async fn skip(time: std::time::Duration) {
@@ -32,6 +33,45 @@ async fn a_token_is_verified_once_and_valid_until_its_expiry_and_the_skew() {
     assert_eq!(expired.header("www-authenticate"), r#"Bearer realm="skep", error="invalid_token""#);
     let anonymous = server.send("GET /probe", &[]).await;
     assert_eq!(anonymous.header("www-authenticate"), r#"Bearer realm="skep""#);
+}
+
+#[tokio::test]
+async fn a_connection_remembers_only_its_own_valid_token() {
+    let provider = MockProvider::start().await;
+    let server = serve([provider.settings()]);
+    let settings =
+        AuthenticationSettings { providers: vec![provider.settings()], ..Default::default() };
+    let authenticator = Authenticator::start(&server.gateway, settings);
+    let header = |claims| format!("Bearer {}", provider.token(claims));
+    let (ada, bob) = (header(json!({})), header(json!({"preferred_username": "bob"})));
+    let (first, second) = (RecentToken::default(), RecentToken::default());
+    let address = peer("127.0.0.1").address;
+    let caller = |header: &str, connection: &RecentToken| {
+        authenticator.verified_caller(header.as_bytes(), address, connection)
+    };
+    assert!(caller(&ada, &first).is_none(), "it is not verified yet");
+    for header in [&ada, &bob] {
+        assert!(authenticator.authenticate(header.as_bytes(), Some(address)).await.is_ok());
+    }
+
+    let known = caller(&ada, &first).unwrap();
+    assert!(Arc::ptr_eq(&known, &caller(&ada, &second).unwrap()));
+    let other_address = peer("127.0.0.2").address;
+    let moved = authenticator.verified_caller(ada.as_bytes(), other_address, &second).unwrap();
+    assert!(!Arc::ptr_eq(&known, &moved));
+    assert!(Arc::ptr_eq(&known, &caller(&ada, &first).unwrap()));
+    assert_eq!(caller(&bob, &first).unwrap().principal.id, "bob");
+    for wrong in [format!("{ada}a"), ada[..ada.len() - 1].to_owned(), ada.replacen('.', "a", 1)] {
+        assert_eq!(caller(&ada, &first).unwrap().principal.id, "ada");
+        assert!(caller(&wrong, &first).is_none());
+    }
+
+    assert!(caller(&bob, &first).is_some());
+    server.advance(360);
+    assert!(caller(&bob, &first).is_none(), "it has expired");
+    server.advance(-360);
+    caller(&ada, &first).unwrap().principal.revocation.as_ref().unwrap().revoke();
+    assert!(caller(&ada, &first).is_none(), "its key is withdrawn");
 }
 
 #[tokio::test]
