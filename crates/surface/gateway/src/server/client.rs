@@ -75,15 +75,8 @@ pub(super) async fn serve(
         }
         // On a TLS port the endpoint rejects each request, in the client's protocol.
         _ => {
-            Box::pin(serve_http(
-                socket,
-                first == Protocol::Http2,
-                peer,
-                &endpoint,
-                connection,
-                stop,
-            ))
-            .await
+            let is_http2 = first == Protocol::Http2;
+            Box::pin(serve_http(socket, is_http2, peer, &endpoint, connection, stop)).await;
         }
     }
 }

@@ -122,8 +122,7 @@ impl Browser<'_> {
 pub(crate) fn is_from_browser(headers: &HeaderMap) -> bool {
     let wants_page =
         |accept: &HeaderValue| accept.as_bytes().starts_with(b"text/html,application/");
-    ["sec-fetch-site", "origin", "referer", "x-requested-with"]
-        .into_iter()
-        .any(|name| headers.contains_key(name))
+    let names = ["sec-fetch-site", "origin", "referer", "x-requested-with"];
+    headers.keys().any(|name| names.contains(&name.as_str()))
         || headers.get(header::ACCEPT).is_some_and(wants_page)
 }
