@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use crate::apply;
 use crate::budget::Budget;
-use crate::buffers::{StringPool, copy_job};
+use crate::buffers::StringPool;
 use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::{self, DistributionWaiter, Receivers};
@@ -96,9 +96,6 @@ const RECORDS_USUAL: usize = 40;
 
 /// The payload that the log has of a command. The events of an import repeat its hierarchy, and both would not fit an entry.
 fn logged(command: &Command) -> Payload {
-    if let Payload::Job(intent, job) = &command.payload {
-        return Payload::Job(*intent, copy_job(job, Default::default()));
-    }
     let mut payload = command.payload.clone();
     if let Payload::ProcessInstanceImport(_, value) = &mut payload {
         value.hierarchy = bytes::Bytes::new();
@@ -332,19 +329,14 @@ impl<'a> Context<'a> {
         rejection: Option<Rejection>,
         payload: Payload,
     ) {
-        let (position, caller) = (self.state.meta.last_position + 1, self.caller.clone());
-        let records = &mut self.outcome.records;
-        records.reserve(1);
-        // A `push` that may grow the vector first copies the record to the stack.
-        assert!(records.len() != records.capacity(), "no room for a record");
-        records.push(Record {
-            position,
+        self.outcome.records.push(Record {
+            position: self.state.meta.last_position + 1,
             source_position: self.source_position,
             key,
             timestamp_ms: self.now_ms,
             record_type,
             operation_reference: self.operation_reference,
-            caller,
+            caller: self.caller.clone(),
             rejection,
             payload,
         });
