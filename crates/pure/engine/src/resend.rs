@@ -238,7 +238,7 @@ fn command_of(state: &State, settings: Settings, id: &Unanswered) -> Option<Comm
                 message_key: *message_key,
                 variables: message.variables,
                 sequence: message.sequence,
-                ..row.record
+                ..row.record.into_owned()
             };
             Some(to_instance_side(&record, ProcessMessageSubscriptionIntent::Correlate).1)
         }

@@ -31,8 +31,11 @@ fn change(
 ) {
     match intent {
         MessageSubscriptionIntent::Created => {
-            let row =
-                MessageSubscription { record: value.clone(), correlating: Vec::new(), sequence: 0 };
+            let row = MessageSubscription {
+                record: value.clone().into(),
+                correlating: Vec::new(),
+                sequence: 0,
+            };
             state.message_subscriptions.insert_new(key, row);
             state.message_subscriptions_by_name.insert(subscription_id(key, value), ());
             state
@@ -65,7 +68,11 @@ fn change(
             } else {
                 answered(state, key, value.message_key);
                 // A migration on the instance's side may have changed it.
-                state.message_subscriptions.update(&key, |row| row.record.interrupting = false);
+                state.message_subscriptions.update(&key, |row| {
+                    if row.record.interrupting {
+                        row.record.interrupting = false;
+                    }
+                });
             }
         }
         MessageSubscriptionIntent::Rejected => {

@@ -58,7 +58,7 @@ pub(crate) fn apply(
             state.process_message_subscriptions.update(&id, |row| {
                 row.is_migrating |= value.generation > row.record.generation;
                 is_migrating = row.is_migrating;
-                row.record = value.clone();
+                row.record = value.clone().into();
             });
             if is_migrating {
                 state.process_message_subscriptions_pending.insert(id, ());

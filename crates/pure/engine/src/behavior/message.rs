@@ -70,11 +70,13 @@ impl Context<'_> {
             sequence: sequence.unwrap_or(0),
             ..subscription.clone()
         };
+        let (partition, command) =
+            to_instance_side(&record, ProcessMessageSubscriptionIntent::Correlate);
         self.event(
             subscription_key,
-            Payload::MessageSubscription(MessageSubscriptionIntent::Correlating, record.clone()),
+            Payload::MessageSubscription(MessageSubscriptionIntent::Correlating, record),
         );
-        self.send_to_instance_side(&record, ProcessMessageSubscriptionIntent::Correlate);
+        self.send(partition, command);
     }
 
     /// Tells the instance's side what happened to its subscription.

@@ -50,9 +50,9 @@ fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) 
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
-    let name = TenantName::new(&value.tenant_id, &value.name);
-    let id = (name, value.correlation_key.clone(), value.message_id.clone());
-    let known = !value.message_id.is_empty() && context.state.message_ids.contains(&id);
+    let name = || TenantName::new(&value.tenant_id, &value.name);
+    let id = || (name(), value.correlation_key.clone(), value.message_id.clone());
+    let known = !value.message_id.is_empty() && context.state.message_ids.contains(&id());
     #[cfg(feature = "mutation")]
     let known = known && !crate::mutation::is("message is published again");
     if known {
@@ -63,7 +63,9 @@ fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) 
         return context.reject(command, RejectionType::AlreadyExists, reason);
     }
     let (key, record) = context.publish_message(value.clone());
-    context.respond_accepted(key, Payload::Message(MessageIntent::Published, record.clone()));
+    if context.request.is_some() {
+        context.respond_accepted(key, Payload::Message(MessageIntent::Published, record.clone()));
+    }
     context.correlate_message(key, &record);
     context.expire_at_once(key, record);
 }

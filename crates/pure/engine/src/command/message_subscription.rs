@@ -96,7 +96,7 @@ fn migrate(
         let record = MessageSubscriptionRecord {
             bpmn_process_id: value.bpmn_process_id.clone(),
             generation: value.generation,
-            ..row.record
+            ..row.record.into_owned()
         };
         context
             .event(key, Payload::MessageSubscription(MessageSubscriptionIntent::Migrated, record));
@@ -135,7 +135,8 @@ fn correlated(
         );
         if row.record.interrupting && !value.interrupting {
             // A migration made its event one that goes on: what came meanwhile waited for the answer.
-            let goes_on = MessageSubscriptionRecord { interrupting: false, ..row.record.clone() };
+            let goes_on =
+                MessageSubscriptionRecord { interrupting: false, ..(*row.record).clone() };
             context.correlate_buffered(*key, &goes_on);
         }
         context.resume_backlog(*key, &row.record);
@@ -211,7 +212,10 @@ fn delete(
         Some((key, row)) => {
             context.event(
                 key,
-                Payload::MessageSubscription(MessageSubscriptionIntent::Deleted, row.record),
+                Payload::MessageSubscription(
+                    MessageSubscriptionIntent::Deleted,
+                    row.record.into_owned(),
+                ),
             );
         }
         // Closed before it was opened: the request to open it comes too late.

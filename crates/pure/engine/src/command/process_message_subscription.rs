@@ -8,6 +8,7 @@ use skep_protocol::{
 use crate::context::Context;
 use crate::state::{ProcessMessageSubscription, SubscriptionState};
 use crate::step::Step;
+use crate::trigger::to_message_side;
 
 pub(super) fn process(
     context: &mut Context<'_>,
@@ -67,7 +68,7 @@ fn opened(
             row.record.subscription_key,
             Payload::ProcessMessageSubscription(
                 ProcessMessageSubscriptionIntent::Created,
-                row.record,
+                row.record.into_owned(),
             ),
         ),
         Some(_) => already(context, command, "opening"),
@@ -93,7 +94,7 @@ fn migration_confirmed(
     let Some(row) = awaited else { return already(context, command, "migrating") };
     let intent = ProcessMessageSubscriptionIntent::MigrationConfirmed;
     let key = row.record.subscription_key;
-    context.event(key, Payload::ProcessMessageSubscription(intent, row.record));
+    context.event(key, Payload::ProcessMessageSubscription(intent, row.record.into_owned()));
 }
 
 /// The message's side has a subscription that is not here: nobody else would close it there, so that
@@ -117,13 +118,14 @@ fn deleted(
     found: Option<ProcessMessageSubscription>,
 ) {
     match found.filter(|row| row.state == SubscriptionState::Closing as i32) {
-        Some(mut row) => {
-            row.record.message_key = NO_KEY;
+        Some(row) => {
+            let record =
+                ProcessMessageSubscriptionRecord { message_key: NO_KEY, ..row.record.into_owned() };
             context.event(
-                row.record.subscription_key,
+                record.subscription_key,
                 Payload::ProcessMessageSubscription(
                     ProcessMessageSubscriptionIntent::Deleted,
-                    row.record,
+                    record,
                 ),
             );
         }
@@ -171,21 +173,20 @@ fn correlate(
         variables: bytes::Bytes::new(),
         remembered: message_partition != context.settings.partition_id,
         sequence: value.sequence,
-        ..row.record
+        ..(*row.record).clone()
     };
+    let answer = to_message_side(&record, MessageSubscriptionIntent::Correlate);
     context.event(
         record.subscription_key,
-        Payload::ProcessMessageSubscription(
-            ProcessMessageSubscriptionIntent::Correlated,
-            record.clone(),
-        ),
+        Payload::ProcessMessageSubscription(ProcessMessageSubscriptionIntent::Correlated, record),
     );
-    let (key, variables) = (record.element_instance_key, value.variables.clone());
-    if context.state.has_step_backlog(record.process_instance_key) {
+    let (key, element_id) = (row.record.element_instance_key, &row.record.element_id);
+    let variables = value.variables.clone();
+    if context.state.has_step_backlog(row.record.process_instance_key) {
         // It must not overtake the messages that a suspension has held.
-        context.hold(Step::Trigger { key, element_id: record.element_id.clone(), variables });
+        context.hold(Step::Trigger { key, element_id: element_id.clone(), variables });
     } else {
-        context.trigger(key, &record.element_id, variables);
+        context.trigger(key, element_id, variables);
     }
-    context.send_to_message_side(&record, MessageSubscriptionIntent::Correlate);
+    context.send(message_partition, answer);
 }

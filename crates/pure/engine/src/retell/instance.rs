@@ -64,7 +64,7 @@ fn tell_messages(state: &State, key: Key, page: &mut Page, since_ms: i64) {
     state.process_message_subscriptions.scan(&from, Some(&to), &mut |_, row| {
         if row.state != SubscriptionState::Closing as i32 {
             let creating = ProcessMessageSubscriptionIntent::Creating;
-            let payload = Payload::ProcessMessageSubscription(creating, row.record.clone());
+            let payload = Payload::ProcessMessageSubscription(creating, (*row.record).clone());
             page.event(row.record.subscription_key, since_ms, payload);
         }
         ControlFlow::Continue(())

@@ -27,13 +27,16 @@ impl State {
             return None;
         }
         let mut cursors = self.message_cursors.borrow_mut();
-        let id = (
-            name.clone(),
-            correlation_key.to_owned(),
-            business_id.map(str::to_owned),
-            bpmn_process_id.to_owned(),
-        );
-        let mut cursor = cursors.get(&id).copied().unwrap_or_default();
+        let id = || {
+            (
+                name.clone(),
+                correlation_key.to_owned(),
+                business_id.map(str::to_owned),
+                bpmn_process_id.to_owned(),
+            )
+        };
+        let mut cursor: Key =
+            if cursors.is_empty() { 0 } else { cursors.get(&id()).copied().unwrap_or_default() };
         let (mut found, mut passed, mut is_contiguous) = (None, 0, after <= cursor);
         let first = after.max(cursor) + 1;
         let mut visit = |key: &Key| {
@@ -62,7 +65,7 @@ impl State {
             if cursors.len() >= MESSAGE_CURSORS_MAX {
                 cursors.clear();
             }
-            cursors.insert(id, cursor);
+            cursors.insert(id(), cursor);
         }
         found
     }

@@ -340,7 +340,7 @@ impl MessageLock {
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct MessageSubscription {
     #[prost(message, required, tag = "1")]
-    pub(crate) record: MessageSubscriptionRecord,
+    pub(crate) record: Shared<MessageSubscriptionRecord>,
     /// Messages that the instance's side has not answered yet, oldest first.
     #[prost(message, repeated, tag = "2")]
     pub(crate) correlating: Vec<CorrelatingMessage>,
@@ -396,7 +396,7 @@ pub(crate) enum SubscriptionState {
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ProcessMessageSubscription {
     #[prost(message, required, tag = "1")]
-    pub(crate) record: ProcessMessageSubscriptionRecord,
+    pub(crate) record: Shared<ProcessMessageSubscriptionRecord>,
     #[prost(enumeration = "SubscriptionState", tag = "2")]
     pub(crate) state: i32,
     /// Every correlation up to this number was taken: one that comes late comes again.
@@ -413,7 +413,13 @@ pub(crate) struct ProcessMessageSubscription {
 impl ProcessMessageSubscription {
     /// In a state, without any correlation yet.
     pub(crate) fn new(record: ProcessMessageSubscriptionRecord, state: SubscriptionState) -> Self {
-        Self { record, state: state as i32, ..Self::default() }
+        Self {
+            record: record.into(),
+            state: state as i32,
+            taken_up_to: 0,
+            taken_above: Vec::new(),
+            is_migrating: false,
+        }
     }
 
     /// Whether a correlation was taken before.

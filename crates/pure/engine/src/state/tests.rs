@@ -56,3 +56,18 @@ fn the_running_total_of_bytes_is_the_sum_over_the_tables() {
         assert_eq!(sum == 0, [1, 6].contains(&at), "step {at}");
     }
 }
+
+#[test]
+fn a_rollback_restores_the_record_that_a_subscription_shares_with_its_undo_entry() {
+    let mut state = state();
+    let record =
+        skep_protocol::MessageSubscriptionRecord { interrupting: true, ..Default::default() };
+    let row = MessageSubscription { record: record.clone().into(), ..Default::default() };
+    state.message_subscriptions.insert_new(1, row);
+    state.commit();
+    state.message_subscriptions.update(&1, |row| row.sequence = 1);
+    state.message_subscriptions.update(&1, |row| row.record.interrupting = false);
+    state.rollback();
+    let row = state.message_subscriptions.expect(&1);
+    assert_eq!((row.sequence, &*row.record), (0, &record));
+}

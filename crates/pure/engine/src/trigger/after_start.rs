@@ -29,7 +29,9 @@ impl Context<'_> {
             self.timers_of(scope_key).into_iter().map(|(_, it)| it.target_element_id),
         );
         open.extend(
-            self.message_subscriptions_of(scope_key).into_iter().map(|it| it.record.element_id),
+            self.message_subscriptions_of(scope_key)
+                .into_iter()
+                .map(|it| it.record.element_id.clone()),
         );
         open.extend(self.signals_of(scope_key).into_iter().map(|it| it.catch_event_id));
         open.extend(

@@ -109,14 +109,14 @@ impl Context<'_> {
             subscription_key: key,
             ..ProcessMessageSubscriptionRecord::default()
         };
+        let partition =
+            partition_of_correlation_key(&record.correlation_key, self.settings.partitions);
+        let command = to_message_side(&record, MessageSubscriptionIntent::Create);
         self.event(
             key,
-            Payload::ProcessMessageSubscription(
-                ProcessMessageSubscriptionIntent::Creating,
-                record.clone(),
-            ),
+            Payload::ProcessMessageSubscription(ProcessMessageSubscriptionIntent::Creating, record),
         );
-        self.send_to_message_side(&record, MessageSubscriptionIntent::Create);
+        self.send(partition, command);
     }
 
     /// Tells the partition of the correlation key what the instance's side wants or did.
@@ -174,7 +174,7 @@ impl Context<'_> {
                 row.record.subscription_key,
                 Payload::ProcessMessageSubscription(
                     ProcessMessageSubscriptionIntent::Deleting,
-                    row.record.clone(),
+                    (*row.record).clone(),
                 ),
             );
             self.send_to_message_side(&row.record, MessageSubscriptionIntent::Delete);

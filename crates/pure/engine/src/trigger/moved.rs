@@ -69,7 +69,7 @@ impl Context<'_> {
                 interrupting,
                 process_definition_key: definition_key,
                 bpmn_process_id: bpmn_process_id.to_string(),
-                ..row.record
+                ..row.record.into_owned()
             };
             let intent = ProcessMessageSubscriptionIntent::Migrated;
             let key = record.subscription_key;

@@ -88,7 +88,7 @@ impl MessageScan {
             }
             let row = state.message_subscriptions.get(key).unwrap_or_default();
             lookup.spend(1 + row.correlating.len());
-            let record = row.record;
+            let record = row.record.into_owned();
             if row.correlating.iter().any(|it| it.message_key == message_key)
                 && may_read_process(lookup, &record.tenant_id, &record.bpmn_process_id)
             {
