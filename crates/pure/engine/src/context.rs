@@ -142,6 +142,8 @@ pub(crate) struct Context<'a> {
     pub(crate) evaluations: Cell<u64>,
     /// Multi-instance bodies whose output collection has yet to be written.
     pub(crate) stale_outputs: BTreeSet<Key>,
+    /// The multi-instance item after the one that was read last: body, loop counter, and offset in its chunk.
+    pub(crate) next_item: Cell<(Key, u32, usize)>,
     /// Variables of the update that is being written, for conditional events.
     pub(crate) changed_variables: Vec<Change>,
 }
@@ -189,6 +191,7 @@ impl<'a> Context<'a> {
             intent: "",
             evaluations: Cell::new(0),
             stale_outputs: BTreeSet::new(),
+            next_item: Cell::default(),
             changed_variables: Vec::new(),
         }
     }
@@ -239,6 +242,7 @@ impl<'a> Context<'a> {
         self.outcome.effects.truncate(effects);
         self.steps.clear();
         self.local_commands.clear();
+        self.next_item.take();
         (self.source_position, self.key_counter) = (0, self.state.meta.key_counter);
     }
 

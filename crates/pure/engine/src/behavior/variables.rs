@@ -17,7 +17,7 @@ use crate::state::{Name, State, Variable};
 /// The scopes from `scope_key` up to the root of its process instance. A called process does not
 /// see its caller.
 pub(crate) fn scopes(state: &State, scope_key: Key) -> Vec<Key> {
-    let mut scopes = Vec::with_capacity(4);
+    let mut scopes = Vec::with_capacity(8);
     let mut current = scope_key;
     while current != NO_KEY && scopes.len() < SCOPE_DEPTH_MAX {
         scopes.push(current);

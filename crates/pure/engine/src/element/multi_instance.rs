@@ -4,7 +4,7 @@
 //!
 //! Instances that have not begun are tokens of the body, so that it completes when none is left.
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 use skep_bpmn::model::{Element, Listening, Mapping, MultiInstance, Value as Source};
@@ -198,12 +198,11 @@ impl Context<'_> {
 
     fn item_of(&self, body_key: Key, loop_counter: u32) -> Option<Bytes> {
         let chunk = self.state.multi_instance_items.get(&(body_key, chunk_of(loop_counter)))?;
-        let mut at = 0;
-        for _ in 0..(loop_counter - 1) % MULTI_INSTANCE_CHUNK {
-            at = msgpack::skip(&chunk, at).ok()?;
-        }
-        let end = msgpack::skip(&chunk, at).ok()?;
-        Some(chunk.slice(at..end))
+        let (next_body, next_counter, offset) = self.next_item.get();
+        let known = Some(offset).filter(|_| (next_body, next_counter) == (body_key, loop_counter));
+        let item = item_range(&chunk, (loop_counter - 1) % MULTI_INSTANCE_CHUNK, known)?;
+        self.next_item.set((body_key, loop_counter.saturating_add(1), item.end));
+        Some(chunk.slice(item))
     }
 
     /// Gathers what an instance gives, before it ends. Whether the others are not needed any more.
@@ -344,6 +343,16 @@ impl Context<'_> {
     }
 }
 
+/// Where the item with this index lies in its chunk, given the end of the item before it if that is known.
+fn item_range(chunk: &[u8], index: u32, previous_end: Option<usize>) -> Option<Range<usize>> {
+    // The item before the first one is in another chunk.
+    let start = match previous_end.filter(|_| index > 0) {
+        Some(start) => start,
+        None => (0..index).try_fold(0, |at, _| msgpack::skip(chunk, at)).ok()?,
+    };
+    Some(start..msgpack::skip(chunk, start).ok()?)
+}
+
 /// The variable that the output element is, or is a path into: it is there from the start, so that results of the instances do not
 /// overwrite each other outside.
 fn result_name(marker: &MultiInstance) -> Option<&str> {
@@ -360,7 +369,7 @@ pub(super) fn visible_collection(marker: &MultiInstance) -> Option<&str> {
 }
 
 fn null() -> Bytes {
-    expression::encode(&Value::Null)
+    Bytes::from_static(b"\xc0")
 }
 
 /// The variables of an instance with the numbers of its body.
@@ -381,5 +390,22 @@ impl Variables for Counted<'_> {
             }
             _ => self.scope.get(name),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_item_is_the_same_with_and_without_the_end_of_the_previous_one() {
+        let (chunk, mut previous_end) = (b"\x01\x92\xa1a\xc0\xa2bc", 99);
+        for (index, expected) in (0..).zip([0..1, 1..5, 5..8]) {
+            assert_eq!(item_range(chunk, index, None), Some(expected.clone()));
+            assert_eq!(item_range(chunk, index, Some(previous_end)), Some(expected.clone()));
+            previous_end = expected.end;
+        }
+        assert_eq!(item_range(chunk, 3, Some(previous_end)), None);
+        assert_eq!(null(), expression::encode(&Value::Null));
     }
 }
