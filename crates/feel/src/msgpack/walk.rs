@@ -1,5 +1,7 @@
 //! From one value to the next, without reading them and without recursion.
 
+use smallvec::SmallVec;
+
 use super::{Head, head};
 use crate::MsgpackError;
 use crate::limits::VALUE_DEPTH_MAX;
@@ -145,7 +147,8 @@ pub(crate) fn check(bytes: &[u8]) -> Result<u16, MsgpackError> {
         MapKey(usize),
         MapValue(usize),
     }
-    let mut open: Vec<Open> = vec![Open::Array(1)];
+    let mut open: SmallVec<[Open; 8]> = SmallVec::new();
+    open.push(Open::Array(1));
     let mut depth = 0;
     let mut at = 0;
     while let Some(level) = open.last_mut() {
@@ -176,7 +179,13 @@ pub(crate) fn check(bytes: &[u8]) -> Result<u16, MsgpackError> {
         }
         at = next;
         match head {
-            Head::Text(length) => at = text(bytes, next, length)?.1,
+            Head::Text(length) => {
+                at = end_of_text(bytes, next, length)?;
+                // This is inlined, and the full check is a call.
+                if !bytes.get(next..at).is_some_and(<[u8]>::is_ascii) {
+                    text(bytes, next, length)?;
+                }
+            }
             Head::Array(count) => open.push(Open::Array(count)),
             Head::Map(count) => open.push(Open::MapKey(count)),
             _ => {}

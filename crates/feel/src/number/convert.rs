@@ -60,7 +60,20 @@ impl Number {
         if value.fract() == 0.0 && value.abs() < EXACT_END {
             return Some(Number::from(value as i64));
         }
-        format!("{value:e}").parse().ok()
+        Number::from_short_f64(value).or_else(|| format!("{value:e}").parse().ok())
+    }
+
+    /// A double with a few decimal places, such as a price. No two decimals of up to 15 digits are the same double, so one
+    /// that reads back as it is the shortest.
+    fn from_short_f64(value: f64) -> Option<Number> {
+        const DIGITS_15_END: f64 = 1e15;
+        for (exponent, power) in [(-1, 1e1), (-2, 1e2), (-3, 1e3), (-4, 1e4)] {
+            let coefficient = (value * power).round();
+            if coefficient.abs() < DIGITS_15_END && coefficient / power == value {
+                return Number::from_scaled(i128::from(coefficient as i64), exponent);
+            }
+        }
+        None
     }
 
     /// The nearest double.

@@ -105,3 +105,18 @@ fn doubles_and_integers() {
     assert_eq!(number("5.5").to_i64(), None);
     assert_eq!(number("5.9").truncate_to_i64(), Some(5));
 }
+
+#[test]
+fn a_double_with_few_decimal_places_has_the_digits_of_its_shortest_text() {
+    let coefficients = (1..3_000_i64).chain((-50..50).map(|it| 1_000_000_000_000_000 + it));
+    for coefficient in coefficients.flat_map(|it| [it, -it]) {
+        for power in [1e1_f64, 1e2, 1e3, 1e4, 1e5] {
+            let exact = coefficient as f64 / power;
+            for value in [exact, exact.next_up()].into_iter().filter(|it| it.fract() != 0.0) {
+                let expected: Number = format!("{value:e}").parse().unwrap();
+                let number = Number::from_f64(value).unwrap();
+                assert_eq!((number.high, number.low), (expected.high, expected.low), "{value}");
+            }
+        }
+    }
+}

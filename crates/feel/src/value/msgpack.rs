@@ -131,7 +131,16 @@ impl Value {
     /// Like [`Value::from_msgpack`], but keeps the bytes instead of a copy.
     pub fn from_msgpack_shared(bytes: Bytes) -> Result<Value, MsgpackError> {
         let depth = check(&bytes)?;
-        Ok(read(&bytes, 0, depth)?.0)
+        // A checked list or map ends with the bytes, so it needs no second walk.
+        Ok(match head(&bytes, 0)? {
+            (Head::Array(count), next) => {
+                Value::List(List::packed(bytes.slice(next..), count, depth))
+            }
+            (Head::Map(count), next) => {
+                Value::Context(Context::packed(bytes.slice(next..), count, depth))
+            }
+            _ => read(&bytes, 0, depth)?.0,
+        })
     }
 
     /// Like [`Value::from_msgpack_shared`] for a document that was checked before: nothing of a list
@@ -205,5 +214,32 @@ fn write_number(number: Number, out: &mut Vec<u8>) {
         write_unsigned(value, out);
     } else {
         write_float(number.to_f64(), out);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shared_bytes_read_like_copied_ones() {
+        let documents: [&[u8]; 9] = [
+            b"\x01",
+            b"\x90",
+            b"\x80",
+            b"\xa2\xc3\xa4",
+            b"\x92\x01\x81\xa1a\x90",
+            b"\x81\xa1a\x91\xc3",
+            b"\x91\x01\x01",
+            b"\x92\x01",
+            b"\x91\xa1\xff",
+        ];
+        for (at, document) in documents.into_iter().enumerate() {
+            let shared = Value::from_msgpack_shared(Bytes::from_static(document));
+            assert_eq!(shared.is_ok(), at < 6, "{at}");
+            let [shared, copied] =
+                [shared, Value::from_msgpack(document)].map(|it| it.ok().map(|it| it.to_string()));
+            assert_eq!(shared, copied, "{at}");
+        }
     }
 }
