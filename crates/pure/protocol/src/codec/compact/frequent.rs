@@ -12,7 +12,8 @@ use crate::{
 };
 
 /// Appends the length of a value and the same bytes as [`Payload::encode_value`]. Returns where those begin.
-#[inline]
+// Inlined, the encoders of all types would make the caller's prologue long, also for elements and variables.
+#[inline(never)]
 pub(super) fn put_value(payload: &Payload, out: &mut Vec<u8>) -> usize {
     put_with_length(payload.variables().len(), out, |out| match payload {
         Payload::Job(_, value) => job(value, out),
