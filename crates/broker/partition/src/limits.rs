@@ -20,6 +20,12 @@ pub(crate) const ROUND_VALUE_BYTES_MAX: usize = ROUND_BYTES_MAX;
 /// Bytes that are reserved for the records of a round: a few commands.
 pub(crate) const ROUND_BYTES_USUAL: usize = 4 * 1024;
 
+/// Bytes that are reserved for each record of an entry, besides the values of variables.
+pub(crate) const RECORD_BYTES_USUAL: usize = 48;
+
+/// Bytes that are reserved for one entry before it is encoded. A larger one grows its buffer.
+pub(crate) const ENTRY_RESERVED_BYTES_MAX: usize = 512 * 1024;
+
 /// Processing time below which a round is too short for its fixed cost, in microseconds: about a hundred usual commands.
 pub(crate) const ROUND_SHORT_US: u64 = 2_000;
 

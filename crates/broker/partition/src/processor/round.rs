@@ -248,8 +248,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             return;
         }
         if !outcome.records.is_empty() {
-            round.batch.reserve(limits::ROUND_BYTES_USUAL.saturating_sub(round.batch.len()));
-            codec::encode_entry_at(level, &outcome.records, &mut round.batch);
+            let value_bytes_before = round.value_bytes;
             self.metrics.records.increment(outcome.records.len() as u64);
             for record in &outcome.records {
                 if record.rejection.is_some() {
@@ -270,6 +269,13 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                     _ => {}
                 }
             }
+            // A buffer that grows while it is written is copied several times. Scopes that share a value make the estimate
+            // too large, hence its limit.
+            let estimate = outcome.records.len() * limits::RECORD_BYTES_USUAL
+                + (round.value_bytes - value_bytes_before);
+            let usual = limits::ROUND_BYTES_USUAL.saturating_sub(round.batch.len());
+            round.batch.reserve(estimate.min(limits::ENTRY_RESERVED_BYTES_MAX).max(usual));
+            codec::encode_entry_at(level, &outcome.records, &mut round.batch);
         }
         round.effects.append(&mut outcome.effects);
         outcome.recycle_records();
