@@ -1,7 +1,5 @@
 //! From one value to the next, without reading them and without recursion.
 
-use smallvec::SmallVec;
-
 use super::{Head, head};
 use crate::MsgpackError;
 use crate::limits::VALUE_DEPTH_MAX;
@@ -147,7 +145,7 @@ pub(crate) fn check(bytes: &[u8]) -> Result<u16, MsgpackError> {
         MapKey(usize),
         MapValue(usize),
     }
-    let mut open: SmallVec<[Open; 8]> = SmallVec::new();
+    let mut open: Vec<Open> = Vec::with_capacity(8);
     open.push(Open::Array(1));
     let mut depth = 0;
     let mut at = 0;

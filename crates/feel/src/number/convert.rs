@@ -67,7 +67,7 @@ impl Number {
     /// that reads back as it is the shortest.
     fn from_short_f64(value: f64) -> Option<Number> {
         const DIGITS_15_END: f64 = 1e15;
-        for (exponent, power) in [(-1, 1e1), (-2, 1e2), (-3, 1e3), (-4, 1e4)] {
+        for (exponent, power) in [(-1, 1e1_f64), (-2, 1e2), (-3, 1e3), (-4, 1e4)] {
             let coefficient = (value * power).round();
             if coefficient.abs() < DIGITS_15_END && coefficient / power == value {
                 return Number::from_scaled(i128::from(coefficient as i64), exponent);
