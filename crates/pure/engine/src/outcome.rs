@@ -92,7 +92,7 @@ pub enum Response {
         key: Key,
         /// Position of the event: a later read that waits for it sees this command's doing.
         position: u64,
-        /// Event.
+        /// Event. Of a completed job it has only the process instance key, for traces: clients get an empty response.
         payload: Box<Payload>,
     },
     /// Refused.

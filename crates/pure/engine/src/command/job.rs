@@ -36,7 +36,12 @@ pub(super) fn process(
         }
     };
     let key = command.key;
-    let Some(job) = context.state.jobs.read(&key, |job| job.copy()) else {
+    let strings = &mut context.outcome.strings;
+    let job = context
+        .state
+        .jobs
+        .read(&key, |job| Job { record: strings.copy_job(&job.record), state: job.state });
+    let Some(job) = job else {
         // Clients look for these words.
         let what = if intent == JobIntent::UpdateTimeout { "job deadline" } else { "job" };
         let reason =
@@ -136,10 +141,10 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
         }
     }
     context.settle_history(command.key, Some(&job.record.lease_token));
-    context.event_with(command.key, |strings| {
-        Payload::Job(JobIntent::Completed, strings.copy_job(&job.record))
-    });
-    context.respond_accepted(command.key, Payload::Job(JobIntent::Completed, job.record));
+    let process_instance_key = job.record.process_instance_key;
+    context.event_with(command.key, |_| Payload::Job(JobIntent::Completed, job.record));
+    let response = JobRecord { process_instance_key, ..JobRecord::default() };
+    context.respond_accepted(command.key, Payload::Job(JobIntent::Completed, response));
     let variables = value.variables.clone();
     match kind {
         JobKind::BpmnElement => context.step(Step::Complete { key, variables }),

@@ -106,3 +106,36 @@ fn a_model_runs_in_the_encoding_that_it_declares() {
         assert!(outcome.records.iter().any(created));
     }
 }
+
+#[test]
+fn a_completion_logs_the_whole_job_and_responds_with_its_instance() {
+    let settings = Settings { partition_id: 1, partitions: 1 };
+    let mut engine = Engine::new(settings, Arc::new(NoBacking)).unwrap();
+    let mut log = Vec::new();
+    let resource = ResourceRecord { name: "one.bpmn".into(), content: ONE_TASK.into() };
+    let deployment = DeploymentRecord { resources: vec![resource], ..Default::default() };
+    run(&mut engine, &mut log, Payload::Deployment(DeploymentIntent::Create, deployment), 0);
+    let creation = ProcessInstanceCreationRecord {
+        bpmn_process_id: "one".into(),
+        version: -1,
+        ..Default::default()
+    };
+    let create = ProcessInstanceCreationIntent::Create;
+    run(&mut engine, &mut log, Payload::ProcessInstanceCreation(create, creation), 0);
+    let created = log.iter().find_map(|record| match &record.payload {
+        Payload::Job(JobIntent::Created, job) => Some((record.key, job.clone())),
+        _ => None,
+    });
+    let (key, job) = created.unwrap();
+    let outcome =
+        run(&mut engine, &mut log, Payload::Job(JobIntent::Complete, JobRecord::default()), key);
+    let brief = JobRecord { process_instance_key: job.process_instance_key, ..Default::default() };
+    let Some(Effect::Respond { response: Response::Accepted { payload, .. }, .. }) =
+        outcome.effects.first()
+    else {
+        panic!("{:?}", outcome.effects)
+    };
+    assert_eq!(**payload, Payload::Job(JobIntent::Completed, brief));
+    let completed = Payload::Job(JobIntent::Completed, job);
+    assert!(log.iter().any(|record| record.payload == completed));
+}
