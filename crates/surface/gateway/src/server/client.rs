@@ -194,16 +194,28 @@ async fn watch(
             () = stop.cancelled() => {}
         }
     };
-    tokio::select! {
-        biased;
-        () = drive(served.as_mut(), connection) => return,
-        () = connection.poll_when_woken(end) => {}
+    if drive_until(served.as_mut(), connection, end).await {
+        return;
     }
     served.as_mut().graceful_shutdown();
     while tokio::time::timeout(CLOSE_TIMEOUT, served.as_mut()).await.is_err() {
         if !connection.is_busy() {
             return;
         }
+    }
+}
+
+/// Polls a connection until `end` resolves. Returns `true` if it has closed before.
+async fn drive_until<F: Future>(
+    served: Pin<&mut F>,
+    connection: &Arc<Connection>,
+    end: impl Future<Output = ()>,
+) -> bool {
+    tokio::select! {
+        biased;
+        // First, because a client that never pauses uses up the task's cooperative budget in every poll.
+        () = connection.poll_when_woken(end) => false,
+        () = drive(served, connection) => true,
     }
 }
 
@@ -258,5 +270,30 @@ impl hyper::body::Body for TrackedBody {
 
     fn size_hint(&self) -> SizeHint {
         self.body.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::server::connections::Connections;
+
+    #[tokio::test]
+    async fn a_client_that_never_pauses_does_not_delay_the_shutdown() {
+        let connection = Connections::new(1).admit().unwrap().connection.clone();
+        let stop = CancellationToken::new();
+        let busy = pin!(async {
+            stop.cancel();
+            for _ in 0..10_000 {
+                tokio::task::coop::consume_budget().await;
+            }
+        });
+        let end = async {
+            tokio::select! {
+                () = connection.evicted() => panic!("nothing evicts it"),
+                () = stop.cancelled() => {}
+            }
+        };
+        assert!(!drive_until(busy, &connection, end).await);
     }
 }
