@@ -147,7 +147,7 @@ impl Gateway {
     /// Begins the shutdown: ends long polls and open streams.
     pub fn stop(&self) {
         self.inner.stop.cancel();
-        self.inner.ticker.tick();
+        self.inner.ticker.stop();
     }
 
     /// Resolves once [`Gateway::stop`] was called.

@@ -24,6 +24,7 @@ struct State {
     /// The waiters since the last tick; `None` for one that has left.
     waiters: Vec<Option<Waker>>,
     has_task: bool,
+    is_stopped: bool,
 }
 
 impl Ticker {
@@ -40,8 +41,14 @@ impl Ticker {
         .await
     }
 
+    /// Ends all current waits, and later ones at once.
+    pub(super) fn stop(&self) {
+        self.state.lock().is_stopped = true;
+        self.tick();
+    }
+
     /// Ends all current waits.
-    pub(super) fn tick(&self) {
+    fn tick(&self) {
         let mut state = self.state.lock();
         state.ticks += 1;
         let next = Vec::with_capacity(state.waiters.len());
@@ -67,6 +74,7 @@ impl Waiter<'_> {
                     waker.clone_from(context.waker());
                 }
             }
+            None if state.is_stopped => return Poll::Ready(()),
             None => {
                 self.slot = Some((state.ticks, state.waiters.len()));
                 state.waiters.push(Some(context.waker().clone()));
@@ -132,6 +140,14 @@ mod tests {
             tokio::time::sleep(2 * UNTIMED_WAIT_MAX).await;
             assert!(!ticker.state.lock().has_task);
         }
+    }
+
+    #[test]
+    fn nothing_waits_for_a_tick_after_the_stop() {
+        let ticker = Arc::new(Ticker::default());
+        ticker.stop();
+        assert_eq!(ticker.until_tick(&mut ready(1).boxed()).now_or_never(), Some(Some(1)));
+        assert_eq!(ticker.until_tick(&mut pending::<()>().boxed()).now_or_never(), Some(None));
     }
 
     #[test]
