@@ -47,6 +47,9 @@ pub const LINK_HOLD_MAX: Duration = Duration::from_millis(2);
 /// Pending requests on one link: more than the peer's partitions could serve in time.
 pub const LINK_REQUESTS_MAX: usize = 100_000;
 
+/// Different rights whose encoding a link caches in each direction. A caller has about one for each kind of request.
+pub const LINK_RIGHTS_CACHED_MAX: usize = 16;
+
 /// Size of a link's deduplication windows for request and delivery ids, which take 8 KiB each. It covers the reordering
 /// that the frame rate of one link allows within `SILENCE_MAX`.
 pub const SEEN_NUMBERS: u64 = 65_536;

@@ -39,9 +39,18 @@ impl std::error::Error for WireError {}
 
 /// Appends a command.
 pub fn encode_command(command: &Command, out: &mut Vec<u8>) {
+    encode_command_with(command, |rights| rights.to_bytes().into(), out);
+}
+
+/// [`encode_command`] with a replacement for [`Rights::to_bytes`], such as a cache.
+pub fn encode_command_with(
+    command: &Command,
+    encode_rights: impl FnOnce(&Arc<Rights>) -> Bytes,
+    out: &mut Vec<u8>,
+) {
     let caller = command.caller.encode();
     let has_purge = command.purge_id != 0;
-    let rights = command.caller.rights().map(|rights| rights.to_bytes());
+    let rights = command.caller.rights().map(encode_rights);
     let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
     out.push(
         1 + flag(!caller.is_empty(), HAS_CALLER)
@@ -69,7 +78,18 @@ pub fn encode_command(command: &Command, out: &mut Vec<u8>) {
 ///
 /// # Errors
 /// When the bytes are damaged, or written by a version that knows more than this one.
-pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
+pub fn decode_command(bytes: Bytes) -> Result<Command, WireError> {
+    decode_command_with(bytes, |rights| Rights::from_bytes(rights).map(Arc::new))
+}
+
+/// [`decode_command`] with a replacement for [`Rights::from_bytes`], such as a cache.
+///
+/// # Errors
+/// As [`decode_command`].
+pub fn decode_command_with(
+    mut bytes: Bytes,
+    decode_rights: impl FnOnce(&[u8]) -> Option<Arc<Rights>>,
+) -> Result<Command, WireError> {
     let cut_off = || WireError("it is truncated".to_owned());
     if bytes.remaining() < HEADER_BYTES {
         return Err(cut_off());
@@ -93,9 +113,10 @@ pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
         Caller::default()
     };
     if flags & HAS_RIGHTS != 0 {
-        let rights = decode_rights(&mut bytes)
+        let rights = split_rights(&mut bytes)
+            .and_then(|rights| decode_rights(&rights))
             .ok_or_else(|| WireError("its rights cannot be read".to_owned()))?;
-        caller = caller.with_rights(Some(Arc::new(rights)));
+        caller = caller.with_rights(Some(rights));
     }
     let payload = Payload::decode(value_type, intent, bytes)
         .map_err(|error| WireError(error.to_string()))?
@@ -103,9 +124,9 @@ pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
     Ok(Command { key, operation_reference, caller, checkpoint_id, purge_id, predecessor, payload })
 }
 
-fn decode_rights(bytes: &mut Bytes) -> Option<Rights> {
+fn split_rights(bytes: &mut Bytes) -> Option<Bytes> {
     let length = usize::try_from(bytes.try_get_u32_le().ok()?).ok()?;
-    (bytes.remaining() >= length).then(|| Rights::from_bytes(&bytes.split_to(length)))?
+    (bytes.remaining() >= length).then(|| bytes.split_to(length))
 }
 
 #[cfg(test)]

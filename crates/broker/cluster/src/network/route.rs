@@ -202,7 +202,8 @@ impl Cluster {
     ) -> Attempt {
         let left = deadline.at.saturating_duration_since(Instant::now());
         let timeout_ms = u64::try_from(left.as_millis()).unwrap_or(u64::MAX);
-        let encode = |request| encode_submit(request, partition, timeout_ms, &command);
+        let encode =
+            |request| encode_submit(request, partition, timeout_ms, &command, &link.rights);
         let node = link.name();
         let awaits_result = matches!(
             command.payload,

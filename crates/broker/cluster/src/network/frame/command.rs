@@ -2,18 +2,20 @@
 //! their own (`skep_protocol::wire`) and come last in a frame.
 
 use bytes::BufMut;
-use skep_protocol::wire::{decode_command, encode_command};
+use skep_protocol::wire::{decode_command_with, encode_command_with};
 use skep_protocol::{Command, Payload};
 
+use crate::network::frame::RightsCache;
 use crate::network::frame::wire::{FrameError, Reader, put_bytes_with};
 
-pub(super) fn encode(command: &Command, out: &mut Vec<u8>) {
-    encode_command(command, out);
+pub(super) fn encode(command: &Command, cache: &RightsCache, out: &mut Vec<u8>) {
+    encode_command_with(command, |rights| cache.encode(rights), out);
 }
 
 /// Decodes the rest of the frame as a command.
-pub(super) fn decode(reader: &mut Reader) -> Result<Command, FrameError> {
-    decode_command(reader.rest()).map_err(|error| FrameError::Unknown(error.to_string()))
+pub(super) fn decode(reader: &mut Reader, cache: &RightsCache) -> Result<Command, FrameError> {
+    decode_command_with(reader.rest(), |rights| cache.decode(rights))
+        .map_err(|error| FrameError::Unknown(error.to_string()))
 }
 
 pub(super) fn encode_payload(payload: &Payload, out: &mut Vec<u8>) {

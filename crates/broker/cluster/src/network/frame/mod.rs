@@ -6,6 +6,7 @@
 mod command;
 mod hello;
 mod response;
+mod rights_cache;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ pub(crate) use hello::{
     PROTOCOL_VERSION_OF_LEASES, PROTOCOL_VERSION_OF_RIGHTS,
 };
 pub(crate) use response::{RemoteJobs, RemoteResponse};
+pub(crate) use rights_cache::RightsCache;
 pub(crate) use status::NodeStatus;
 pub use status::ReplicaState;
 
@@ -205,7 +207,13 @@ impl Frame {
                 put_result(&mut out, result);
             }
             Self::Submit { request, partition, timeout_ms, command } => {
-                return encode_submit(*request, *partition, *timeout_ms, command);
+                return encode_submit(
+                    *request,
+                    *partition,
+                    *timeout_ms,
+                    command,
+                    &RightsCache::default(),
+                );
             }
             Self::Answer { request, answer } => {
                 out.put_u64_le(*request);
@@ -213,7 +221,7 @@ impl Frame {
             }
             Self::Command { partition, command } => {
                 out.put_u32_le(*partition);
-                command::encode(command, &mut out);
+                command::encode(command, &RightsCache::default(), &mut out);
             }
             Self::StreamOpen { stream, spec } => {
                 out.put_u64_le(*stream);
@@ -248,14 +256,23 @@ impl Frame {
     /// # Errors
     /// When the bytes are not one whole frame of this version.
     pub(crate) fn decode(bytes: Bytes) -> Result<Self, FrameError> {
+        Self::decode_with(bytes, &RightsCache::default())
+    }
+
+    /// [`Self::decode`] with the cache of a link.
+    pub(crate) fn decode_with(bytes: Bytes, cache: &RightsCache) -> Result<Self, FrameError> {
         let mut reader = Reader(bytes);
         let kind = FrameKind::from_number(reader.u8()?)?;
-        let frame = Self::decode_body(kind, &mut reader)?;
+        let frame = Self::decode_body(kind, &mut reader, cache)?;
         reader.end()?;
         Ok(frame)
     }
 
-    fn decode_body(kind: FrameKind, reader: &mut Reader) -> Result<Self, FrameError> {
+    fn decode_body(
+        kind: FrameKind,
+        reader: &mut Reader,
+        cache: &RightsCache,
+    ) -> Result<Self, FrameError> {
         Ok(match kind {
             FrameKind::Hello => Self::Hello(Hello::decode(reader)?),
             FrameKind::Refused => Self::Refused(HandshakeRejection::decode(reader)?),
@@ -273,14 +290,14 @@ impl Frame {
                 request: reader.u64()?,
                 partition: reader.u32()?,
                 timeout_ms: reader.u64()?,
-                command: Box::new(command::decode(reader)?),
+                command: Box::new(command::decode(reader, cache)?),
             },
             FrameKind::Answer => {
                 Self::Answer { request: reader.u64()?, answer: Box::new(response::decode(reader)?) }
             }
             FrameKind::Command => Self::Command {
                 partition: reader.u32()?,
-                command: Box::new(command::decode(reader)?),
+                command: Box::new(command::decode(reader, cache)?),
             },
             FrameKind::StreamOpen => {
                 Self::StreamOpen { stream: reader.u64()?, spec: spec(reader)? }
@@ -315,12 +332,13 @@ pub(crate) fn encode_submit(
     partition: PartitionId,
     timeout_ms: u64,
     command: &Command,
+    cache: &RightsCache,
 ) -> Bytes {
     let mut out = begin(FrameKind::Submit, command.payload.bytes_estimate());
     out.put_u64_le(request);
     out.put_u32_le(partition);
     out.put_u64_le(timeout_ms);
-    command::encode(command, &mut out);
+    command::encode(command, cache, &mut out);
     out.into()
 }
 
@@ -384,7 +402,8 @@ fn put_spec(out: &mut Vec<u8>, spec: &JobStreamSpec) {
     if spec.is_restricted() {
         let batch = JobBatchRecord { tenant_ids: spec.tenant_ids.clone(), ..Default::default() };
         let activation = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, batch));
-        command::encode(&Command { caller: spec.caller.clone(), ..activation }, out);
+        let activation = Command { caller: spec.caller.clone(), ..activation };
+        command::encode(&activation, &RightsCache::default(), out);
     }
 }
 
@@ -406,7 +425,7 @@ fn spec(reader: &mut Reader) -> Result<JobStreamSpec, FrameError> {
     if reader.is_at_end() {
         return Ok(spec);
     }
-    match command::decode(reader)? {
+    match command::decode(reader, &RightsCache::default())? {
         Command { caller, payload: Payload::JobBatch(_, batch), .. } => {
             Ok(JobStreamSpec { caller, tenant_ids: batch.tenant_ids, ..spec })
         }

@@ -149,7 +149,7 @@ mod tests {
     use skep_protocol::{Command, CommandDistributionRecord, DeploymentRecord, Payload};
 
     use super::*;
-    use crate::network::frame::{Frame, encode_submit};
+    use crate::network::frame::{Frame, RightsCache, encode_submit};
 
     fn known(frame: &Frame) -> FrameClass {
         of(frame.kind(), &frame.encode())
@@ -211,7 +211,7 @@ mod tests {
     #[test]
     fn requests_of_gateways_name_their_partition() {
         let payload = Payload::Deployment(DeploymentIntent::Create, DeploymentRecord::default());
-        let bytes = encode_submit(1, 2, 500, &Command::new(0, payload));
+        let bytes = encode_submit(1, 2, 500, &Command::new(0, payload), &RightsCache::default());
         let expected = FrameClass { kind: MessageKind::Client, name: None, partition: Some(2) };
         assert_eq!(of(FrameKind::Submit, &bytes), expected);
         assert_eq!(known(&Frame::Heartbeat).kind, MessageKind::Gossip);

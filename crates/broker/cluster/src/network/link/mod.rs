@@ -22,7 +22,7 @@ use skep_env::watch;
 use skep_partition::ActivatedJobs;
 use tokio::sync::oneshot;
 
-use crate::network::frame::{Frame, FrameKind, Hello};
+use crate::network::frame::{Frame, FrameKind, Hello, RightsCache};
 use crate::network::link::calls::Calls;
 use crate::network::link::deduplication::ReceivedIds;
 use crate::network::link::deliveries::Deliveries;
@@ -43,6 +43,7 @@ pub struct Link {
     /// Present when this node has fault points.
     faults: Option<LinkFaults>,
     calls: Calls,
+    pub(crate) rights: RightsCache,
     /// Detects duplicate frames.
     pub(crate) received: ReceivedIds,
     /// The jobs that were sent to the peer and are not acknowledged.
@@ -67,6 +68,7 @@ impl Link {
             outgoing: Outgoing::default(),
             faults,
             calls: Calls::default(),
+            rights: RightsCache::default(),
             received: ReceivedIds::default(),
             deliveries: Deliveries::default(),
             streams: Mutex::default(),

@@ -116,7 +116,7 @@ fn dispatch_faulty(link: &Link, what: InboundFault, on_frame: &impl Fn(Frame)) -
 /// Decodes and dispatches a frame. Closes the link and returns false if it cannot be decoded.
 fn dispatch_one(link: &Link, bytes: Bytes, on_frame: &impl Fn(Frame)) -> bool {
     link.frames_received.fetch_add(1, Ordering::AcqRel);
-    match Frame::decode(bytes) {
+    match Frame::decode_with(bytes, &link.rights) {
         Ok(Frame::Heartbeat) => true,
         Ok(frame) => {
             on_frame(frame);
