@@ -92,13 +92,23 @@ impl Caller {
         self.rights.as_ref()
     }
 
-    /// How entries and commands carry the identity: its length as u16, little-endian, and its bytes. No bytes for an
-    /// anonymous caller, whom their layout does not mention.
-    pub(crate) fn encode(&self) -> Vec<u8> {
-        let known = self.identity.as_deref().map(Message::encode_to_vec).unwrap_or_default();
-        match u16::try_from(known.len()) {
-            Ok(length @ 1..) => [&length.to_le_bytes()[..], &known].concat(),
-            _ => Vec::new(),
+    /// The identity and its length, unless the layouts do not mention this caller.
+    fn encodable(&self) -> Option<(&Identity, u16)> {
+        let identity = self.identity.as_deref()?;
+        let length = u16::try_from(identity.encoded_len()).ok()?;
+        (length > 0).then_some((identity, length))
+    }
+
+    /// Whether [`Caller::encode`] appends anything: it does not for an anonymous caller.
+    pub(crate) fn is_encoded(&self) -> bool {
+        self.encodable().is_some()
+    }
+
+    /// Appends the identity as entries and commands carry it: its length as u16, little-endian, and its bytes.
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        if let Some((identity, length)) = self.encodable() {
+            out.extend_from_slice(&length.to_le_bytes());
+            identity.encode_raw(out);
         }
     }
 
@@ -113,5 +123,25 @@ impl Caller {
             return Some(Self::default());
         }
         Some(Self { identity: Some(Arc::new(Identity::decode(known).ok()?)), rights: None })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_identity_that_fits_its_length_is_encoded() {
+        for (caller, expected) in [
+            (Caller::default(), &b""[..]),
+            (Caller::named(""), &b""[..]),
+            (Caller::named(&"a".repeat(70_000)), &b""[..]),
+            (Caller::authenticated("ab", true, None), &b"\x06\x00\x0a\x02ab\x10\x01"[..]),
+        ] {
+            let mut bytes = Vec::new();
+            caller.encode(&mut bytes);
+            assert_eq!(bytes, expected);
+            assert_eq!(caller.is_encoded(), !expected.is_empty());
+        }
     }
 }

@@ -75,14 +75,14 @@ pub fn encode_entry_at(level: FeatureLevel, records: &[Record], out: &mut Vec<u8
 /// and are not empty.
 pub fn encode_entry(records: &[Record], out: &mut Vec<u8>) {
     let Some(first) = records.first() else { return };
-    let caller = first.caller.encode();
-    out.push(if caller.is_empty() { ENTRY_VERSION } else { ENTRY_VERSION_CALLER });
+    let caller = &first.caller;
+    out.push(if caller.is_encoded() { ENTRY_VERSION_CALLER } else { ENTRY_VERSION });
     out.push(0);
     out.extend_from_slice(&u16::try_from(records.len()).unwrap_or(u16::MAX).to_le_bytes());
     out.extend_from_slice(&first.position.to_le_bytes());
     out.extend_from_slice(&first.timestamp_ms.to_le_bytes());
     out.extend_from_slice(&first.operation_reference.to_le_bytes());
-    out.extend_from_slice(&caller);
+    caller.encode(out);
     for record in records {
         encode_record(record, first.position, out);
     }

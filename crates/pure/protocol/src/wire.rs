@@ -48,12 +48,12 @@ pub fn encode_command_with(
     encode_rights: impl FnOnce(&Arc<Rights>) -> Bytes,
     out: &mut Vec<u8>,
 ) {
-    let caller = command.caller.encode();
+    let caller = &command.caller;
     let has_purge = command.purge_id != 0;
-    let rights = command.caller.rights().map(encode_rights);
+    let rights = caller.rights().map(encode_rights);
     let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
     out.push(
-        1 + flag(!caller.is_empty(), HAS_CALLER)
+        1 + flag(caller.is_encoded(), HAS_CALLER)
             + flag(has_purge, HAS_PURGE)
             + flag(rights.is_some(), HAS_RIGHTS),
     );
@@ -66,7 +66,7 @@ pub fn encode_command_with(
     if has_purge {
         out.extend_from_slice(&command.purge_id.to_le_bytes());
     }
-    out.extend_from_slice(&caller);
+    caller.encode(out);
     if let Some(rights) = rights {
         out.extend_from_slice(&u32::try_from(rights.len()).unwrap_or(u32::MAX).to_le_bytes());
         out.extend_from_slice(&rights);

@@ -54,10 +54,10 @@ const DELTA_BYTES: usize = 512;
 
 pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
     let Some(first) = records.first() else { return };
-    let (caller, reference) = (first.caller.encode(), first.operation_reference);
+    let (caller, reference) = (&first.caller, first.operation_reference);
     out.extend([
         VERSION,
-        flag(reference != 0, HAS_REFERENCE) | flag(!caller.is_empty(), HAS_CALLER),
+        flag(reference != 0, HAS_REFERENCE) | flag(caller.is_encoded(), HAS_CALLER),
     ]);
     put_length(records.len(), out);
     encode_varint(first.position, out);
@@ -65,7 +65,7 @@ pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
     if reference != 0 {
         encode_varint(reference, out);
     }
-    out.extend_from_slice(&caller);
+    caller.encode(out);
     let mut writer = Writer { first_position: first.position, ..Writer::default() };
     for record in records {
         if !writer.sibling(record, out) {

@@ -113,7 +113,9 @@ impl AuditRecord {
             &mut self.bpmn_process_id,
             &mut self.tenant_id,
         ] {
-            if let Some((end, _)) = text.char_indices().nth(AUDIT_TEXT_CHARS_MAX) {
+            if text.len() > AUDIT_TEXT_CHARS_MAX
+                && let Some((end, _)) = text.char_indices().nth(AUDIT_TEXT_CHARS_MAX)
+            {
                 text.replace_range(end.., "…");
             }
         }
