@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -11,6 +12,7 @@ use skep_env::{DiskOperation, FaultyDisk, MemoryDisk, OsTasks, SeededRandom};
 use skep_protocol::EntryId;
 use skep_storage::{Journal, JournalOptions, StreamHandle};
 use tokio::sync::Notify;
+use tokio::time::timeout;
 
 use crate::events::ReplicationEvent;
 use crate::peers::NoPeers;
@@ -18,6 +20,9 @@ use crate::replica::{
     CheckpointView, RaftReplication, RaftSettings, RaftTimeouts, SnapshotSink, SnapshotStore,
 };
 use crate::replication::Replication;
+
+/// Turns a wait that never ends into a failure.
+const WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The replication metadata of the last checkpoint.
 #[derive(Default)]
@@ -94,7 +99,8 @@ impl Broker {
                 self.events.push(event.clone());
                 return event;
             }
-            self.wake.notified().await;
+            let woken = timeout(WAIT_MAX, self.wake.notified()).await;
+            assert!(woken.is_ok(), "no event follows {:?}", self.events);
         }
     }
 
@@ -121,9 +127,12 @@ impl Broker {
 }
 
 async fn until(holds: impl Fn() -> bool) {
-    while !holds() {
-        tokio::task::yield_now().await;
-    }
+    let waiting = async {
+        while !holds() {
+            tokio::task::yield_now().await;
+        }
+    };
+    timeout(WAIT_MAX, waiting).await.expect("the condition never holds");
 }
 
 async fn propose(replica: &RaftReplication, term: u64, batch: &'static str) {
@@ -205,6 +214,20 @@ async fn a_failed_flush_commits_nothing_and_stops_the_replica() {
         assert!(matches!(broker.next_event(&replica).await, ReplicationEvent::Failed { .. }));
         assert_eq!(replica.last_applied(), before);
     }
+}
+
+#[tokio::test]
+async fn an_entry_that_the_journal_rejects_is_not_skipped() {
+    let mut broker = Broker::new();
+    let (replica, term) = broker.start(true).await;
+    let (before, next_index) = (replica.last_applied(), broker.stream.next_index());
+    let oversized = Bytes::from(vec![0; broker.journal.entry_bytes_max() + 1]);
+    replica.propose(term, oversized).await.unwrap();
+    propose(&replica, term, "later").await;
+    for _ in 0..2 {
+        assert!(matches!(broker.next_event(&replica).await, ReplicationEvent::Failed { .. }));
+    }
+    assert_eq!((replica.last_applied(), broker.stream.next_index()), (before, next_index));
 }
 
 #[tokio::test]
