@@ -6,7 +6,13 @@
 //! |---|---|
 //! | the frames of a transaction | the write of its commit frame |
 //! | the pages of a checkpoint that no reader blocks | the truncation and the sync that end such a checkpoint |
+//!
+//! SQLite skips that truncation if another connection commits during the checkpoint, and a failure of the last write would
+//! then be lost. So all commits and checkpoints of a database must use one connection.
 #![allow(unsafe_code, reason = "rusqlite has no safe interface for a VFS or for file controls")]
+
+#[cfg(test)]
+mod tests;
 
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::path::Path;
