@@ -84,6 +84,8 @@ pub struct Partition<E, R> {
     pub(super) engine_generation: u64,
     /// The buffers for what a command produces; empty between commands.
     pub(super) outcome: Outcome,
+    /// An empty buffer for the records of the next round.
+    pub(super) spare_batch: Vec<u8>,
     pub(super) metrics: PartitionMetrics,
     /// The term that this replica leads.
     pub(super) leading: Option<u64>,
@@ -175,6 +177,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             engine,
             engine_generation,
             outcome: Outcome::default(),
+            spare_batch: Vec::new(),
             leading: None,
             key_floor: 0,
             first_command: None,

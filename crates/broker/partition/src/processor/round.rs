@@ -269,6 +269,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                     _ => {}
                 }
             }
+            if round.batch.is_empty() {
+                round.batch = std::mem::take(&mut self.spare_batch);
+            }
             // A buffer that grows while it is written is copied several times. Scopes that share a value make the estimate
             // too large, hence its limit.
             let estimate = outcome.records.len() * limits::RECORD_BYTES_USUAL
@@ -338,7 +341,40 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         self.parts
             .replication
             .set_idle(self.in_flight.len() == 1 && self.batching_delay().is_some());
-        self.parts.replication.propose(term, batch).await?;
+        self.parts.replication.propose(term, batch.clone()).await?;
+        self.spare_batch = reclaim(batch);
         Ok(())
+    }
+}
+
+/// The emptied buffer of a proposed batch, unless it is large or the log still holds it. A standalone log has copied it.
+fn reclaim(batch: Bytes) -> Vec<u8> {
+    match batch.try_into_mut() {
+        Ok(mut buffer) if buffer.capacity() <= limits::ROUND_BYTES_MAX => {
+            buffer.clear();
+            buffer.into()
+        }
+        _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn batch(capacity: usize) -> Bytes {
+        let mut buffer = Vec::with_capacity(capacity);
+        buffer.extend_from_slice(b"records");
+        buffer.into()
+    }
+
+    #[test]
+    fn a_buffer_is_reclaimed_empty_unless_it_is_shared_or_large() {
+        let buffer = reclaim(batch(100));
+        assert_eq!((buffer.len(), buffer.capacity()), (0, 100));
+        let shared = batch(100);
+        assert_eq!(reclaim(shared.clone()).capacity(), 0);
+        assert_eq!(&*shared, b"records");
+        assert_eq!(reclaim(batch(limits::ROUND_BYTES_MAX + 1)).capacity(), 0);
     }
 }
