@@ -5,7 +5,7 @@ use std::io::Read;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 use skep_engine::{Backing, BackingError};
@@ -32,13 +32,15 @@ pub struct Store {
     generation: Arc<Mutex<u64>>,
     /// Numbers the exported snapshot files.
     exports: Arc<AtomicU64>,
+    /// The number of changes in the last batch.
+    last_changes: Arc<AtomicUsize>,
 }
 
 impl Store {
     /// The store over these tables, with snapshots in this folder of the disk.
     pub fn new(tables: Arc<dyn StateStore>, disk: Arc<dyn Disk>, snapshots: PathBuf) -> Self {
-        let (generation, exports) = Default::default();
-        Self { tables, disk, snapshots, generation, exports }
+        let (generation, exports, last_changes) = Default::default();
+        Self { tables, disk, snapshots, generation, exports, last_changes }
     }
 
     /// The number of snapshot installations since the store was opened.
@@ -127,11 +129,14 @@ impl Store {
 
     /// The write batch of a checkpoint's changes.
     pub fn batch(&self, changes: &dyn StateChanges) -> Result<WriteBatch, StateError> {
-        let mut batch = WriteBatch::new();
+        // Under a steady load checkpoints are alike, and a batch that grows copies megabytes.
+        let last = self.last_changes.load(Ordering::Relaxed);
+        let mut batch = WriteBatch::with_capacity(last + last / 2);
         changes.visit(&mut |table, key, value| match value {
             Some(value) => batch.put(table, key, value),
             None => batch.delete(table, key),
         });
+        self.last_changes.store(batch.len(), Ordering::Relaxed);
         let unread = |error| StateError::of_disk(self.home(), "read", io::Error::other(error));
         changes.failure().map_or(Ok(batch), |error| Err(unread(error)))
     }

@@ -197,6 +197,11 @@ impl WriteBatch {
         Self::default()
     }
 
+    /// An empty batch with room for so many changes.
+    pub fn with_capacity(changes: usize) -> Self {
+        Self { changes: Vec::with_capacity(changes), bytes: 0 }
+    }
+
     /// Sets the value of a key.
     pub fn put(&mut self, table: u8, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
         self.push(Change { table, key: key.into(), value: Some(value.into()) });
