@@ -241,7 +241,7 @@ async fn a_node_that_is_gone_is_not_asked_without_a_pause() {
 #[tokio::test(start_paused = true)]
 async fn the_time_as_a_follower_is_no_part_of_a_takeover() {
     with_local(async {
-        let mut group = Group::start(3).await;
+        let group = Group::start(3).await;
         let (leader, other) = group.until_one_of_two_leads().await;
         group.until_all_vote().await;
         group.sleep_ms(10_000).await;
