@@ -105,7 +105,7 @@ async fn parts_that_are_missing_or_from_another_time_are_refused() {
         (gone("/data/partition-1"), "it has no state, but its log starts after entry"),
         (gone(STATE), "it has no state"),
         (changed(&|disk| put_back(disk, &early, STATE)), "its state ends with entry"),
-        (changed(&|disk| put_back(disk, &early, JOURNAL)), "its log ends with entry"),
+        (changed(&|disk| put_back(disk, &early, JOURNAL)), "but its state is as of entry"),
     ] {
         let error = refusal(&disk).await;
         assert!(error.contains(expected) && error.contains("skep restore"), "{expected}: {error}");
