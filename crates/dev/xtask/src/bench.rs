@@ -49,7 +49,7 @@ pub(crate) struct Options {
     /// Count instructions and allocations per instance; needs Valgrind
     #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival"])]
     counts: bool,
-    /// Fail if a count is more than 5 % above that in docs/benchmarks.md
+    /// Fail if a count has grown by more than docs/benchmarks.md allows
     #[arg(long, requires = "counts", conflicts_with_all = ["against", "baseline"])]
     check: bool,
     /// Measure goodput at ten times the server's capacity

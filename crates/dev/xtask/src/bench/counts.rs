@@ -18,8 +18,11 @@ use skep_system_tests::server::Ports;
 const WORKLOADS: [(&str, &str, &str, u64); 3] = [
     ("one task", "one_task", "typical", 1_000),
     ("ten tasks", "ten_tasks", "typical", 200),
-    ("46 KB in 770 variables", "one_task", "wide", 100),
+    (WIDE, "one_task", "wide", 100),
 ];
+
+/// The workload whose view depends on timing: it commits by the clock, and one more commit may merge the variable index.
+const WIDE: &str = "46 KB in 770 variables";
 
 /// The first workload on the generator's null server.
 const FLOOR: &str = "one task on a no-op server";
@@ -32,6 +35,9 @@ const PERIODIC: &str = "skep_server::node::metrics_upkeep::{{closure}}";
 
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
+
+/// The same for the counts of [`WIDE`] that include the view.
+const WIDE_GROWTH_MAX_PERCENT: u64 = 30;
 
 /// The layers, each with the start of a function that only its threads run. A thread belongs to the first that it has.
 const LAYERS: [(&str, &str); 3] = [
@@ -111,13 +117,22 @@ pub(super) fn check(measured: &str, published: &str) -> Outcome {
             problems.push(format!("{workload}: nothing is published"));
             continue;
         };
-        for (what, now, before) in [
-            ("instructions", now.instructions, before.instructions),
-            ("allocations", now.allocations, before.allocations),
+        let total_max = if workload == WIDE { WIDE_GROWTH_MAX_PERCENT } else { GROWTH_MAX_PERCENT };
+        for (what, now, before, max) in [
+            ("instructions", now.instructions, before.instructions, total_max),
+            ("allocations", now.allocations, before.allocations, total_max),
+            (
+                "instructions outside the view",
+                now.without_view,
+                before.without_view,
+                GROWTH_MAX_PERCENT,
+            ),
         ] {
             // Counts are rounded down, so the published one may have been almost 1 higher.
-            if now * 100 > (before + 1) * (100 + GROWTH_MAX_PERCENT) {
-                problems.push(format!("{workload}: {now} {what} instead of {before}"));
+            if now * 100 > (before + 1) * (100 + max) {
+                problems.push(format!(
+                    "{workload}: {now} {what} instead of {before}, over {max} % more"
+                ));
             }
         }
     }
@@ -128,18 +143,28 @@ pub(super) fn check(measured: &str, published: &str) -> Outcome {
         return Ok(());
     }
     Err(format!(
-        "{}\nA count may grow by {GROWTH_MAX_PERCENT} %. Profile the change, or accept it with \
-         `cargo xtask bench --publish`.",
+        "{}\nProfile the change, or accept it with `cargo xtask bench --publish`.",
         problems.join("\n")
     ))
 }
 
-fn rows(table: &str) -> impl Iterator<Item = (&str, Counts)> {
+/// What `--check` compares.
+struct Checked {
+    instructions: u64,
+    allocations: u64,
+    without_view: u64,
+}
+
+fn rows(table: &str) -> impl Iterator<Item = (&str, Checked)> {
     table.lines().filter_map(|line| {
         let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-        let [_, workload, _, instructions, allocations, _, ..] = cells[..] else { return None };
-        let (instructions, allocations) = (instructions.parse().ok()?, allocations.parse().ok()?);
-        Some((workload, Counts { instructions, allocations }))
+        let [_, workload, _, instructions, allocations, _, _, view, ..] = cells[..] else {
+            return None;
+        };
+        let (instructions, allocations): (u64, _) =
+            (instructions.parse().ok()?, allocations.parse().ok()?);
+        let without_view = instructions.checked_sub(view.parse().ok()?)?;
+        Some((workload, Checked { instructions, allocations, without_view }))
     })
 }
 
@@ -237,17 +262,29 @@ mod tests {
 
     #[test]
     fn growth_beyond_the_limit_fails_the_check() {
-        let published =
-            "| workload | build | a | b |\n|---|---|---|---|\n| one | Skep | 1000 | 100 |\n";
-        assert_eq!(check("| one | Skep | 1050 | 80 |", published), Ok(()));
-        assert_eq!(check("| one | Skep | 9 | 19 |", "| one | Skep | 9 | 18 |"), Ok(()));
+        let row = |workload: &str, instructions: u64, allocations: u64, view: u64| {
+            format!(
+                "| {workload} | Skep | {instructions} | {allocations} | 1 | 1 | {view} | 1 |
+"
+            )
+        };
+        let header = "| workload | build | a | b | c | d | e | f |
+|---|---|
+"
+        .to_owned();
+        let published = header + &row("one", 1000, 18, 0) + &row(WIDE, 1000, 100, 500);
+        for measured in [row("one", 1050, 19, 0), row(WIDE, 1200, 120, 700)] {
+            assert_eq!(check(&measured, &published), Ok(()));
+        }
         for (measured, problem) in [
-            ("| one | Skep | 1052 | 100 |", "1052 instructions instead of 1000"),
-            ("| one | Skep | 900 | 107 |", "107 allocations instead of 100"),
-            ("| ten | Skep | 1 | 1 |", "nothing is published"),
-            ("", "no workload"),
+            (row("one", 1052, 18, 52), "1052 instructions instead of 1000"),
+            (row("one", 900, 20, 0), "20 allocations instead of 18"),
+            (row(WIDE, 1030, 100, 500), "530 instructions outside the view instead of 500"),
+            (row(WIDE, 1400, 100, 900), "1400 instructions instead of 1000"),
+            (row("ten", 1, 1, 0), "nothing is published"),
+            (String::new(), "no workload"),
         ] {
-            assert!(check(measured, published).unwrap_err().contains(problem), "{problem}");
+            assert!(check(&measured, &published).unwrap_err().contains(problem), "{problem}");
         }
     }
 
