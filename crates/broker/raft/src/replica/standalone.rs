@@ -1,4 +1,4 @@
-//! The log of a standalone broker (ADR 69).
+//! The log of a standalone broker (ADR 67).
 //!
 //! The only voter of a group is its quorum, so an entry is committed as soon as it is durable. openraft needs three tasks
 //! and several turns of its loop to find that out. On a standalone broker it only wins the election and delivers the
