@@ -230,6 +230,9 @@ pub(crate) const RATE_WINDOW_SLOTS: i64 = 100;
 /// Jobs that one command reindexes or admits, and pools that it reports: a few milliseconds.
 pub const JOB_PERMIT_SLICE: usize = 500;
 
+/// Jobs that the change of a limit reindexes itself, so that a job type without a backlog needs no further command.
+pub(crate) const JOB_PERMIT_FIRST_SLICE: usize = 16;
+
 /// Pause before permits are offered again to a partition that could not be reached, in milliseconds.
 pub(crate) const JOB_PERMIT_RETRY_MS: i64 = 250;
 

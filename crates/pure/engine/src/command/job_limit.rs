@@ -30,7 +30,7 @@ pub(super) fn process(
         }
         Intent::Distribute if is_received => distribute::receive(context, command, |context| {
             context.event(value.revision, event_of(value.clone()));
-            job_permit::settle(context, &name_of(value), &[]);
+            job_permit::after_change(context, &name_of(value));
         }),
         Intent::Synchronize if is_received => distribute::receive(context, command, |context| {
             replace_all(context, command, &value.limits);
@@ -149,7 +149,7 @@ fn change(context: &mut Context<'_>, record: JobLimitRecord) {
     let event = begin_revision(context, record.clone());
     let command = Payload::JobLimit(Intent::Distribute, record);
     distribute::to_all(context, revision, &command, (revision, event));
-    job_permit::settle(context, &name, &[]);
+    job_permit::after_change(context, &name);
 }
 
 /// Writes a revision on partition 1, which grants no permit until every partition has reported for it.

@@ -16,7 +16,8 @@ use crate::authorization::UPDATE;
 use crate::context::Context;
 use crate::distribute;
 use crate::limits::{
-    JOB_PERMIT_RETRY_MS, JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS, JOB_PERMITS_REVOKED_MAX,
+    JOB_PERMIT_FIRST_SLICE, JOB_PERMIT_RETRY_MS, JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS,
+    JOB_PERMITS_REVOKED_MAX,
 };
 use crate::outcome::Effect;
 use crate::state::job_limits::{JobLimit, LimitPhase, first_pool, keys_in, name_after};
@@ -36,7 +37,7 @@ pub(super) fn process(
     let is_received = distribute::is_received(context, command);
     match intent {
         Intent::Settle => {
-            settle(context, &name, &value.values);
+            settle(context, &name, JOB_PERMIT_SLICE, &value.values);
             context.forget_command();
         }
         Intent::Report if is_received => distribute::receive(context, command, |context| {
@@ -52,12 +53,17 @@ pub(super) fn process(
     }
 }
 
+/// Begins to enforce a new revision. A backlog of jobs is left to SETTLE, so a change costs the same on any state.
+pub(super) fn after_change(context: &mut Context<'_>, name: &TenantName) {
+    settle(context, name, JOB_PERMIT_FIRST_SLICE, &[]);
+}
+
 /// Does one slice of the work that is due for a limit. `values` are the pools whose ledgers may be due.
-pub(super) fn settle(context: &mut Context<'_>, name: &TenantName, values: &[String]) {
+fn settle(context: &mut Context<'_>, name: &TenantName, slice: usize, values: &[String]) {
     if let Some(limit) =
         context.state.job_limits.get(name).filter(|it| it.is(LimitPhase::Reindexing))
     {
-        reindex(context, &limit);
+        reindex(context, &limit, slice);
     }
     report(context, name);
     allocate(context, name, values.iter());
@@ -79,6 +85,10 @@ pub(super) fn before_activation(
         named.chain(request.tenant_ids.is_empty().then_some("")).collect();
     for tenant_id in tenants.into_iter().filter(|id| rights.is_none_or(|it| it.has_tenant(id))) {
         let name = TenantName::new(tenant_id, &request.job_type);
+        // A worker may overtake the SETTLE that follows a change.
+        if context.state.job_limits.read(&name, |it| it.is(LimitPhase::Reindexing)) == Some(true) {
+            settle(context, &name, JOB_PERMIT_SLICE, &[]);
+        }
         let Some(limit) = context.state.job_limit(&name).filter(|it| it.is(LimitPhase::Enforced))
         else {
             continue;
@@ -113,26 +123,26 @@ fn send(context: &mut Context<'_>, partition: PartitionId, intent: Intent, value
 }
 
 /// Moves jobs from before a revision to where it puts them: first those that wait, then the active ones.
-fn reindex(context: &mut Context<'_>, limit: &JobLimit) {
+fn reindex(context: &mut Context<'_>, limit: &JobLimit, slice: usize) {
     let (state, record) = (&context.state, &limit.record);
     let mut job_keys = Vec::new();
     if record.is_restrictive() {
-        job_keys = state.first_jobs(queue_of(record), JOB_PERMIT_SLICE);
+        job_keys = state.first_jobs(queue_of(record), slice);
     }
-    job_keys.extend(state.misplaced_jobs(record, JOB_PERMIT_SLICE - job_keys.len()));
+    job_keys.extend(state.misplaced_jobs(record, slice - job_keys.len()));
     let mut next = Some((limit.next_ms, limit.next_key));
-    if job_keys.len() < JOB_PERMIT_SLICE && record.is_restrictive() {
+    if job_keys.len() < slice && record.is_restrictive() {
         // Active jobs have no index by type. One whose deadline moves meanwhile enters its pool then.
         let (from, end) = ((limit.next_ms, limit.next_key), (i64::MAX, Key::MAX));
-        let mut deadlines = keys_in(&state.job_deadlines, &from, &end, JOB_PERMIT_SLICE + 1);
-        next = if deadlines.len() > JOB_PERMIT_SLICE { deadlines.pop() } else { None };
+        let mut deadlines = keys_in(&state.job_deadlines, &from, &end, slice + 1);
+        next = if deadlines.len() > slice { deadlines.pop() } else { None };
         let is_limited = |job: &Job| {
             job.record.job_type == record.job_type && job.record.tenant_id == record.tenant_id
         };
         let active = deadlines.into_iter().map(|(_, key)| key);
         job_keys
             .extend(active.filter(|key| state.jobs.read(key, |it| is_limited(it)) == Some(true)));
-    } else if job_keys.len() < JOB_PERMIT_SLICE {
+    } else if job_keys.len() < slice {
         next = None;
     }
     let (is_complete, (next_ms, next_key)) = (next.is_none(), next.unwrap_or_default());
