@@ -14,6 +14,10 @@ use crate::element::{Beginning, variables_for};
 use crate::step::{Path, Queued, Step};
 use plan::{Begin, Plan};
 
+/// Records with which a task is activated: two of its own, and its job. Records are large, so doubling their buffer for
+/// thousands of activations would allocate up to four times what they need.
+const RECORDS_PER_ACTIVATION: usize = 3;
+
 pub(super) fn modify(
     context: &mut Context<'_>,
     command: &Command,
@@ -49,6 +53,7 @@ pub(super) fn modify(
     for ((scope_key, flow_id), count) in &plan.tokens {
         context.delete_tokens(*scope_key, flow_id, *count);
     }
+    context.outcome.records.reserve(plan.begins.len() * RECORDS_PER_ACTIVATION + 1);
     for begin in &plan.begins {
         context.begin_planned(key, begin, &plan);
     }
