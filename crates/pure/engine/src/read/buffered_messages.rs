@@ -10,7 +10,7 @@ use super::access::READ_MESSAGE;
 use super::lookup::Lookup;
 use super::spelling::normalize;
 use super::table::{Entity, IndexHint, Searching};
-use crate::state::{State, Table, Tree};
+use crate::state::{Erased, State, Table};
 
 /// Fields of a buffered message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -73,7 +73,7 @@ impl Row for BufferedMessage {
 
 impl Entity for BufferedMessage {
     type Stored = MessageRecord;
-    type Layer = Tree<Key, MessageRecord>;
+    type Layer = Erased;
 
     fn table(state: &State) -> &Table<Key, MessageRecord> {
         &state.messages

@@ -8,7 +8,7 @@ use skep_protocol::{IncidentRecord, Key, NO_KEY};
 use super::access::READ_INSTANCE;
 use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
-use crate::state::{State, Table, Tree};
+use crate::state::{Erased, State, Table};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -71,7 +71,7 @@ fn cell(incident_key: Key, record: &IncidentRecord, field: i32) -> Cell<'_> {
 
 impl Entity for Incident {
     type Stored = IncidentRecord;
-    type Layer = Tree<Key, IncidentRecord>;
+    type Layer = Erased;
 
     fn is_readable(stored: &IncidentRecord, rights: &Rights) -> bool {
         rights.has_tenant(&stored.tenant_id)

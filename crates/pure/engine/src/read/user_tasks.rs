@@ -9,7 +9,7 @@ use skep_protocol::{Key, NO_KEY, UserTaskRecord};
 use super::access::READ_TASK;
 use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
-use crate::state::{ElementInstance, State, Table, Tree, UserTask as Stored, UserTaskState};
+use crate::state::{ElementInstance, Erased, State, Table, UserTask as Stored, UserTaskState};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -128,7 +128,7 @@ fn state_name(state: i32) -> &'static str {
 
 impl Entity for UserTask {
     type Stored = Stored;
-    type Layer = Tree<Key, Stored>;
+    type Layer = Erased;
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> =
         Some(|_, element| element.user_task_key);

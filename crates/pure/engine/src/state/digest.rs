@@ -35,7 +35,7 @@ fn hash_table<K: TableKey, V: TableValue>(
     let (mut hash, mut row) = (None, Row(Vec::new()));
     table.scan(&K::smallest(), None, &mut |key, value| {
         row.0.clear();
-        key.encode(&mut row.0);
+        row.0.extend_from_slice(&key.encoded());
         fields(value, &mut row);
         hash = Some(fnv::add(hash.unwrap_or(fnv::EMPTY), &row.0));
         ControlFlow::Continue(())

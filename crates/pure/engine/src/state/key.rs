@@ -4,10 +4,13 @@ use super::Name;
 use std::borrow::Cow;
 use std::fmt::Debug;
 
+/// The bytes of a key. Those of three numbers, or of a short name and a number, need no allocation.
+pub(crate) type KeyBytes = smallvec::SmallVec<[u8; 32]>;
+
 /// A key whose byte form sorts as the typed form does.
 pub(crate) trait TableKey: Ord + Clone + Debug + Send + Sync + 'static {
     /// Appends the bytes.
-    fn encode(&self, out: &mut Vec<u8>);
+    fn encode(&self, out: &mut KeyBytes);
 
     /// Reads a key from the front of `bytes` and moves past it; `None` when the bytes are not one.
     fn decode(bytes: &mut &[u8]) -> Option<Self>;
@@ -16,10 +19,15 @@ pub(crate) trait TableKey: Ord + Clone + Debug + Send + Sync + 'static {
     fn smallest() -> Self;
 
     /// The bytes.
-    fn bytes(&self) -> Vec<u8> {
-        let mut out = Vec::with_capacity(32);
+    fn encoded(&self) -> KeyBytes {
+        let mut out = KeyBytes::new();
         self.encode(&mut out);
         out
+    }
+
+    /// The bytes, on the heap.
+    fn bytes(&self) -> Vec<u8> {
+        self.encoded().into_vec()
     }
 }
 
@@ -34,7 +42,7 @@ impl TableKey for u64 {
         0
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         out.extend_from_slice(&self.to_be_bytes());
     }
 
@@ -48,7 +56,7 @@ impl TableKey for u32 {
         0
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         out.extend_from_slice(&self.to_be_bytes());
     }
 
@@ -62,7 +70,7 @@ impl TableKey for u8 {
         0
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         out.push(*self);
     }
 
@@ -76,7 +84,7 @@ impl TableKey for i64 {
         Self::MIN
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         // The flipped sign bit makes negative times sort before positive ones.
         out.extend_from_slice(&(self.cast_unsigned() ^ (1 << 63)).to_be_bytes());
     }
@@ -91,7 +99,7 @@ impl TableKey for String {
         Self::new()
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         encode_text(self, out);
     }
 
@@ -106,7 +114,7 @@ impl TableKey for Name {
         Self::default()
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         encode_text(self, out);
     }
 
@@ -116,7 +124,7 @@ impl TableKey for Name {
 }
 
 /// 0 ends the text and sorts first; a 0 inside becomes 0 255.
-fn encode_text(text: &str, out: &mut Vec<u8>) {
+fn encode_text(text: &str, out: &mut KeyBytes) {
     for part in text.as_bytes().split_inclusive(|byte| *byte == 0) {
         out.extend_from_slice(part);
         if part.last() == Some(&0) {
@@ -146,7 +154,7 @@ macro_rules! tuple_key {
                 ($($name::smallest(),)*)
             }
 
-            fn encode(&self, out: &mut Vec<u8>) {
+            fn encode(&self, out: &mut KeyBytes) {
                 $(self.$index.encode(out);)*
             }
 

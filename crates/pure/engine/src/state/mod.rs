@@ -82,7 +82,7 @@ pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
 pub(crate) use subscriptions::subscription_id;
-pub(crate) use table::{ByKey, Layer, ScopeBatch, Table, TableValue, Tree};
+pub(crate) use table::{ByKey, Erased, Layer, ScopeBatch, Table, TableValue, Tree};
 pub(crate) use tenant_name::TenantName;
 pub(crate) use versions::DefinitionKind;
 
@@ -132,6 +132,8 @@ macro_rules! tables {
                     None => Meta::default(),
                 };
                 let (used, rows_read) = (table::UsedTables::default(), RowMeter::default());
+                // Read first: each `?` among the fields below would compile its own drop of all tables before it.
+                let mut last_keys = table::last_keys(&**backing, &[$($number),*])?.into_iter();
                 let mut state = Self {
                     meta_undo: meta.clone(),
                     meta,
@@ -153,7 +155,7 @@ macro_rules! tables {
                     condition_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
-                    $($name: Table::new($number, backing)?.noting(&used, &rows_read),)*
+                    $($name: Table::new($number, backing, last_keys.next().flatten(), &used, &rows_read),)*
                     rows_read,
                     used,
                 };
@@ -299,15 +301,15 @@ tables! {
     /// Element instances, the process instance itself among them.
     1 element_instances: Key => ElementInstance as ByKey<ElementInstance>,
     /// (scope, child).
-    2 element_children: (Key, Key) => (),
+    2 element_children: (Key, Key) => () as Tree<(Key, Key), ()>,
     /// (scope, name).
     3 variables: (Key, Name) => Variable as table::ByScope<Variable>,
     /// Jobs. Boxed, because a change moves the row to the undo log.
     4 jobs: Key => Box<Job> as ByKey<Box<Job>>,
     /// (job type, job).
-    5 jobs_activatable: (Name, Key) => (),
+    5 jobs_activatable: (Name, Key) => () as Tree<(Name, Key), ()>,
     /// (deadline, job).
-    6 job_deadlines: (i64, Key) => (),
+    6 job_deadlines: (i64, Key) => () as Tree<(i64, Key), ()>,
     /// (end of the back-off, job).
     7 job_back_offs: (i64, Key) => (),
     /// (element instance or 0, timer).

@@ -12,6 +12,7 @@
 mod by_key;
 mod by_scope;
 mod clear;
+mod erased;
 mod layer;
 mod scan;
 mod tombstones;
@@ -28,12 +29,13 @@ use prost::Message;
 pub(crate) use self::by_key::ByKey;
 pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
+pub(crate) use self::erased::Erased;
 use self::layer::Slot;
 pub(crate) use self::layer::{Layer, Tree};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
-use super::key::TableKey;
+use super::key::{KeyBytes, TableKey};
 use super::{RowVisitor, WrittenVisitor};
 use crate::budget::RowMeter;
 
@@ -58,8 +60,16 @@ impl<K: TableKey> LastKey<K> {
     }
 }
 
+/// The largest stored key of each of these tables.
+pub(super) fn last_keys(
+    backing: &dyn Backing,
+    ids: &[u8],
+) -> Result<Vec<Option<Vec<u8>>>, BackingError> {
+    ids.iter().map(|id| backing.last_key(*id)).collect()
+}
+
 /// A typed ordered table.
-pub(crate) struct Table<K, V, L = Tree<K, V>> {
+pub(crate) struct Table<K, V, L = Erased> {
     id: u8,
     /// Has `id` while there is anything to commit, and after a failure.
     used: UsedTables,
@@ -72,12 +82,12 @@ pub(crate) struct Table<K, V, L = Tree<K, V>> {
     undo: Vec<(K, Option<Slot<V>>)>,
     clearing: Clearing<K, V, L>,
     /// What was written since somebody asked, if somebody does ([`Table::watch`]).
-    written: Option<BTreeSet<K>>,
+    written: Option<BTreeSet<KeyBytes>>,
     /// No live key is smaller; `None` if there is no live key. Queues (due dates, deadlines) are read from the front
     /// again and again; without it each read would step over everything that was taken before. Reads remember it
     /// for the next ones: it is no state.
     head: RefCell<Option<K>>,
-    empty_ranges: RefCell<EmptyRanges<K>>,
+    empty_ranges: RefCell<EmptyRanges>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
     /// What the state's total has of them.
@@ -98,16 +108,23 @@ const LOOKED_UP_MAX: usize = 4;
 const UNDO_SEARCHED_MAX: usize = 4;
 
 impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
-    /// A table over what `backing` holds under `id`.
-    pub(crate) fn new(id: u8, backing: &Arc<dyn Backing>) -> Result<Self, BackingError> {
-        Ok(Self {
+    /// A table over what `backing` holds under `id`, up to `last_key`. It notes its use in `used`, and its reads in `meter`.
+    #[inline(never)]
+    pub(crate) fn new(
+        id: u8,
+        backing: &Arc<dyn Backing>,
+        last_key: Option<Vec<u8>>,
+        used: &UsedTables,
+        meter: &RowMeter,
+    ) -> Self {
+        Self {
             id,
-            used: UsedTables::default(),
-            meter: RowMeter::default(),
+            used: used.clone(),
+            meter: meter.clone(),
             recent: L::default(),
             frozen: None,
             backing: Arc::clone(backing),
-            backing_last: backing.last_key(id)?.map(LastKey::new),
+            backing_last: last_key.map(LastKey::new),
             undo: Vec::new(),
             clearing: Clearing::default(),
             written: None,
@@ -118,12 +135,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             heap_bytes: V::encoded_len,
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
-        })
-    }
-
-    /// Notes its use in this set, and its reads in this meter.
-    pub(crate) fn noting(self, used: &UsedTables, meter: &RowMeter) -> Self {
-        Self { used: used.clone(), meter: meter.clone(), ..self }
+        }
     }
 
     /// Replaces the encoded length as the estimate of the bytes that a value has on the heap.
@@ -187,7 +199,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         if let Some(known) = known(&self.looked_up.borrow()) {
             return known;
         }
-        let value = match self.backing.get(self.id, &key.bytes()) {
+        let value = match self.backing.get(self.id, &key.encoded()) {
             Ok(value) => value.and_then(|value| self.decode(&value)),
             Err(error) => {
                 self.fail(error);
@@ -413,7 +425,10 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
 
     /// Keeps reads from skipping a key that may be live now.
     fn reveal(&mut self, key: &K) {
-        self.empty_ranges.get_mut().split(key);
+        let empty_ranges = self.empty_ranges.get_mut();
+        if !empty_ranges.is_empty() {
+            empty_ranges.split(key.encoded());
+        }
         let head = self.head.get_mut();
         if head.as_ref().is_none_or(|head| key < head) {
             *head = Some(key.clone());
@@ -435,7 +450,9 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     pub(crate) fn commit(&mut self) {
         self.recent.commit_bulk();
         if let Some(written) = &mut self.written {
-            written.extend(self.undo.drain(..).map(|(key, _)| key));
+            for (key, _) in &self.undo {
+                written.insert(key.encoded());
+            }
         }
         self.undo.clear();
         self.clearing.commit();
@@ -461,7 +478,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     fn undo_writes(&mut self) {
         while let Some((key, old)) = self.pop_undo() {
             if let Some(written) = &mut self.written {
-                written.insert(key.clone());
+                written.insert(key.encoded());
             }
             self.reveal(&key);
             let current = match old {
@@ -519,14 +536,13 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.clearing.is_pending |= self.clearing.is_frozen;
         let frozen = Arc::try_unwrap(frozen).unwrap_or_else(|shared| (*shared).clone());
         let since = std::mem::replace(&mut self.recent, frozen);
-        for slot in self.recent.slots_mut() {
-            // Whoever tried to write it may have come further than it looked.
-            slot.fresh = false;
-        }
+        // Whoever tried to write it may have come further than it looked.
+        self.recent.each_slot(&mut |slot| slot.fresh = false);
         for (key, slot) in since.slots(Bound::Unbounded, Bound::Unbounded) {
             self.recent.set_slot(key.clone(), slot.clone());
         }
-        self.recent_bytes = self.recent.slots_mut().map(|slot| slot.weight as usize).sum();
+        self.recent_bytes = 0;
+        self.recent.each_slot(&mut |slot| self.recent_bytes += slot.weight as usize);
     }
 
     /// The frozen layer is in the backing now.
@@ -550,19 +566,24 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         let Some(written) = self.written.as_mut().filter(|written| !written.is_empty()) else {
             return;
         };
-        for key in std::mem::take(written) {
-            let value = self.read(&key, Message::encode_to_vec);
-            visit(self.id, key.bytes(), value);
+        for bytes in std::mem::take(written) {
+            let value = self.read(&own_key(&bytes), Message::encode_to_vec);
+            visit(self.id, bytes.into_vec(), value);
         }
     }
 
     /// Visits every live row as bytes, for comparing states.
     pub(crate) fn visit_rows(&self, visit: &mut RowVisitor<'_>) {
         self.scan(&K::smallest(), None, &mut |key, value| {
-            visit(self.id, &key.bytes(), &value.encode_to_vec());
+            visit(self.id, &key.encoded(), &value.encode_to_vec());
             ControlFlow::Continue(())
         });
     }
+}
+
+/// Decodes a key that this table has encoded.
+fn own_key<K: TableKey>(mut bytes: &[u8]) -> K {
+    K::decode(&mut bytes).expect("an encoded key can be decoded")
 }
 
 struct Section<K, V, L> {

@@ -1,6 +1,6 @@
 //! A name within a tenant: the only way to look up something by a name that users choose.
 
-use super::TableKey;
+use super::key::{KeyBytes, TableKey};
 
 /// Begins the bytes of a name outside the default tenant. No UTF-8 text begins with it, and it sorts last.
 const OTHER_TENANT: u8 = 0xff;
@@ -38,7 +38,7 @@ impl TableKey for TenantName {
         Self::default()
     }
 
-    fn encode(&self, out: &mut Vec<u8>) {
+    fn encode(&self, out: &mut KeyBytes) {
         if !self.tenant_id.is_empty() {
             out.push(OTHER_TENANT);
             self.tenant_id.encode(out);

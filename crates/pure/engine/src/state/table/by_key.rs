@@ -151,8 +151,8 @@ impl<V: TableValue> Layer<Key, V> for ByKey<V> {
             .filter_map(move |(key, at)| Some((key, self.row(*at)?.1)))
     }
 
-    fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>> {
-        self.chunks.iter_mut().flatten().filter_map(Entry::slot_mut)
+    fn each_slot(&mut self, change: &mut dyn FnMut(&mut Slot<V>)) {
+        self.chunks.iter_mut().flatten().filter_map(Entry::slot_mut).for_each(change);
     }
 
     fn has_slots(&self) -> bool {
@@ -210,7 +210,9 @@ mod tests {
                 assert_eq!(layer.slot(&other).map(weight), plain.get(&other).map(weight));
                 assert_eq!(rows(&layer, key, other), rows(&plain, key, other), "seed {seed}");
                 assert_eq!(layer.last_key(), plain.keys().next_back(), "seed {seed}");
-                assert_eq!(layer.slots_mut().count(), plain.len(), "seed {seed}");
+                let mut count = 0;
+                layer.each_slot(&mut |_| count += 1);
+                assert_eq!(count, plain.len(), "seed {seed}");
                 most = if plain.is_empty() { 0 } else { most.max(plain.len()) };
                 assert_eq!(layer.slab_entries(), most, "seed {seed}");
             }

@@ -12,7 +12,7 @@ use super::layer::{Layer, Slot, Tree, is_within};
 use super::{Table, TableValue};
 use crate::budget::RowMeter;
 use crate::limits::SCOPE_ROWS_MOVED_MAX;
-use crate::state::Name;
+use crate::state::{Name, TableKey};
 
 /// A scope, and a name in it.
 type Scoped = (Key, Name);
@@ -174,8 +174,8 @@ impl<V: TableValue> Layer<Scoped, V> for ByScope<V> {
             .flat_map(move |(_, rows)| rows.range(lower, upper))
     }
 
-    fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>> {
-        self.scopes.values_mut().flat_map(|rows| rows.tree().values_mut())
+    fn each_slot(&mut self, change: &mut dyn FnMut(&mut Slot<V>)) {
+        self.scopes.values_mut().for_each(|rows| rows.tree().each_slot(change));
     }
 
     fn has_slots(&self) -> bool {
@@ -384,7 +384,7 @@ impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
         self.used.add(self.id);
         if let Some(written) = &mut self.written {
             for rows in rows.iter().chain(self.recent.scopes.get(&scope)) {
-                written.extend(rows.iter().map(|row| row.0.clone()));
+                written.extend(rows.iter().map(|row| row.0.encoded()));
             }
         }
         let before = self.recent.exchange(scope, rows, &mut self.recent_bytes);

@@ -52,9 +52,11 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     pub(crate) fn clear(&mut self) {
         self.used.add(self.id);
         if let Some(mut written) = self.written.take() {
-            written.extend(self.undo.iter().map(|(key, _)| key.clone()));
+            for (key, _) in &self.undo {
+                written.insert(key.encoded());
+            }
             self.scan(&K::smallest(), None, &mut |key, _| {
-                written.insert(key.clone());
+                written.insert(key.encoded());
                 ControlFlow::Continue(())
             });
             self.written = Some(written);

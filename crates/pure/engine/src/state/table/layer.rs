@@ -35,7 +35,7 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
         upper: Bound<&'a K>,
     ) -> impl Iterator<Item = (&'a K, &'a Slot<V>)>;
 
-    fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>>;
+    fn each_slot(&mut self, change: &mut dyn FnMut(&mut Slot<V>));
 
     fn has_slots(&self) -> bool;
 
@@ -56,7 +56,7 @@ pub(crate) trait Layer<K: TableKey, V: TableValue>:
     }
 }
 
-/// One B-tree: the layer of most tables.
+/// A typed B-tree: for the indexes that every job writes. It is compiled again for each of them.
 pub(crate) type Tree<K, V> = BTreeMap<K, Slot<V>>;
 
 pub(super) fn is_within<K: Ord>(key: &K, upper: Bound<&K>) -> bool {
@@ -94,8 +94,8 @@ impl<K: TableKey, V: TableValue> Layer<K, V> for Tree<K, V> {
         rest.take_while(move |(key, _)| is_within(*key, upper))
     }
 
-    fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot<V>> {
-        self.values_mut()
+    fn each_slot(&mut self, change: &mut dyn FnMut(&mut Slot<V>)) {
+        self.values_mut().for_each(change);
     }
 
     fn has_slots(&self) -> bool {

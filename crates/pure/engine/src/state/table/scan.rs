@@ -2,7 +2,7 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use super::{Layer, Slot, Table, TableValue};
+use super::{Layer, Slot, Table, TableValue, own_key};
 use crate::state::TableKey;
 use crate::state::backing::BackingError;
 
@@ -22,12 +22,14 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
                 return;
             }
             let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
-            let _ = self
-                .recent
-                .slots(Bound::Included(from), upper)
-                .inspect(|_| self.meter.charge())
-                .filter_map(|(key, slot)| Some((key, slot.value.as_ref()?)))
-                .try_for_each(|(key, value)| visit(key, value));
+            for (key, slot) in self.recent.slots(Bound::Included(from), upper) {
+                self.meter.charge();
+                if let Some(value) = &slot.value
+                    && visit(key, value).is_break()
+                {
+                    break;
+                }
+            }
             return;
         }
         let (mut run, mut seek) = (None, Some(from.clone()));
@@ -35,7 +37,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             self.scan_layers(from, to, &mut |key, value| {
                 self.meter.charge();
                 let Some(value) = value else {
-                    seek = self.empty_ranges.borrow().pass(&mut run, key);
+                    seek = self.empty_ranges.borrow().pass(&mut run, &key.encoded()).map(own_key);
                     return if seek.is_some() {
                         ControlFlow::Break(())
                     } else {

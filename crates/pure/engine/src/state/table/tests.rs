@@ -63,11 +63,16 @@ impl Backing for Stored {
     }
 }
 
+fn open<K: TableKey, V: TableValue, L: Layer<K, V>>(backing: &Arc<dyn Backing>) -> Table<K, V, L> {
+    let last_key = backing.last_key(1).unwrap();
+    Table::new(1, backing, last_key, &UsedTables::default(), &RowMeter::default())
+}
+
 #[test]
 fn a_scan_while_a_checkpoint_is_written_sees_every_row_once() {
     let stored = (0..900_u64).step_by(3).map(|key| (key.bytes(), 1_u32.encode_to_vec()));
     let backing: Arc<dyn Backing> = Arc::new(Stored(stored.collect()));
-    let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+    let mut table: Table<u64, u32> = open(&backing);
     let mut expected: BTreeMap<u64, u32> = (0..900).step_by(3).map(|key| (key, 1)).collect();
     let mut write = |table: &mut Table<u64, u32>, keys: Vec<u64>, value: u32| {
         for key in keys {
@@ -97,7 +102,7 @@ fn a_scan_while_a_checkpoint_is_written_sees_every_row_once() {
 #[test]
 fn a_row_that_cannot_be_read_is_a_failure_of_the_disk_and_no_contradiction() {
     let backing: Arc<dyn Backing> = Arc::new(Gone);
-    let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+    let mut table: Table<u64, u32> = open(&backing);
     table.update(&7, |value| *value += 1);
     assert_eq!(table.take_failure().unwrap().0, "the disk is gone");
     let expected = catch_unwind(AssertUnwindSafe(|| table.expect(&7)));
@@ -112,7 +117,7 @@ fn a_row_that_cannot_be_read_is_a_failure_of_the_disk_and_no_contradiction() {
 fn layered() -> Table<u64, u32> {
     let stored = [1_u64, 2].map(|key| (key.bytes(), 1_u32.encode_to_vec()));
     let backing: Arc<dyn Backing> = Arc::new(Stored(stored.into()));
-    let mut table = Table::new(1, &backing).unwrap();
+    let mut table = open(&backing);
     table.insert(3, 1);
     table.commit();
     table.freeze();
@@ -178,7 +183,7 @@ fn the_checkpoint_after_a_clear_deletes_the_stored_rows_even_after_failed_attemp
 #[test]
 fn a_clear_does_not_read_the_store_and_its_checkpoint_reports_that_it_cannot() {
     let backing: Arc<dyn Backing> = Arc::new(Gone);
-    let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+    let mut table: Table<u64, u32> = open(&backing);
     table.clear();
     table.commit();
     assert_eq!((keys(&table), table.take_failure()), (vec![], None));
@@ -194,7 +199,7 @@ fn scans_that_skip_tombstones_agree_with_a_plain_set() {
         let mut expected: BTreeSet<u64> = (0..600).step_by(2).collect();
         let stored = expected.iter().map(|key| (key.bytes(), 1_u32.encode_to_vec()));
         let backing: Arc<dyn Backing> = Arc::new(Stored(stored.collect()));
-        let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+        let mut table: Table<u64, u32> = open(&backing);
         let mut committed = expected.clone();
         for _ in 0..300 {
             let key = chance.below(600) as u64;
@@ -286,7 +291,7 @@ fn a_table_by_scope_agrees_with_a_plain_map_across_layers_and_rollbacks() {
         let stored: BTreeMap<_, _> =
             expected.iter().map(|(key, value)| (key.bytes(), value.encode_to_vec())).collect();
         let backing: Arc<dyn Backing> = Arc::new(Stored(stored.clone()));
-        let mut table = ScopeTable::new(1, &backing).unwrap();
+        let mut table: ScopeTable = open(&backing);
         let mut committed = expected.clone();
         for value in 2..300 {
             let key = scoped(chance.below(8), chance.below(24));
@@ -341,7 +346,7 @@ fn a_table_by_scope_agrees_with_a_plain_map_across_layers_and_rollbacks() {
 #[test]
 fn a_scope_that_ends_before_a_checkpoint_leaves_nothing_and_is_reported_as_written() {
     let backing: Arc<dyn Backing> = Arc::new(Stored(BTreeMap::new()));
-    let mut table = ScopeTable::new(1, &backing).unwrap();
+    let mut table: ScopeTable = open(&backing);
     table.watch();
     let written = |table: &mut ScopeTable| {
         table.commit();
