@@ -67,7 +67,8 @@ pub(super) async fn serve(
             let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
             let certificate = chain.first().map(|leaf| Bytes::copy_from_slice(leaf));
             let peer = Peer { is_encrypted: true, certificate, ..peer };
-            Box::pin(serve_http(stream, is_http2, peer, &endpoint, connection, stop)).await;
+            Box::pin(serve_http(Box::new(stream), is_http2, peer, &endpoint, connection, stop))
+                .await;
         }
         (Protocol::Tls, None) => {
             endpoint.warn_of_tls();
@@ -76,7 +77,8 @@ pub(super) async fn serve(
         // On a TLS port the endpoint rejects each request, in the client's protocol.
         _ => {
             let is_http2 = first == Protocol::Http2;
-            Box::pin(serve_http(socket, is_http2, peer, &endpoint, connection, stop)).await;
+            Box::pin(serve_http(Box::new(socket), is_http2, peer, &endpoint, connection, stop))
+                .await;
         }
     }
 }
@@ -111,8 +113,13 @@ async fn handshake(
     Some((stream, is_http2))
 }
 
+/// A connection with or without TLS. As a trait object, so that hyper and h2 are compiled once for both.
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
 async fn serve_http(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    stream: Box<dyn Stream>,
     is_http2: bool,
     peer: Peer,
     endpoint: &Arc<Endpoint>,

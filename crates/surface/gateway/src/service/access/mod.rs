@@ -4,6 +4,7 @@
 //! the tenants that it names, and global permissions. The rest depends on the resource: commands carry the caller's
 //! rights to the engine, and the reads of `node.rs` filter rows.
 
+mod admitted;
 mod audited;
 mod authenticated;
 mod dispatch;
@@ -18,6 +19,7 @@ mod rate_limit;
 pub(super) mod reads;
 
 use std::borrow::Cow;
+use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::{Arc, LazyLock};
 
@@ -25,6 +27,7 @@ use http::Extensions;
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{Caller, DEFAULT_TENANT};
 
+use self::admitted::Admitted;
 use self::audited::Endpoint;
 pub(crate) use self::audited::{McpTool, RoutePath};
 pub(crate) use self::authenticated::AuthenticatedCaller;
@@ -38,7 +41,6 @@ pub(crate) use self::principal::{Peer, Principal, Revocation};
 pub(super) use self::rate_limit::RateLimiter;
 pub use self::rate_limit::TenantRateLimits;
 use super::Gateway;
-use super::command::outcome;
 use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError};
 
@@ -127,24 +129,17 @@ impl Call {
     }
 
     /// Authorizes the call, runs `request` in its scope, and records latency and errors.
-    pub(crate) async fn run<T, F: Future<Output = Result<T, GatewayError>>>(
+    pub(crate) async fn run<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
         self,
         operation: Operation,
         request: impl FnOnce(Scope) -> F,
     ) -> Result<T, GatewayError> {
-        let (gateway, protocol) = (self.gateway.clone(), self.protocol);
-        let start_us = gateway.inner.clock.monotonic_us();
-        let audited = self.audited(operation);
-        let scope = self.check(operation).and_then(|it| it.check_rate_limit().map(|()| it));
-        let result = match scope {
-            // Pinned here, because every async function that takes a future by value doubles its size.
-            Ok(scope) => gateway.while_permitted(pin!(outcome::tracked(request(scope)))).await,
-            Err(denied) => Err(denied),
-        };
-        audited.ends_with(result.as_ref().err());
-        let elapsed_us = gateway.inner.clock.monotonic_us().saturating_sub(start_us);
-        gateway.metrics().request(protocol, operation, elapsed_us, result.as_ref().err());
-        result
+        let (admitted, scope) = Admitted::new(self, operation)?;
+        let (mut request, mut response) = (pin!(request(scope)), None);
+        let mut erased =
+            poll_fn(|context| request.as_mut().poll(context).map_ok(|it| response = Some(it)));
+        admitted.run(&mut erased).await?;
+        Ok(response.expect("a request that has succeeded has a response"))
     }
 
     /// The scope for a long poll or a job stream, whose duration is no latency.

@@ -49,7 +49,7 @@ impl GrpcService {
 }
 
 /// Runs a unary call.
-async fn unary<T, F: Future<Output = Result<T, GatewayError>>>(
+async fn unary<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
     call: Call,
     operation: Operation,
     request: impl FnOnce(Scope) -> F,

@@ -1,6 +1,7 @@
 //! Shared code of the HTTP transports: routes, strict extractors, problem details and OpenAPI.
 
 mod base_path;
+pub(crate) mod boxed_handler;
 mod extract;
 pub(crate) mod login;
 pub(crate) mod openapi;

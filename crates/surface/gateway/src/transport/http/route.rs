@@ -2,14 +2,15 @@
 
 use axum::extract::{MatchedPath, Path, Request, State};
 use axum::handler::Handler;
-use axum::routing::{MethodFilter, MethodRouter, on};
+use axum::routing::MethodRouter;
 use axum::{Extension, Router};
-use http::{Extensions, HeaderMap, Method, Uri};
+use http::{Extensions, HeaderMap, Uri};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::Value;
 use skep_view::{Entity, Values};
 
+use super::boxed_handler::{BoxedHandler, Responding};
 use super::openapi::{Schema, Searchable};
 use super::{BatchKey, Body, LargeBody, OptionalBody, PathKey, Query};
 use crate::service::{Call, Gateway};
@@ -74,23 +75,37 @@ pub(super) enum RequestBody {
 
 /// Declares a route from `"METHOD /path"`. Parameters and request body follow from the handler's
 /// extractors. It responds with 204 unless it is told otherwise.
-pub(crate) fn route<H: Handler<T, Gateway>, T: Extractor + 'static>(
+pub(crate) fn route<H: Handler<T, Gateway, Future = Responding>, T: Extractor + 'static>(
     endpoint: &'static str,
     summary: &'static str,
     handler: H,
 ) -> Route {
-    let (method, path) = endpoint.split_once(' ').expect("an endpoint is `METHOD /path`");
+    let (method, path) = method_and_path(endpoint);
     Route::new(method, path, summary, handler)
 }
 
+pub(crate) fn method_and_path(endpoint: &str) -> (&str, &str) {
+    endpoint.split_once(' ').expect("an endpoint is `METHOD /path`")
+}
+
 impl Route {
-    pub(crate) fn new<H: Handler<T, Gateway>, T: Extractor + 'static>(
+    pub(crate) fn new<H: Handler<T, Gateway, Future = Responding>, T: Extractor + 'static>(
         method: &'static str,
         path: &'static str,
         summary: &'static str,
         handler: H,
     ) -> Self {
-        let filter = method.parse::<Method>().ok().and_then(|it| MethodFilter::try_from(it).ok());
+        Self::of_boxed(method, path, summary, BoxedHandler::new(handler), T::describe)
+    }
+
+    #[inline(never)]
+    fn of_boxed(
+        method: &'static str,
+        path: &'static str,
+        summary: &'static str,
+        handler: BoxedHandler<Gateway>,
+        inputs: fn(&mut Inputs),
+    ) -> Self {
         Self {
             method,
             path,
@@ -98,7 +113,7 @@ impl Route {
             tag: "",
             description: None,
             deprecated: false,
-            inputs: T::describe,
+            inputs,
             header: None,
             parameters: Vec::new(),
             body: None,
@@ -106,7 +121,7 @@ impl Route {
             paged: false,
             errors: &[],
             access: None,
-            handler: on(filter.expect("an HTTP method"), handler),
+            handler: handler.on(method),
         }
     }
 

@@ -5,13 +5,15 @@ use axum::extract::{Request, State};
 use axum::handler::Handler;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{MethodFilter, MethodRouter, on};
-use http::{Method, StatusCode};
+use axum::routing::MethodRouter;
+use http::StatusCode;
 
 use super::{Management, faults, recovery};
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::{Call, Operation, Protocol};
 use crate::transport::http::Problem;
+use crate::transport::http::boxed_handler::{BoxedHandler, Responding};
+use crate::transport::http::route::method_and_path;
 
 /// Who may call a route of a protected server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,18 +44,13 @@ pub(crate) struct Route {
 }
 
 /// Declares a route from `"METHOD /path"`.
-pub(super) fn route<H: Handler<T, Management>, T: 'static>(
+pub(super) fn route<T>(
     endpoint: &str,
     rule: Rule,
-    handler: H,
+    handler: impl Handler<T, Management, Future = Responding>,
 ) -> Route {
-    let method = endpoint.split(' ').next().and_then(|it| it.parse::<Method>().ok());
-    let filter = method.and_then(|it| MethodFilter::try_from(it).ok());
-    Route {
-        endpoint: endpoint.to_owned(),
-        rule,
-        handler: on(filter.expect("an HTTP method"), handler),
-    }
+    let (method, _) = method_and_path(endpoint);
+    Route { endpoint: endpoint.to_owned(), rule, handler: BoxedHandler::new(handler).on(method) }
 }
 
 /// The router that serves these routes, each behind its rule.

@@ -22,11 +22,11 @@ use crate::service::{Call, Operation, Scope, physical_tenant};
 use crate::transport::http::{OptionalBody, Query};
 
 /// Runs a request whose physical tenant exists.
-pub(super) async fn run<T, F: Future<Output = Result<T, GatewayError>>>(
+pub(super) async fn run<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
     call: Call,
     operation: Operation,
     tenant: Option<String>,
-    request: impl FnOnce(Scope) -> F,
+    request: impl FnOnce(Scope) -> F + Send,
 ) -> Result<T, GatewayError> {
     call.run(operation, |scope| async move {
         physical_tenant::check(tenant.as_deref())?;
