@@ -76,7 +76,12 @@ impl Transport {
         Ok(Self { endpoint, host, port, tls, has_responded: AtomicBool::new(false) })
     }
 
-    pub(crate) async fn connect(&self) -> Result<Channel, Error> {
+    /// Boxed, so that the HTTP/2 client is compiled here and not in each caller.
+    pub(crate) fn connect(&self) -> BoxFuture<'_, Result<Channel, Error>> {
+        Box::pin(self.open_channel())
+    }
+
+    async fn open_channel(&self) -> Result<Channel, Error> {
         let channel = match self.tls {
             Some(_) => self.endpoint.connect_with_connector(tower::service_fn(self.dialer())).await,
             None => self.endpoint.connect().await,

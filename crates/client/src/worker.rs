@@ -169,8 +169,13 @@ impl Worker {
         H: Fn(ActivatedJob) -> F + Send + Sync + 'static,
         F: Future<Output = JobOutcome> + Send + 'static,
     {
+        self.start_boxed(Arc::new(move |job| Box::pin(handler(job))))
+    }
+
+    /// Not generic, so that the worker is compiled once and not for each handler.
+    fn start_boxed(self, handler: run::Handler) -> WorkerHandle {
         let (stop, stopped) = watch::channel(false);
-        let task = tokio::spawn(run::run(self, Arc::new(handler), stopped));
+        let task = tokio::spawn(run::run(self, handler, stopped));
         WorkerHandle { stop, task }
     }
 }

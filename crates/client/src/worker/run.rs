@@ -4,6 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::Instant;
@@ -16,10 +17,12 @@ use crate::proto::{ActivateJobsRequest, ActivatedJob, StreamActivatedJobsRequest
 use crate::retry::Backoff;
 use crate::{Error, ErrorKind, JobStream};
 
+pub(super) type Handler = Arc<dyn Fn(ActivatedJob) -> BoxFuture<'static, JobOutcome> + Send + Sync>;
+
 /// What the sources of one worker share. A permit of `slots` is held while a handler runs.
-struct Running<H> {
+struct Running {
     worker: Worker,
-    handler: Arc<H>,
+    handler: Handler,
     slots: Arc<Semaphore>,
     failures: Arc<Failures>,
     stopped: watch::Receiver<bool>,
@@ -34,11 +37,7 @@ enum End {
 
 /// Takes jobs until told to stop (or the handle is gone), or until it had as many as it was to take; then waits for
 /// the running handlers.
-pub(super) async fn run<H, F>(worker: Worker, handler: Arc<H>, stopped: watch::Receiver<bool>)
-where
-    H: Fn(ActivatedJob) -> F + Send + Sync + 'static,
-    F: Future<Output = JobOutcome> + Send + 'static,
-{
+pub(super) async fn run(worker: Worker, handler: Handler, stopped: watch::Receiver<bool>) {
     let slots_max = worker.jobs_active_max;
     let slots = Arc::new(Semaphore::new(slots_max as usize));
     let failures = Arc::new(Failures::new(worker.retry_pause, worker.retry_pause_max));
@@ -59,11 +58,7 @@ where
     let _ = slots.acquire_many(slots_max).await;
 }
 
-impl<H, F> Running<H>
-where
-    H: Fn(ActivatedJob) -> F + Send + Sync + 'static,
-    F: Future<Output = JobOutcome> + Send + 'static,
-{
+impl Running {
     /// Resolves when the worker is to stop.
     async fn stop(&self) {
         // An error says that the handle is gone.

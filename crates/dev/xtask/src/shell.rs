@@ -11,6 +11,9 @@ const ABOUT_THIS_CRATE: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 
 const INCREMENTAL: &str = "CARGO_PROFILE_DEV_INCREMENTAL";
 
+/// Options of rustc's allocator. Transparent huge pages save it about a tenth of its CPU time.
+const JEMALLOC: &str = "MALLOC_CONF";
+
 /// The cargo that runs this task, so that a pinned toolchain stays pinned.
 pub(crate) fn cargo(directory: &Path) -> Command {
     let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
@@ -27,6 +30,9 @@ pub(crate) fn cargo(directory: &Path) -> Command {
 pub(crate) fn set_build_environment(command: &mut Command) {
     if std::env::var_os(INCREMENTAL).is_none() {
         command.env(INCREMENTAL, "false");
+    }
+    if cfg!(target_os = "linux") && std::env::var_os(JEMALLOC).is_none() {
+        command.env(JEMALLOC, "thp:always,metadata_thp:always");
     }
     for (name, _) in std::env::vars_os() {
         let name = name.to_string_lossy();

@@ -99,12 +99,13 @@ pub fn spawn_locally(locally: bool) {
 }
 
 /// Starts a task in the runtime around the caller: in the node's `LocalSet` when this thread
-/// simulates.
+/// simulates. The future is boxed, so that tokio's task types are compiled for each output type, not for each caller.
 pub fn spawn<F>(future: F) -> tokio::task::JoinHandle<F::Output>
 where
     F: Future + Send + 'static,
     F::Output: Send + 'static,
 {
+    let future: Pin<Box<dyn Future<Output = F::Output> + Send>> = Box::pin(future);
     if SPAWN_LOCAL.get() { tokio::task::spawn_local(future) } else { tokio::spawn(future) }
 }
 

@@ -100,7 +100,16 @@ pub async fn run(client: Option<&Client>, options: &RunOptions) -> Result<Report
     measure(options, &servers, key).await
 }
 
-async fn measure(
+/// Boxed, so that the load generator is compiled at this crate's optimisation level and not at its caller's.
+fn measure<'a>(
+    options: &'a RunOptions,
+    servers: &'a [Measured],
+    process_definition_key: i64,
+) -> futures::future::LocalBoxFuture<'a, Result<Report, Failure>> {
+    Box::pin(generate_load(options, servers, process_definition_key))
+}
+
+async fn generate_load(
     options: &RunOptions,
     servers: &[Measured],
     process_definition_key: i64,

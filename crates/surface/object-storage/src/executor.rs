@@ -49,14 +49,15 @@ impl Executor {
     ) -> Pending<T> {
         let (sender, receiver) = sync_channel(1);
         let (mut is_closed, explainer) = (self.is_closed.subscribe(), self.explainer.clone());
-        self.handle.spawn(async move {
+        let task = async move {
             let closed = async move { drop(is_closed.wait_for(|it| *it).await) };
             tokio::select! {
                 biased;
                 () = closed => {}
                 result = request => drop(sender.send(result.map_err(|it| explainer.of_request(&it)))),
             }
-        });
+        };
+        self.handle.spawn(futures::FutureExt::boxed(task));
         Pending(receiver, self.explainer.clone())
     }
 

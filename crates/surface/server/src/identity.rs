@@ -82,7 +82,7 @@ impl Identity {
             }
             report.send_replace(Some(None));
             let (gateway, node) = (gateway.clone(), node.clone());
-            let checking = tokio::spawn(async move {
+            let checking = skep_env::task::spawn(async move {
                 if gateway.has_generated_administrator().await
                     && let Err(error) = node.record_protection(Protection::Authentication)
                 {
@@ -114,7 +114,10 @@ impl Identity {
             // The task owns the temporary folder until the server stops.
             std::future::pending::<()>().await;
         };
-        Ok((vec![tokio::spawn(following), tokio::spawn(initializing)], initialized))
+        Ok((
+            vec![skep_env::task::spawn(following), skep_env::task::spawn(initializing)],
+            initialized,
+        ))
     }
 
     async fn initialize(&mut self, gateway: &Gateway) -> Result<Option<PathBuf>, String> {

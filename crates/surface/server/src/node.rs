@@ -112,7 +112,7 @@ impl Server {
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
         protection::admit(policy, &node).await?;
         let records = exporters.records();
-        let control = tokio::spawn(exporters.follow(node.clone()));
+        let control = skep_env::task::spawn(exporters.follow(node.clone()));
         let extras = Extras {
             chaos,
             documents,
@@ -327,7 +327,7 @@ impl Opened {
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
         gateway.set_secrets(secrets);
         let (mut tasks, initialized) = extras.identity.start(&gateway, &node)?;
-        tasks.push(tokio::spawn(protection::watch(policy, node.clone())));
+        tasks.push(skep_env::task::spawn(protection::watch(policy, node.clone())));
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {
             Some(chaos) => management.with_chaos(chaos),
@@ -344,7 +344,7 @@ impl Opened {
         if let Some(limits) = rate_limits {
             gateway.limit_tenant_rates(limits);
         }
-        tasks.extend(extras.documents.map(|it| tokio::spawn(gateway.serve_documents(it))));
+        tasks.extend(extras.documents.map(|it| skep_env::task::spawn(gateway.serve_documents(it))));
         let rest_url =
             format!("{}://{}", scheme(addresses.has_tls.rest), reachable(addresses.rest));
         let connectors =
@@ -368,7 +368,7 @@ impl Opened {
             predecessor.running.shutdown().await;
             gateway.inherit_audit_log(&predecessor.gateway);
         }
-        tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
+        tasks.push(skep_env::task::spawn(metrics_upkeep(node.clone(), metrics.clone())));
         tasks.extend(certificates.watch());
         Ok(Server {
             node,

@@ -52,7 +52,7 @@ impl Certificates {
     pub(crate) fn watch(self) -> Vec<JoinHandle<()>> {
         let PerPort { grpc, rest, management } = self.ports;
         let ports = [grpc, rest, management].into_iter().flatten();
-        let cluster = self.cluster.map(|network| tokio::spawn(network.watch()));
-        ports.map(|tls| tokio::spawn(tls.watch())).chain(cluster).collect()
+        let cluster = self.cluster.map(|network| skep_env::task::spawn(network.watch()));
+        ports.map(|tls| skep_env::task::spawn(tls.watch())).chain(cluster).collect()
     }
 }

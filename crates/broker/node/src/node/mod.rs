@@ -108,6 +108,9 @@ struct NodeState {
     faults: Option<Arc<FaultPoints>>,
 }
 
+/// Boxed, so that the node is compiled at this crate's optimisation level and not at its caller's.
+type Starting = BoxFuture<'static, Result<RunningNode, BrokerError>>;
+
 impl RunningNode {
     /// Opens the data folder and starts the replicas. A standalone broker returns when all partitions accept commands;
     /// a broker of a cluster does not wait for leaders.
@@ -115,7 +118,11 @@ impl RunningNode {
     /// # Errors
     /// Internal, with the remedy: the folder cannot be used, is damaged, belongs to another process, node or cluster,
     /// or was written by a newer version; or the cluster rejects this node.
-    pub async fn start(mut config: BrokerConfig, env: Environment) -> Result<Self, BrokerError> {
+    pub fn start(config: BrokerConfig, env: Environment) -> Starting {
+        Box::pin(Self::start_broker(config, env))
+    }
+
+    async fn start_broker(mut config: BrokerConfig, env: Environment) -> Result<Self, BrokerError> {
         if let Some(view) = &config.view {
             config.readers.push(Arc::new(view.clone()));
         }
@@ -150,13 +157,12 @@ impl RunningNode {
     ///
     /// # Errors
     /// Internal, with the remedy, when the settings are invalid.
-    pub async fn start_gateway(
-        config: GatewayConfig,
-        env: Environment,
-    ) -> Result<Self, BrokerError> {
-        let gateway = Self(Arc::new(start::start_gateway(config, env).await?));
-        control::start(&gateway.0);
-        Ok(gateway)
+    pub fn start_gateway(config: GatewayConfig, env: Environment) -> Starting {
+        Box::pin(async move {
+            let gateway = Self(Arc::new(start::start_gateway(config, env).await?));
+            control::start(&gateway.0);
+            Ok(gateway)
+        })
     }
 
     /// The number of partitions, whose ids start at 1; 0 while a gateway has not reached any broker.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{BasicNode, Raft};
 use parking_lot::Mutex;
@@ -102,7 +103,12 @@ impl RaftReplication {
     ///
     /// # Errors
     /// When log or checkpoint cannot be read.
-    pub async fn open(settings: RaftSettings) -> Result<Self, OpenError> {
+    pub fn open(settings: RaftSettings) -> BoxFuture<'static, Result<Self, OpenError>> {
+        // Boxed, so that openraft is compiled here and not in each caller.
+        Box::pin(Self::load_and_start(settings))
+    }
+
+    async fn load_and_start(settings: RaftSettings) -> Result<Self, OpenError> {
         let RaftSettings { node_id, name, stream, checkpoint_meta, snapshots, timeouts, .. } =
             settings;
         runtime::set_random(settings.random.clone());

@@ -175,7 +175,7 @@ const LAW: &[(&str, &[&str])] = &[
         ],
     ),
     (
-        "cli",
+        "commands",
         &[
             "text",
             "protocol",
@@ -203,6 +203,7 @@ const LAW: &[(&str, &[&str])] = &[
             "connectors",
         ],
     ),
+    ("cli", &["commands"]),
     ("ports", &[]),
     ("system-tests", &["ports"]),
     ("xtask", &["system-tests"]),

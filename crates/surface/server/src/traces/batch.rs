@@ -39,7 +39,7 @@ pub(super) fn start(config: &TraceConfig, client: Client, resource: &Resource) -
         failed: dropped("export_failed"),
         rejected: dropped("rejected"),
     };
-    let task = tokio::spawn(exporter.run(spans));
+    let task = skep_env::task::spawn(exporter.run(spans));
     (Queue { sender, overflowed: dropped("queue_full") }, Worker { stop, task })
 }
 

@@ -155,7 +155,7 @@ impl Tokens {
             grant.request(&shared, &connection, Some(&rotated.unwrap_or(configured))).await
         };
         // In a task, because a job that times out must not abandon a spent token.
-        let task = tokio::spawn(rotation.refresh(is_usable, spend));
+        let task = skep_env::task::spawn(rotation.refresh(is_usable, spend));
         task.await.map_err(|_| "the token request was aborted")?
     }
 }

@@ -128,7 +128,7 @@ impl<S: Store> Rotation<S> {
                 tracing::error!(process = self.process_id, %error, "a rotated refresh token is only in memory; retrying to store it");
             }
             if !std::mem::replace(&mut local.is_pending, true) {
-                tokio::spawn(self.clone().release_later());
+                skep_env::task::spawn(self.clone().release_later());
             }
             break;
         }

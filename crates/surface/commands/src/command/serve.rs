@@ -73,7 +73,7 @@ impl ServeArgs {
             let server = start_unless_stopped(Server::start(&config, logs)).await?;
             banner(&config).announce(&config.common, &server, started)?;
             if config.common.log_format == LogFormat::Text {
-                tokio::spawn(print_admin_password_file(server.admin_password_file()));
+                skep_env::task::spawn(print_admin_password_file(server.admin_password_file()));
             }
             serve_until_stopped(server, &mut stop).await
         })
@@ -87,7 +87,7 @@ async fn start_unless_stopped(
 ) -> Result<Server, Failure> {
     let mut stop = StopSignals::new()?;
     // A task of its own, because recovery blocks this thread.
-    let watchdog = tokio::spawn(async move {
+    let watchdog = skep_env::task::spawn(async move {
         stop.first().await;
         let _ = tokio::time::timeout(START_FINISH_WAIT, stop.again()).await;
         tracing::info!("stopped during startup; the next start repeats the recovery");

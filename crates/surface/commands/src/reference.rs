@@ -11,7 +11,7 @@ use clap::{Arg, Command, CommandFactory};
 use crate::Cli;
 use crate::help::groups;
 
-const REGENERATE: &str = "UPDATE_REFERENCE=1 cargo test -p skep-cli --bin skep reference";
+const REGENERATE: &str = "UPDATE_REFERENCE=1 cargo test -p skep-commands --all-features reference";
 
 /// An option that this many commands define identically is described once.
 const COMMON_USES_MIN: usize = 3;

@@ -62,7 +62,7 @@ impl ConnectorsArgs {
         if let Some(address) = self.metrics_listen {
             let (_, listener) = bind(address, "--metrics-listen").await?;
             let metrics = install_metrics().map_err(Failure::Start)?;
-            tokio::spawn(listen(
+            skep_env::task::spawn(listen(
                 listener,
                 metrics_routes(move || metrics.render()),
                 std::future::pending(),

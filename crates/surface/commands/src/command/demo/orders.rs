@@ -127,7 +127,7 @@ impl Load {
                 starting: starting.clone(),
                 next: next.clone(),
             };
-            customers.push(tokio::spawn(orders.order_again_and_again()));
+            customers.push(skep_env::task::spawn(orders.order_again_and_again()));
         }
         Ok(Self { starting, customers, workers })
     }
