@@ -69,6 +69,11 @@ fn check_contact_points(resolver: &mut Resolver, brokers: Vec<String>, cluster_i
 
 fn check_replication(resolver: &mut Resolver, config: &ServerConfig) {
     let Some(cluster) = config.cluster.as_ref().filter(|cluster| !cluster.join) else { return };
+    // The stored brokers of a reconfigured cluster supersede --peers. `check_data_folder` reports an unreadable folder.
+    let stored = StoredNodeIdentity::read(&OsDisk, &config.data_dir);
+    if !config.in_memory && stored.is_ok_and(|it| it.is_some_and(|it| it.is_reconfigured)) {
+        return;
+    }
     let brokers = cluster.founders(config.node_id, "");
     // The partition count has a check of its own.
     let initial =
@@ -108,7 +113,8 @@ fn check_data_folder(resolver: &mut Resolver, config: &ServerConfig) {
         if stored.brokers.is_empty() {
             resolver.reject(&[setting], message);
         } else {
-            let message = format!("{message}. The start fails unless the cluster was scaled");
+            let message =
+                format!("{message}. The start fails unless the cluster was scaled or restored");
             let origin = resolver.origin(setting).cloned();
             resolver.report.warnings.push(Problem { origin, message });
         }

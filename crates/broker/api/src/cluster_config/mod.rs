@@ -21,6 +21,9 @@ pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Op
 /// The format version of the configuration that this release reads and writes.
 pub(crate) const CONFIG_FORMAT: u32 = 1;
 
+/// The version with which a restored cluster starts. It outranks version 1, which an empty broker derives from its flags.
+pub const RESTORED_CONFIG_VERSION: u64 = 2;
+
 /// The partition id of the metadata group.
 pub const METADATA_PARTITION: PartitionId = 0;
 

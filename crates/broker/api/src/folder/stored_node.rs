@@ -25,6 +25,8 @@ pub struct StoredNodeIdentity {
     pub replication_factor: u32,
     /// The brokers of the cluster with their addresses; empty for a standalone broker.
     pub brokers: BTreeMap<u32, String>,
+    /// The cluster was changed or restored, so the flags of its first start may no longer describe it.
+    pub is_reconfigured: bool,
 }
 
 impl StoredNodeIdentity {
@@ -51,6 +53,7 @@ impl StoredNodeIdentity {
                 partitions: config.partition_count,
                 replication_factor: config.replication_factor,
                 brokers: dialled.filter(|(_, address)| !address.is_empty()).collect(),
+                is_reconfigured: config.version > 1,
             }));
         }
         let partitions = read_partitions(disk, home(PARTITIONS_NAME))?;
@@ -60,6 +63,7 @@ impl StoredNodeIdentity {
             partitions,
             replication_factor: 1,
             brokers: BTreeMap::new(),
+            is_reconfigured: false,
         }))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_broker_api::{BackupError, CLUSTER_ID_DEFAULT, ClusterConfig};
+use skep_broker_api::{BackupError, CLUSTER_ID_DEFAULT, ClusterConfig, RESTORED_CONFIG_VERSION};
 use skep_protocol::PartitionId;
 
 use crate::format::Manifest;
@@ -12,7 +12,7 @@ use crate::restore::RestoreSettings;
 pub(super) enum Shape {
     /// A standalone broker.
     Standalone,
-    /// A cluster, with the first version of its configuration.
+    /// A cluster, with the configuration that it starts with.
     Cluster(Box<ClusterConfig>),
 }
 
@@ -74,8 +74,8 @@ pub(super) fn shape_of(
         replication_factor.unwrap_or(manifest.replication_factor),
     );
     let config = config.map_err(|refusal| BackupError::Target { reason: refusal.reason })?;
-    let message_partitions = manifest.message_partitions;
-    Ok(Shape::Cluster(Box::new(ClusterConfig { message_partitions, ..config })))
+    let (version, message_partitions) = (RESTORED_CONFIG_VERSION, manifest.message_partitions);
+    Ok(Shape::Cluster(Box::new(ClusterConfig { version, message_partitions, ..config })))
 }
 
 fn standalone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use skep_broker_api::Lineage;
+use skep_broker_api::{ClusterConfig, Lineage, RESTORED_CONFIG_VERSION};
 use skep_env::{Random, rfc3339};
 use skep_protocol::{FeatureLevel, PartitionId};
 
@@ -287,6 +287,13 @@ impl Claim {
             ClaimStatus::Restored(backup) => Some(backup),
             ClaimStatus::Member(incarnation) => incarnation.backup.as_ref(),
         }
+    }
+
+    /// Whether this broker's configuration is still the one that an offline restore has written.
+    pub fn is_as_restored(&self, config: &ClusterConfig) -> bool {
+        self.backup().is_some()
+            && config.version == RESTORED_CONFIG_VERSION
+            && config.recovery.is_unused()
     }
 
     /// The id of its incarnation.

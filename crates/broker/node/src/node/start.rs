@@ -12,10 +12,10 @@ use skep_broker_api::{
 };
 use skep_cluster::start_network;
 use skep_cluster::{
-    ClaimStatus, Cluster, ClusterParts, ClusterTransport, Features, Incarnation, KnownConfig,
-    LocalIncarnation, ProtectionRecord, bind, replicas_of,
+    Claim, ClaimStatus, Cluster, ClusterParts, ClusterTransport, Features, Incarnation,
+    KnownConfig, LocalIncarnation, ProtectionRecord, bind, replicas_of,
 };
-use skep_data_folder::DataFolder;
+use skep_data_folder::{DataFolder, DataLocation};
 use skep_env::net::Listener;
 use skep_partition::{ControlMessage, DivergenceTracker, JobHub, ReplicaRegistry, Transport};
 use skep_protocol::PartitionId;
@@ -155,7 +155,13 @@ async fn start_member(
         None => None,
     };
     let address = address(&settings, node_id, listener.as_deref());
-    let first = first_config(&config, &settings, &address)?;
+    let first = first_config(&config, &settings, &address);
+    // Refuse the flags before they claim a new folder. A used one may have a configuration that supersedes them.
+    if let Err(error) = &first
+        && is_new_folder(&config, &env)
+    {
+        return Err(error.clone());
+    }
     let identity = Identity { cluster_id: settings.cluster_id.clone(), node_id };
     let data = DataFolder::open(config.folder(), &env, &identity)?;
     let known = known_config(&data, first, &config, &settings)?;
@@ -180,9 +186,10 @@ async fn start_member(
         hub: hub.clone(),
         faults: env.faults.clone(),
     });
-    // A broker that joins again may still be in --peers.
-    let others =
-        settings.peers.iter().filter(|(id, _)| **id != node_id || settings.peers.len() == 1);
+    // A broker that joins again may still be in --peers. If it is alone there and has no cluster yet, it dials itself,
+    // and is refused.
+    let has_no_contact = settings.peers.len() == 1 && cluster.config().is_none();
+    let others = settings.peers.iter().filter(|(id, _)| **id != node_id || has_no_contact);
     let contacts = others.filter(|_| settings.join).map(|(_, address)| address.clone()).collect();
     start_network(&cluster, listener, contacts).await?;
     let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
@@ -238,10 +245,18 @@ fn first_config(
         .map_err(|refusal| BrokerError::internal(refusal.reason))
 }
 
+/// Whether no node has claimed the data folder. One that cannot be read is reported when it is opened.
+fn is_new_folder(config: &BrokerConfig, env: &Environment) -> bool {
+    match &config.data {
+        DataLocation::Memory => true,
+        DataLocation::Folder(folder) => matches!(Identity::of(&*env.disk, folder), Ok(None)),
+    }
+}
+
 /// The stored configuration, or the initial one from the flags on a new broker.
 fn known_config(
     data: &DataFolder,
-    first: Option<ClusterConfig>,
+    first: Result<Option<ClusterConfig>, BrokerError>,
     config: &BrokerConfig,
     settings: &ClusterSettings,
 ) -> Result<KnownConfig, BrokerError> {
@@ -253,14 +268,18 @@ fn known_config(
     };
     let store = data.metadata_store().map_err(failed)?;
     let stored = store.known().map_err(failed)?;
-    if let Some(stored) = &stored {
-        check_flags(stored, config, settings)?;
+    let incarnation = data.incarnation.stored();
+    let is_unformed = incarnation.claim.status == ClaimStatus::Empty;
+    // The flags describe only version 1. Later they need not even describe a valid cluster: --peers may list the
+    // founders, while the replication factor is the stored one.
+    let stored_version = stored.iter().chain(&incarnation.config).map(|it| it.version).max();
+    let first = if stored_version > Some(1) && !is_unformed { None } else { first? };
+    if let Some(stored) = incarnation.config.iter().chain(&stored).max_by_key(|it| it.version) {
+        check_flags(stored, &incarnation.claim, config, settings)?;
     }
     let known = KnownConfig::new(Some(store));
-    let incarnation = data.incarnation.stored();
     // Until the cluster has formed, the operator can correct --peers.
-    let stored =
-        stored.filter(|_| first.is_none() || incarnation.claim.status != ClaimStatus::Empty);
+    let stored = stored.filter(|_| first.is_none() || !is_unformed);
     let founding = stored.is_none();
     if let Some(newest) = stored.or(first) {
         if founding || newest.version == 1 {
@@ -274,10 +293,11 @@ fn known_config(
     Ok(known)
 }
 
-/// Compares the flags with the stored configuration. A mismatch is an error at version 1, and only a warning once the
-/// cluster has been reconfigured.
+/// Compares the flags with the stored configuration. A mismatch is an error if no change of the cluster explains it,
+/// and otherwise a warning.
 fn check_flags(
     stored: &ClusterConfig,
+    claim: &Claim,
     config: &BrokerConfig,
     settings: &ClusterSettings,
 ) -> Result<(), BrokerError> {
@@ -291,13 +311,19 @@ fn check_flags(
          factor {replicas}, but {} and {} are configured",
         config.partitions, settings.replication_factor
     );
-    if stored.version == 1 {
+    let past_counts = stored.message_partitions..=partitions;
+    let is_other_backup = claim.is_as_restored(stored) && !past_counts.contains(&config.partitions);
+    if stored.version == 1 || is_other_backup {
+        let alternative = match claim.status {
+            ClaimStatus::Empty => ", or empty the folder to change them: it has no data yet",
+            _ => "",
+        };
         return Err(BrokerError::internal(format!(
-            "{text}; omit --partitions and --replication-factor to use the stored values"
+            "{text}; omit --partitions and --replication-factor to use the stored values{alternative}"
         )));
     }
     tracing::warn!(
-        "{text}; the cluster was reconfigured since its first start, so the stored values apply"
+        "{text}; the cluster was reconfigured or restored since its first start, so the stored values apply"
     );
     Ok(())
 }

@@ -123,7 +123,7 @@ pub(crate) async fn open_instances(node: &RunningNode) -> BTreeSet<Key> {
     found
 }
 
-fn restore_settings(
+pub(crate) fn restore_settings(
     folder: &Path,
     node_id: u32,
     brokers: &BTreeMap<u32, String>,

@@ -23,5 +23,6 @@ mod rebalance;
 mod refusals;
 mod replicated;
 mod requests;
+mod restarts;
 mod restore;
 mod support;

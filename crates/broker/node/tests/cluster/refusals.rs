@@ -101,5 +101,6 @@ async fn a_data_folder_stays_with_its_node() {
     assert!(refused.contains("3 partition(s)"), "{refused}");
     let refused = refusal(in_folder(folder.path(), config(0, &peers, 2))).await;
     assert!(refused.contains("replication factor 1"), "{refused}");
+    assert!(refused.contains("empty the folder"), "the cluster has not formed: {refused}");
     RunningNode::start(start, Environment::system()).await.unwrap().shutdown().await;
 }

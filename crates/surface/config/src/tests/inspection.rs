@@ -100,6 +100,24 @@ fn values_have_their_origin_and_must_fit_the_data_folder() {
 }
 
 #[test]
+fn the_first_peers_of_a_grown_cluster_remain_valid() {
+    let folder = tempfile::tempdir().unwrap();
+    let identity = r#"{"cluster_id":"skep-cluster","node_id":0}"#;
+    std::fs::write(folder.path().join("node.json"), identity).unwrap();
+    std::fs::create_dir(folder.path().join("cluster")).unwrap();
+    let brokers = (0..3).map(|id| (id, format!("b{id}:1"))).collect();
+    let first = skep_broker_api::ClusterConfig::initial("skep-cluster", &brokers, 1, 3).unwrap();
+    let errors = |stored: &skep_broker_api::ClusterConfig| {
+        std::fs::write(folder.path().join("cluster/cluster.json"), stored.encode()).unwrap();
+        let variables = [("SKEP_DATA_DIR", folder.path().to_str().unwrap())];
+        report(Role::Broker, "--peers 0=b0:1", &variables, "").errors
+    };
+    assert_eq!(errors(&first.next()), []);
+    let refused = errors(&first);
+    assert!(refused[0].message.contains("replication factor of 3"), "{refused:?}");
+}
+
+#[test]
 fn secrets_appear_nowhere() {
     let valid = "\
 chaos: true

@@ -63,8 +63,11 @@ pub(super) fn start(inner: &Arc<NodeState>, cluster: &Cluster) {
         }
     });
     let may_coordinate = |it: Arc<ClusterConfig>| it.member(METADATA_PARTITION, node).is_some();
+    let is_first = |it: &Arc<ClusterConfig>| {
+        it.version == 1 || data.incarnation.stored().claim.is_as_restored(it)
+    };
     let is_new = data.stream(METADATA_PARTITION).last_index().is_none()
-        && cluster.config().filter(|config| config.version == 1).is_some_and(may_coordinate);
+        && cluster.config().filter(is_first).is_some_and(may_coordinate);
     let is_bootstrapping = is_new || stored.is_bootstrapping;
     let watcher =
         Watcher { disk, folder, stored, is_bootstrapping, change: None, warned: Vec::new() };

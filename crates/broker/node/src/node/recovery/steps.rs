@@ -3,15 +3,13 @@
 use std::collections::BTreeMap;
 
 use skep_broker_api::{
-    BrokerReport, ChangeStatus, ClusterConfig, ExportingState, FinishedChange, Mode, Recovery,
-    RecoveryChange, RecoveryReport, Refusal, Restore, RestorePhase, RestoreSource,
+    BrokerReport, ChangeStatus, ClusterConfig, ExportingState, FinishedChange, Mode,
+    RESTORED_CONFIG_VERSION, Recovery, RecoveryChange, RecoveryReport, Refusal, Restore,
+    RestorePhase, RestoreSource,
 };
 
 /// The report of each broker; `None` for one that has not responded.
 type Reports = BTreeMap<u32, Option<BrokerReport>>;
-
-/// The version of a restored configuration. It outranks the first one, which an empty broker derives from its flags.
-const RESTORED_VERSION: u64 = 2;
 
 fn report_of(reports: &Reports, node: u32) -> Option<&RecoveryReport> {
     reports.get(&node)?.as_ref()?.recovery.as_ref()
@@ -209,7 +207,7 @@ fn decide(
 pub(super) fn restored_config(config: &ClusterConfig, restore: &Restore) -> ClusterConfig {
     let restore = Some(Restore { phase: RestorePhase::Starting, ..restore.clone() });
     ClusterConfig {
-        version: RESTORED_VERSION,
+        version: RESTORED_CONFIG_VERSION,
         exporting: ExportingState::Exporting,
         exporters: BTreeMap::new(),
         given_up: Vec::new(),
