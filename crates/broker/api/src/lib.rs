@@ -23,6 +23,7 @@ mod error;
 mod exporting;
 mod folder;
 mod inspection;
+mod invariant;
 mod jobs;
 pub mod limits;
 mod management;
@@ -61,6 +62,7 @@ pub use folder::{
     keeps_history_by_default, read_partitions, stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
+pub use invariant::{InvariantMonitor, InvariantViolation, check_invariants};
 pub use jobs::{Activation, BoxFuture, Delivery, JobStream, JobSubscription, OpenStream};
 pub use management::{
     BackupCall, BackupHalf, BrokerSelection, ManageRequest, ManageResult, ReplicaControl,

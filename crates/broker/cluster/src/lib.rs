@@ -37,8 +37,9 @@ pub use incarnation::{
 pub use metadata::{
     BacklogReport, ChangePlan, Coordinator, GroupStatus, HostError, KnownConfig, LocalReplicas,
     MetadataGroup, MetadataSettings, MetadataStore, Reconfiguration, RemovalObstacle,
-    ReplicaHistory, ReplicaHost, ReplicaStart, ZoneSpread, Zones, change_view, cluster_view,
-    forced_config, plan, plan_purge, planned_view, reconcile_replicas, replica_start, replicas_of,
+    ReplicaHistory, ReplicaHost, ReplicaStart, ZoneSpread, Zones, assert_step, assert_successor,
+    change_view, cluster_view, forced_config, plan, plan_purge, planned_view, reconcile_replicas,
+    replica_start, replicas_of,
 };
 pub use network::{
     Cluster, ClusterParts, ClusterTransport, ClusterView, ConnectionPurpose, Hello,

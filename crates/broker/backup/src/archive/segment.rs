@@ -65,6 +65,16 @@ impl Segment {
         })
     }
 
+    /// Asserts what [`chain`] and a restore rely on, before a new segment is uploaded.
+    pub(super) fn assert_invariants(&self) {
+        assert!(self.after < self.position, "a segment has a record, so a chain ends: {self:?}");
+        let (id, position) = self.checkpoint;
+        assert!(
+            (id, position) == (0, 0) || (self.after + 1..=self.position).contains(&position),
+            "a segment contains the checkpoint that it names: {self:?}"
+        );
+    }
+
     /// Whether the latest incarnation of this lineage has shipped it.
     pub(crate) fn is_of(&self, lineage: Lineage) -> bool {
         self.started_ms == lineage.started_ms.cast_unsigned()
@@ -203,6 +213,23 @@ mod tests {
             previous,
             checksum,
             started_ms: 7,
+        }
+    }
+
+    #[test]
+    fn each_invariant_of_a_segment_fires() {
+        let check = |it: Segment| skep_broker_api::check_invariants(|| it.assert_invariants());
+        let valid = segment((10, 1), (20, 2));
+        for checkpoint in [(0, 0), (3, 11), (3, 20)] {
+            assert_eq!(check(Segment { checkpoint, ..valid }), Ok(()));
+        }
+        for (wrong, expected) in [
+            (Segment { after: 20, ..valid }, "has a record"),
+            (Segment { checkpoint: (3, 10), ..valid }, "contains the checkpoint"),
+            (Segment { checkpoint: (3, 21), ..valid }, "contains the checkpoint"),
+        ] {
+            let violation = check(wrong).unwrap_err().to_string();
+            assert!(violation.contains(expected), "{violation}");
         }
     }
 

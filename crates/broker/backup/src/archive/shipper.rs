@@ -8,7 +8,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use bytes::Bytes;
-use skep_broker_api::BackupStore;
+use skep_broker_api::{BackupStore, InvariantMonitor};
 use skep_feed::{Entry, Feed, News, Place, Reader, Reading, RunsOn};
 use skep_protocol::codec::Unread;
 use skep_protocol::{CheckpointIntent, EntryId, Payload, ValueType};
@@ -32,6 +32,8 @@ pub struct Shipper {
     pub interval: Duration,
     /// Free space on the data disk, in bytes.
     pub free_bytes: Arc<dyn Fn() -> u64 + Send + Sync>,
+    /// Records a segment that violates an invariant.
+    pub invariants: InvariantMonitor,
 }
 
 impl Shipper {
@@ -179,6 +181,12 @@ impl Shipping {
             checksum: crc32c::crc32c_append(open.previous, &open.bytes),
             started_ms: 0,
         };
+        if let Err(violation) = self.shipper.invariants.check(|| segment.assert_invariants()) {
+            // Stopping would retain the log, and a restart would build the same segment again.
+            tracing::error!(partition, %violation, "a log segment is not archived; the next backup is a full one");
+            self.restart_at(self.open.end);
+            return Some(());
+        }
         let mut has_warned = false;
         loop {
             match self.upload(&segment) {
@@ -217,5 +225,75 @@ impl Shipping {
         let archive = Archive::of(&*self.shipper.store, &owner);
         let folder = part_folder(self.feed.partition());
         Some(archive.and_then(|it| it.put(&folder, &segment.name(), &self.open.bytes)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_broker_api::{Lineage, Protection};
+    use skep_env::MemoryDisk;
+    use skep_protocol::{FeatureLevel, PartitionId};
+
+    use super::*;
+    use crate::folder_store::FolderStore;
+    use crate::owner::{ClusterFacts, Owner};
+
+    struct EmptyFeed;
+
+    #[async_trait::async_trait]
+    impl Feed for EmptyFeed {
+        fn partition(&self) -> PartitionId {
+            1
+        }
+
+        fn acknowledged(&self) -> Place {
+            Place::default()
+        }
+
+        async fn next(&mut self, _after: Place) -> Option<News> {
+            None
+        }
+
+        fn committed(&self) -> Place {
+            Place::default()
+        }
+
+        fn acknowledge(&self, _place: Place) {}
+    }
+
+    #[tokio::test]
+    async fn a_segment_that_violates_an_invariant_is_recorded_and_breaks_the_chain() {
+        let store = Arc::new(FolderStore::new(Arc::new(MemoryDisk::new()), "/backups"));
+        let owner = Owner { cluster_id: "c".to_owned(), lineage: Lineage::default() };
+        let facts = ClusterFacts {
+            owner: owner.clone(),
+            follows_loss: false,
+            level: FeatureLevel::LATEST,
+            protection: Protection::Open,
+            partition_count: 1,
+            message_partitions: 1,
+            replication_factor: 1,
+        };
+        let shipper = Shipper {
+            store: store.clone(),
+            cluster: ClusterSource::default(),
+            interval: Duration::MAX,
+            free_bytes: Arc::new(|| u64::MAX),
+            invariants: InvariantMonitor::default(),
+        };
+        shipper.cluster.connect(Box::new(move || Some(facts.clone())));
+        let open = OpenSegment::at(Place::default(), 0);
+        let mut shipping = Shipping { shipper, feed: Box::new(EmptyFeed), open };
+        for (index, position, checkpoint) in [(0, 10, (2, 10)), (1, 20, (3, 5)), (2, 30, (5, 30))] {
+            shipping.open.add(&Entry { term: 1, index, position, batch: Bytes::new() });
+            shipping.ship(checkpoint).await.unwrap();
+            assert_eq!(shipping.shipper.invariants.violation().is_some(), index > 0);
+        }
+        let stored = Archive::of(&*store, &owner).unwrap().segments(1, 0).unwrap();
+        assert_eq!(
+            Vec::from_iter(stored.iter().map(|it| (it.after, it.position))),
+            [(0, 10), (20, 30)]
+        );
+        assert_eq!(crate::archive::chain(&stored, (2, 10), stored[1]), None);
     }
 }

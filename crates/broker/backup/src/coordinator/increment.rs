@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::archive::{Archive, DocumentChain, broken, chain};
 use crate::coordinator::cut::Cut;
 use crate::coordinator::driver::DriverSettings;
-use crate::format::{Manifest, read_manifest, verify_file};
+use crate::format::{FORMAT_OF_LEVEL_3, Manifest, read_manifest, verify_file};
 use crate::limits;
 use crate::owner::ClusterFacts;
 
@@ -29,6 +29,15 @@ impl Archive<'_> {
     pub(super) fn extend(&self, base: &Manifest, cut: &Cut) -> io::Result<Manifest> {
         if base.partitions.len() != cut.positions.len() {
             return Err(broken("partitions were added".to_owned()));
+        }
+        if let Some(rule) = base.violated_invariant() {
+            return Err(broken(format!("backup {} violates that {rule}", base.backup_id)));
+        }
+        if base.format_version < FORMAT_OF_LEVEL_3 {
+            return Err(broken(format!(
+                "the format of backup {} has no increments",
+                base.backup_id
+            )));
         }
         let parts = base.partitions.iter().zip(&cut.positions);
         let parts = parts.map(|(part, position)| self.extend_part(part, cut, *position));
@@ -52,6 +61,7 @@ impl Archive<'_> {
             .iter()
             .filter(|it| it.checkpoint == (cut.checkpoint, position) && it.is_of(cut.lineage));
         let chains = ends.filter_map(|last| Some((*last, chain(&all, start, *last)?)));
+        let chains = chains.filter(|_| position >= base.checkpoint_position);
         let Some((last, segments)) = chains.max_by_key(|(last, _)| last.last_entry.term) else {
             return Err(broken(format!(
                 "the archived log of partition {} has a gap",
@@ -155,6 +165,17 @@ mod tests {
     use crate::folder_store::FolderStore;
     use crate::owner::Owner;
     use skep_broker_api::Lineage;
+
+    #[test]
+    fn an_inconsistent_base_in_the_store_is_an_error() {
+        let store = FolderStore::new(Arc::new(skep_env::MemoryDisk::new()), "/backups");
+        let base = Manifest { replication_factor: 0, ..crate::format::test_manifest(2) };
+        let (lineage, protection) = (Lineage::default(), base.protection);
+        let cut = Cut { checkpoint: 5, positions: vec![50, 50], at_ms: 300, lineage, protection };
+        let error = Archive::of(&store, &base.owner()).unwrap().extend(&base, &cut).unwrap_err();
+        assert!(crate::archive::is_broken(&error));
+        assert!(error.to_string().contains("replication factor"), "{error}");
+    }
 
     #[test]
     fn a_cut_waits_for_the_log_of_its_own_incarnation() {

@@ -252,6 +252,7 @@ impl Recorder {
         } else {
             point.documents = None;
         }
+        point.assert_invariants().map_err(|violation| broken(violation.to_string()))?;
         let name = PointName {
             at_ms: cut.at_ms,
             base,

@@ -19,7 +19,7 @@ use crate::coordinator::documents;
 use crate::coordinator::driver::DriverSettings;
 use crate::coordinator::failures::Failure;
 use crate::coordinator::increment::{Incremented, start_increment};
-use crate::format::{Archived, BackupRequest, Manifest, format_of, part_folder};
+use crate::format::{Archived, BackupRequest, Manifest, format_of, part_folder, violated_by_part};
 use crate::ids::is_marker;
 use crate::limits;
 use crate::owner::ClusterFacts;
@@ -242,12 +242,20 @@ impl RunningBackup {
         if self.is_incremental() {
             return self.advance_increment(settings, now_us);
         }
+        let checkpoint = self.checkpoint();
         for (partition, progress) in &mut self.partitions {
             if progress.part.is_some() {
                 continue;
             }
             match part_of(&*listing, self.id, *partition)? {
-                Some(Ok(part)) => progress.part = Some(part),
+                Some(Ok(part)) => {
+                    if let Some(rule) = violated_by_part(&part, *partition, checkpoint, false) {
+                        return Ok(Progress::Failed(format!(
+                            "partition {partition}: its part in the store violates that {rule}; take another backup"
+                        )));
+                    }
+                    progress.part = Some(part);
+                }
                 Some(Err(failure)) => {
                     return Ok(Progress::Failed(format!("partition {partition}: {failure}")));
                 }
@@ -294,8 +302,7 @@ impl RunningBackup {
         if store.get(manifest.full_backup_id(), MANIFEST)?.is_none() {
             return Ok(Progress::NeedsFull("its base was deleted".to_owned()));
         }
-        store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
-        Ok(Progress::Completed(Box::new(manifest)))
+        write_manifest(store, manifest)
     }
 
     /// Writes the documents and then the manifest, once all parts exist. `None` while the documents are being written.
@@ -317,7 +324,7 @@ impl RunningBackup {
         if let Some(name) = self.missing_file(&*settings.store)? {
             return Ok(Some(Progress::Failed(format!("its file {name} was deleted"))));
         }
-        Ok(Some(Progress::Completed(Box::new(self.write_manifest(settings, documents)?))))
+        write_manifest(&*settings.store, self.manifest(settings, documents)).map(Some)
     }
 
     /// Why this coordinator no longer owns the backup id in the store, if it does not.
@@ -448,18 +455,14 @@ impl RunningBackup {
         Ok(())
     }
 
-    fn write_manifest(
-        &self,
-        settings: &DriverSettings,
-        documents: Option<StoredFile>,
-    ) -> io::Result<Manifest> {
+    fn manifest(&self, settings: &DriverSettings, documents: Option<StoredFile>) -> Manifest {
         let ClusterFacts { level, protection, .. } =
             settings.cluster.facts().unwrap_or_else(|| self.cluster.clone());
         let partitions: Vec<_> =
             self.partitions.values().filter_map(|it| it.part.clone()).collect();
         // A release that cannot restore documents has to refuse the backup.
         let least = if documents.is_some() { FeatureLevel::V2 } else { FeatureLevel::V1 };
-        let manifest = Manifest {
+        Manifest {
             format_version: format_of(&partitions, level.max(least)),
             backup_id: self.id,
             cluster_id: self.cluster.owner.cluster_id.clone(),
@@ -478,8 +481,81 @@ impl RunningBackup {
             is_offline: false,
             protection,
             checksum: String::new(),
+        }
+    }
+}
+
+/// Completes a backup, or fails it if its manifest violates an invariant.
+fn write_manifest(store: &dyn BackupStore, manifest: Manifest) -> io::Result<Progress> {
+    if let Err(violation) = manifest.assert_invariants() {
+        return Ok(Progress::Failed(violation.to_string()));
+    }
+    store.put(manifest.backup_id, MANIFEST, &manifest.clone().encode()?)?;
+    Ok(Progress::Completed(Box::new(manifest)))
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_broker_api::Environment;
+    use skep_env::MemoryDisk;
+
+    use super::*;
+    use crate::folder_store::FolderStore;
+    use crate::format::{PART_SUFFIX, test_manifest};
+    use crate::owner::ClusterSource;
+
+    /// Why a backup fails whose parts and cluster are those of a changed manifest.
+    fn failure(change: fn(&mut Manifest)) -> Option<String> {
+        let (mut source, env) = (test_manifest(7), Environment::system());
+        change(&mut source);
+        let store = Arc::new(FolderStore::new(Arc::new(MemoryDisk::new()), "/backups"));
+        BackupRequest::default().write(&*store, 7).unwrap();
+        for part in &source.partitions {
+            let name = format!("{}/node-0{PART_SUFFIX}", part_folder(part.partition_id));
+            store.put(7, &name, &serde_json::to_vec(part).unwrap()).unwrap();
+            store.put(7, &part.log.name, b"log").unwrap();
+        }
+        let settings = DriverSettings {
+            store: store.clone(),
+            clock: env.clock.clock(),
+            node_id: 0,
+            incarnation: 0,
+            submit: Box::new(|_, _| Box::pin(std::future::pending())),
+            tasks: env.tasks,
+            documents: None,
+            cluster: ClusterSource::default(),
+            is_archiving: false,
+            local: Arc::new(Default::default),
+            part_failures: Box::new(|_| Box::pin(std::future::pending())),
         };
-        settings.store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
-        Ok(manifest)
+        let cluster = ClusterFacts {
+            owner: source.owner(),
+            follows_loss: false,
+            level: FeatureLevel::LATEST,
+            protection: source.protection,
+            partition_count: source.partition_count,
+            message_partitions: source.message_partitions,
+            replication_factor: source.replication_factor,
+        };
+        let mut running = RunningBackup::full(7, BackupRequest::default(), cluster, &settings);
+        let reason = match running.advance(&settings) {
+            Progress::Completed(_) => None,
+            Progress::Failed(reason) => Some(reason),
+            Progress::Running | Progress::NeedsFull(_) => panic!("it has all its parts"),
+        };
+        assert_eq!(store.get(7, MANIFEST).unwrap().is_some(), reason.is_none());
+        reason
+    }
+
+    #[test]
+    fn a_violated_invariant_fails_the_backup_and_so_does_a_foreign_part() {
+        assert_eq!(failure(|_| {}), None);
+        let own = failure(|it| it.message_partitions = 3).unwrap();
+        assert!(
+            own.starts_with("an invariant is violated") && own.contains("correlation"),
+            "{own}"
+        );
+        let foreign = failure(|it| it.partitions[1].checkpoint_id = 6).unwrap();
+        assert!(foreign.starts_with("partition 2: its part in the store"), "{foreign}");
     }
 }

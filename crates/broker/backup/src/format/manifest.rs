@@ -298,7 +298,7 @@ pub(crate) mod tests {
             entry_term: 1,
             entry_index: 9,
             snapshot: None,
-            log: file("partition-1/log"),
+            log: file(&format!("partition-{partition_id}/log")),
             history: None,
             created_at_ms: 2,
             increment: None,

@@ -1,6 +1,7 @@
 //! The files of a backup: their names and encodings.
 
 mod documents;
+mod invariants;
 pub(crate) mod log_file;
 mod manifest;
 mod measured;
@@ -10,7 +11,10 @@ mod successor;
 use skep_protocol::PartitionId;
 
 pub(crate) use documents::{Archived, write_documents};
+pub(crate) use invariants::violated_by_part;
 pub(crate) use log_file::LogReader;
+#[cfg(test)]
+pub(crate) use manifest::tests::manifest as test_manifest;
 pub(crate) use manifest::{FORMAT_OF_LEVEL_3, checksum_text, format_of, measure, verify_file};
 pub use manifest::{Manifest, read_manifest};
 pub(crate) use measured::MeasuredFile;

@@ -103,6 +103,7 @@ pub fn back_up_stopped(
             protection: folders.cluster.protection,
             checksum: String::new(),
         };
+        manifest.assert_invariants().map_err(io::Error::other)?;
         if BackupRequest::read_intact(store, id)?.as_ref() != Some(&request) {
             return Err(io::Error::other("it was deleted while it was in progress"));
         }

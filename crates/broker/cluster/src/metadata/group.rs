@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker_api::ClusterConfig;
+use skep_broker_api::{ClusterConfig, InvariantMonitor, InvariantViolation};
 use skep_env::task::{Dedicated, MakeBody};
 use skep_env::{Random, Tasks, watch};
 use skep_protocol::EntryId;
@@ -21,6 +21,7 @@ use skep_storage::StreamHandle;
 use tokio::sync::{Notify, mpsc, oneshot};
 
 use crate::limits::{METADATA_DECISION_TIMEOUT_MS, METADATA_PROPOSALS_MAX};
+use crate::metadata::invariants::assert_step;
 use crate::metadata::known::KnownConfig;
 use crate::metadata::store::{Checkpoint, MetadataStore};
 use crate::timeouts::raft_timeouts;
@@ -51,6 +52,9 @@ pub enum ProposeError {
     /// The outcome is unknown, after a leader change or a timeout.
     #[error("the metadata group lost its leader; the change may still take effect")]
     Lost,
+    /// It is not a legal step from the configuration that it was derived from, and was not proposed.
+    #[error(transparent)]
+    Invariant(#[from] InvariantViolation),
 }
 
 struct Proposal {
@@ -66,6 +70,7 @@ pub struct MetadataGroup {
     leading: watch::Receiver<Option<u64>>,
     replica: watch::Receiver<Option<Arc<RaftReplication>>>,
     stop: Arc<Notify>,
+    invariants: InvariantMonitor,
 }
 
 impl MetadataGroup {
@@ -98,6 +103,10 @@ impl MetadataGroup {
     /// # Errors
     /// See `ProposeError`.
     pub async fn propose(&self, config: ClusterConfig) -> Result<(), ProposeError> {
+        // One that was derived from an earlier version is rejected as outdated when it commits.
+        if let Some(before) = self.known.current().filter(|it| it.version < config.version) {
+            self.invariants.check(|| assert_step(&before, &config))?;
+        }
         let (reply, answer) = oneshot::channel();
         let decided = async {
             let sent = self.proposals.send(Proposal { config, reply }).await;
@@ -145,7 +154,7 @@ struct ReplicaChannels {
     replica: watch::Sender<Option<Arc<RaftReplication>>>,
 }
 
-fn handle(known: KnownConfig) -> (MetadataGroup, ReplicaChannels) {
+fn handle(known: KnownConfig, invariants: InvariantMonitor) -> (MetadataGroup, ReplicaChannels) {
     let (sender, proposals) = mpsc::channel(METADATA_PROPOSALS_MAX);
     let (leading, leads) = watch::channel(None);
     let (replica, opened) = watch::channel(None);
@@ -156,6 +165,7 @@ fn handle(known: KnownConfig) -> (MetadataGroup, ReplicaChannels) {
         leading: leads,
         replica: opened,
         stop: stop.clone(),
+        invariants,
     };
     (group, ReplicaChannels { proposals, stop, leading, replica })
 }
@@ -183,6 +193,8 @@ pub struct MetadataSettings {
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers.
     pub random: Arc<dyn Random>,
+    /// Records a proposal that violates an invariant.
+    pub invariants: InvariantMonitor,
 }
 
 impl MetadataGroup {
@@ -192,7 +204,7 @@ impl MetadataGroup {
     /// When the thread cannot be spawned.
     pub fn start(settings: MetadataSettings) -> std::io::Result<(Self, Dedicated)> {
         let tasks = settings.tasks.clone();
-        let (group, channels) = handle(settings.known.clone());
+        let (group, channels) = handle(settings.known.clone(), settings.invariants.clone());
         let body: MakeBody = Box::new(move || {
             Box::pin(async move {
                 if let Err(ended) = open_and_run(settings, channels).await {

@@ -13,6 +13,7 @@ mod forced;
 mod group;
 mod history;
 mod host;
+mod invariants;
 mod known;
 mod manage;
 mod placement;
@@ -32,6 +33,7 @@ pub use host::{
     GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart,
     reconcile_replicas, replica_start, replicas_of,
 };
+pub use invariants::{assert_step, assert_successor};
 pub use known::KnownConfig;
 pub use placement::ZoneSpread;
 pub use planner::{ChangePlan, plan, plan_purge};

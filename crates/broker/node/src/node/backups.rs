@@ -10,7 +10,7 @@ use skep_backup::{
 };
 use skep_broker_api::{
     BackupCall, BackupError, BackupId, BackupStore, BrokerError, CLUSTER_ID_DEFAULT, Environment,
-    ManageResult, Refusal, RefusalKind,
+    InvariantMonitor, ManageResult, Refusal, RefusalKind,
 };
 use skep_data_folder::DataLocation;
 use skep_engine::checkpoint_order::{is_after, rank};
@@ -42,6 +42,7 @@ impl Drop for RunningBackups {
 pub(super) fn prepare(
     config: &mut BrokerConfig,
     disk: &Arc<dyn Disk>,
+    invariants: &InvariantMonitor,
 ) -> Option<Arc<dyn BackupStore>> {
     config.backups.cluster = ClusterSource::default();
     let store = store_of(config, disk)?;
@@ -54,6 +55,7 @@ pub(super) fn prepare(
             cluster: config.backups.cluster.clone(),
             interval: archiving.interval,
             free_bytes: Arc::new(move || disk.free_bytes(&folder).unwrap_or(u64::MAX)),
+            invariants: invariants.clone(),
         }));
         config.view.iter().for_each(|view| view.skip_markers(is_marker));
     }

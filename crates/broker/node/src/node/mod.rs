@@ -34,7 +34,7 @@ use futures::FutureExt;
 use parking_lot::Mutex;
 use skep_broker_api::{
     BoxFuture, BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, DistributionStatus,
-    Environment, GatewayConfig, NodeClock, Topology,
+    Environment, GatewayConfig, InvariantMonitor, NodeClock, Topology,
 };
 use skep_cluster::{
     Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
@@ -106,6 +106,7 @@ struct NodeState {
     recovery: recovery::RecoveryState,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
+    invariants: InvariantMonitor,
 }
 
 impl RunningNode {
@@ -119,10 +120,11 @@ impl RunningNode {
         if let Some(view) = &config.view {
             config.readers.push(Arc::new(view.clone()));
         }
-        let store = backups::prepare(&mut config, &env.disk);
+        let invariants = InvariantMonitor::default();
+        let store = backups::prepare(&mut config, &env.disk, &invariants);
         let backup_settings = config.backups.clone();
         let check_interval = config.state_check_interval;
-        let broker = Self(Arc::new(start::start(config, env.clone()).await?));
+        let broker = Self(Arc::new(start::start(config, env.clone(), invariants).await?));
         control::start(&broker.0);
         broker.start_backups(store, backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {

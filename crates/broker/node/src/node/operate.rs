@@ -28,6 +28,9 @@ impl RunningNode {
     /// A failure that only a restart ends, and that the health of idle partitions does not show.
     #[must_use]
     pub fn fatal_error(&self) -> Option<String> {
+        if let Some(violation) = self.0.invariants.violation() {
+            return Some(violation.to_string());
+        }
         let journal = self.0.replicas.lock().as_ref().map(|it| it.parts.data.journal.health());
         if journal == Some(JournalHealth::Poisoned) {
             return Some("the log cannot be written since a write or a flush failed".to_owned());

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use skep_broker_api::limits::SILENCE_MAX;
 use skep_broker_api::{
     BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, ClusterSettings, Environment, GatewayConfig,
-    Identity, NodeClock, NodeName,
+    Identity, InvariantMonitor, NodeClock, NodeName,
 };
 use skep_cluster::start_network;
 use skep_cluster::{
@@ -30,6 +30,7 @@ use crate::replica::{InitialMembership, Replicas, ReplicasParts};
 pub(super) async fn start(
     config: BrokerConfig,
     env: Environment,
+    invariants: InvariantMonitor,
 ) -> Result<NodeState, BrokerError> {
     if config.partitions == 0 || config.partitions > PARTITIONS_MAX {
         return Err(BrokerError::internal(format!(
@@ -46,7 +47,7 @@ pub(super) async fn start(
         Some(settings) => start_member(config, settings, env, registry, hub).await,
     };
     let mut inner = started?;
-    inner.view = view;
+    (inner.view, inner.invariants) = (view, invariants);
     Ok(inner)
 }
 
@@ -91,6 +92,7 @@ fn idle(
         purges: crate::node::purge::Standalone::default(),
         recovery: recovery::RecoveryState::new(env),
         faults: env.faults.clone(),
+        invariants: InvariantMonitor::default(),
     }
 }
 

@@ -9,6 +9,7 @@ use skep_broker_api::{
 use skep_env::{Random, SeededRandom};
 
 use crate::metadata::fake::FakeCluster;
+use crate::metadata::invariants::assert_step;
 use crate::metadata::planner::{ChangePlan, plan};
 use crate::metadata::step::{Step, step};
 use crate::metadata::transition;
@@ -57,8 +58,7 @@ impl Run {
         if let Some(Step::Propose(next)) = next
             && self.random.below(10) > 0
         {
-            assert_eq!(next.version, self.config.version + 1);
-            next.validate().unwrap();
+            assert_step(&self.config, &next);
             let read = ClusterConfig::decode(&next.encode()).unwrap();
             assert_eq!(read, *next);
             self.config = read;
@@ -91,6 +91,7 @@ impl Run {
             if at == regret
                 && let Ok(cancelled) = transition::cancel(&self.config, id, 6)
             {
+                assert_step(&self.config, &cancelled);
                 self.config = cancelled;
             }
         }

@@ -55,6 +55,7 @@ impl Node {
             timeouts: skep_broker_api::Timeouts::default(),
             tasks: Arc::new(OsTasks),
             random: Arc::new(OsRandom),
+            invariants: InvariantMonitor::default(),
         };
         let (group, running) = MetadataGroup::start(settings).unwrap();
         let mut leading = group.leading();
@@ -106,6 +107,20 @@ async fn of_two_that_follow_the_same_version_one_is_refused() {
 }
 
 #[tokio::test]
+async fn a_proposal_that_violates_an_invariant_is_recorded_and_not_committed() {
+    let node = Node::start(&MemoryDisk::new()).await;
+    let wrong = ClusterConfig { message_partitions: 1, ..node.config().next() };
+    let refused = node.group.propose(wrong).await.unwrap_err();
+    assert_eq!(
+        refused,
+        ProposeError::Invariant(node.group.invariants.violation().unwrap().clone())
+    );
+    assert_eq!(node.config().version, 1);
+    node.group.propose(named(&node.config(), "moved:1")).await.unwrap();
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn a_lost_leadership_loses_what_was_not_decided() {
     let disk = MemoryDisk::new();
     let store = store(&disk);
@@ -113,7 +128,7 @@ async fn a_lost_leadership_loses_what_was_not_decided() {
     let replication = Arc::new(MemoryReplication::held(wake.clone()));
     let known = KnownConfig::new(None);
     known.learn(Arc::new(initial()));
-    let (group, channels) = handle(known.clone());
+    let (group, channels) = handle(known.clone(), InvariantMonitor::default());
     let replica = MetadataReplica::new(replication.clone(), wake, channels, store, known).unwrap();
     let running = tokio::spawn(replica.run());
     let mut leading = group.leading();

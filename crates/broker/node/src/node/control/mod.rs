@@ -225,6 +225,7 @@ impl NodeState {
             timeouts: replicas.parts.config.timeouts,
             tasks: replicas.parts.tasks.clone(),
             random: replicas.parts.random.clone(),
+            invariants: self.invariants.clone(),
         };
         let (group, body) = MetadataGroup::start(settings).map_err(failed)?;
         let host = Arc::new(ClusterHost::new(Arc::downgrade(self)));

@@ -3,8 +3,10 @@
 //! - `request`: validates an operator's request, reports what may be lost, and begins a new incarnation.
 //! - `takeover`: on every survivor, stops the replicas and agrees on the logs that are kept.
 //! - `assess`: compares the logs. Pure.
+//! - `invariants`: what the forced configuration must satisfy.
 
 mod assess;
+mod invariants;
 mod request;
 mod takeover;
 

@@ -19,6 +19,7 @@ use skep_raft::LogTail;
 use crate::limits::FORCE_REPORT_TIMEOUT;
 use crate::node::NodeState;
 use crate::node::force::assess::Reports;
+use crate::node::force::invariants::assert_forced;
 use crate::node::force::{BrokerLogs, ReplicaLog, assess};
 use crate::rpc::{NodeRequest, decode, encode};
 
@@ -113,6 +114,10 @@ impl NodeState {
             )));
         }
         next.validate()?;
+        let checked = self.invariants.check(|| assert_forced(&config, &next, &stays));
+        checked.map_err(|violation| {
+            Refusal::unavailable(format!("nothing was changed: {violation}"))
+        })?;
         let losses =
             next.partitions.keys().filter_map(|it| assess::possible_loss(&config, &reports, *it));
         self.begin_force(cluster, &before, (losses.collect(), next), &stays)?;

@@ -26,7 +26,7 @@ use skep_broker_api::{
     BackupStore, BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, Environment, FinishedChange, Mode,
     Recovery, RecoveryReport, Refusal, Restore, RestorePhase,
 };
-use skep_cluster::KnownConfig;
+use skep_cluster::{KnownConfig, assert_step};
 use skep_data_folder::{DataFolder, RECOVERY_FILE, begin_switch};
 use skep_env::{Disk, read_file, replace_file, task, watch};
 use tokio::task::AbortHandle;
@@ -193,9 +193,12 @@ impl NodeState {
         let replicas = self.replicas.lock();
         let data = replicas.as_ref().map(|replicas| &replicas.parts.data);
         let data = data.ok_or_else(|| Refusal::unavailable("this node is stopping"))?;
-        if self.known().current().is_none_or(|it| it.version + 1 != next.version) {
+        let Some(before) = self.known().current().filter(|it| it.version + 1 == next.version)
+        else {
             return Err(Refusal::conflict("another change was made at the same time; try again"));
-        }
+        };
+        let checked = self.invariants.check(|| assert_step(&before, &next));
+        checked.map_err(|violation| Refusal::unavailable(violation.to_string()))?;
         StoredRecovery::write(&next, &*data.disk, &data.folder).map_err(|error| {
             let path = data.folder.join(RECOVERY_FILE);
             Refusal::unavailable(format!(
@@ -287,5 +290,27 @@ impl NodeState {
             can_restore,
             staging: self.recovery.stager.progress(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_change_that_violates_an_invariant_is_refused_and_fails_the_health_check() {
+        let config = crate::BrokerConfig { partitions: 2, ..Default::default() };
+        let node = RunningNode::start(config, Environment::system()).await.unwrap();
+        let first = node.cluster_config().unwrap();
+        node.0.store_standalone(first.next()).unwrap();
+        assert_eq!(node.fatal_error(), None);
+
+        let second = node.cluster_config().unwrap();
+        let wrong = ClusterConfig { message_partitions: 1, ..second.next() };
+        let refusal = node.0.store_standalone(wrong).unwrap_err();
+        assert!(refusal.reason.contains("correlation keys"), "{refusal}");
+        assert_eq!(node.fatal_error(), Some(refusal.reason));
+        assert_eq!(node.cluster_config(), Some(second));
+        node.shutdown().await;
     }
 }
