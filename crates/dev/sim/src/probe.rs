@@ -42,6 +42,8 @@ pub enum Probe {
     Diverged,
     /// The journal has rejected an entry that is larger than half a segment.
     OversizedEntry,
+    /// A broker learns that a forced reconfiguration has removed it; the value is 1 if it has had a link since its start.
+    Fenced,
 }
 
 impl Probe {
@@ -65,6 +67,7 @@ impl Probe {
             "history.fetched" => Self::HistoryFetched,
             "replica.diverged" => Self::Diverged,
             "journal.oversized" => Self::OversizedEntry,
+            "broker.fenced" => Self::Fenced,
             _ => return None,
         })
     }

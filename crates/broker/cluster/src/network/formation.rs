@@ -132,6 +132,8 @@ impl Cluster {
             FencingDecision::Conflict(reason) => Err(self.report(peer, reason, true)),
             FencingDecision::Refuse(reason) => Err(self.report(peer, reason, false)),
             FencingDecision::Fenced(reason) => {
+                let was_linked = self.was_linked.load(Ordering::Acquire);
+                skep_env::simulation::probe("broker.fenced", 0, u64::from(was_linked));
                 if let Err(error) = self.parts.local.fence(&reason) {
                     tracing::error!(%error, "cannot store that this broker is fenced");
                 }

@@ -1,6 +1,7 @@
 //! Half or more of the brokers are lost. The cluster has to report that, and to continue once it is forced to.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -12,9 +13,11 @@ use tokio::time::{Instant, sleep};
 use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation};
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
-use crate::fault::Fault;
+use crate::evidence::Recorder;
+use crate::fault::{Fault, settled_replication_factor};
 use crate::life::Crash;
 use crate::net::Cut;
+use crate::probe::Probe;
 use crate::restored::calls_up_to;
 use crate::run::{Run, is_led};
 use crate::truth;
@@ -33,20 +36,18 @@ const DRY_RUN: &str = "acknowledged is not lost";
 pub(super) async fn run(
     run: &Run<'_>,
     disaster: Disaster,
-    members: &Membership,
     chance: &mut Chance,
     violations: &mut Vec<Violation>,
 ) -> Result<bool, String> {
     let cluster = &run.cluster;
-    let healed = members.replicas.keys().map(|it| (*it, run.recorder.position(*it))).collect();
-    sleep(WARM_UP).await;
-    // A delayed scaling request may have arrived meanwhile.
-    if Membership::of(cluster).await.as_ref() != Some(members) {
+    let (members, healed) = &warm_up(cluster, &run.recorder).await?;
+    // A late change has left one broker, whose loss leaves no survivor.
+    if members.brokers.len() == 1 {
         return Ok(true);
     }
     let intact = lose_majority(run, disaster, members, chance).await;
     let lost: BTreeSet<u32> = members.brokers.difference(&intact).copied().collect();
-    violations.extend(watch_reports(cluster, &healed).await);
+    violations.extend(watch_reports(cluster, healed).await);
     if !violations.is_empty() {
         return Ok(false);
     }
@@ -109,6 +110,33 @@ pub(super) async fn run(
     add_again(run, members, &remove, &stays, chance).await?;
     let is_complete = losses.iter().all(|it| it["incomplete"] == Value::Array(Vec::new()));
     Ok(is_complete && (cuts.is_empty() || members.replicas.len() == 1))
+}
+
+/// Waits until the membership has been stable for [`WARM_UP`]: a delayed scaling request may arrive after the cluster has
+/// healed. Returns it with the committed positions at the beginning of that time.
+async fn warm_up(
+    cluster: &SimCluster,
+    recorder: &Recorder,
+) -> Result<(Membership, BTreeMap<PartitionId, u64>), String> {
+    let end = Instant::now() + STEP_MAX;
+    let settled = async || {
+        let members = Membership::of(cluster).await.ok_or("no broker reports the membership")?;
+        settled_replication_factor(cluster).await.map(|_| members)
+    };
+    let mut before = settled().await;
+    loop {
+        let partitions = before.iter().flat_map(|it| it.replicas.keys());
+        let positions = partitions.map(|it| (*it, recorder.position(*it))).collect();
+        sleep(WARM_UP).await;
+        before = match settled().await {
+            Ok(members) if before.as_ref() == Ok(&members) => return Ok((members, positions)),
+            Err(reason) if Instant::now() >= end => return Err(reason),
+            Ok(_) if Instant::now() >= end => {
+                return Err("the membership keeps changing".to_owned());
+            }
+            after => after,
+        };
+    }
 }
 
 /// Returns the brokers that keep their data.
@@ -268,8 +296,7 @@ async fn add_again(
             return Err(format!("{id:?} was removed, and runs with its old data"));
         }
         run.cluster.wipe(id);
-        // If it links with the next removed broker, it is fenced again and needs another disk.
-        run.outages.damage(id);
+        replace_disk_if_fenced_after_link(run, id);
         run.outages.end(id);
     }
     let wanted = TopologyChange::Shape {
@@ -278,4 +305,50 @@ async fn add_again(
         replication_factor: Some(members.replication_factor),
     };
     request(&run.cluster, stays, (&wanted, false, false), chance, || false).await.map(drop)
+}
+
+/// An emptied broker may link with a removed one that is not fenced yet, and replicate the old incarnation's data from it.
+/// It is then rightly fenced too. One that has had no link has no data, and gets no other disk: it has to start.
+fn replace_disk_if_fenced_after_link(run: &Run<'_>, id: NodeId) {
+    let outages = run.outages.clone();
+    run.cluster.world().hooks().listen(move |hit| {
+        if (hit.probe, hit.node, hit.value) != (Probe::Fenced, id, 1) {
+            return ControlFlow::Continue(());
+        }
+        outages.damage(id);
+        ControlFlow::Break(())
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::ClusterConfig;
+    use crate::world::{Options, World, simulate};
+
+    #[test]
+    fn the_warm_up_outlasts_a_late_scaling_request() {
+        let done = simulate(1, Options::default(), async |world: World| {
+            let cluster = SimCluster::new(&world, ClusterConfig::default());
+            cluster.start_all().await.unwrap();
+            assert!(cluster.wait_until(STEP_MAX, |it| is_led(it, 3)).await);
+            let late = async {
+                sleep(WARM_UP - POLL).await;
+                let wanted = TopologyChange::Shape {
+                    brokers: Some(BrokerSelection::Exactly([0, 1].into())),
+                    partition_count: Some(4),
+                    replication_factor: Some(2),
+                };
+                let change = (&wanted, false, false);
+                request(&cluster, &[NodeId(0)], change, &mut Chance::new(1), || false).await
+            };
+            let recorder = Recorder::default();
+            let (warm, planned) = tokio::join!(warm_up(&cluster, &recorder), late);
+            planned.unwrap();
+            warm.unwrap()
+        });
+        let (members, positions) = done.value.unwrap();
+        assert_eq!((members.brokers, members.replication_factor), ([0, 1].into(), 2));
+        assert!(positions.keys().eq(&[1, 2, 3, 4]));
+    }
 }

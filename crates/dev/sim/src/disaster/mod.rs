@@ -122,7 +122,7 @@ pub(crate) async fn strike(run: &Run<'_>, disaster: Disaster, tasks: &mut Tasks)
     });
     let recovery = match disaster {
         Disaster::ReplaceDisks => replacement::run(run, &members, &mut chance).await.map(|()| true),
-        _ => lost_quorum::run(run, disaster, &members, &mut chance, &mut violations).await,
+        _ => lost_quorum::run(run, disaster, &mut chance, &mut violations).await,
     };
     drop(load);
     let end = match recovery {

@@ -40,6 +40,10 @@ pub(crate) async fn check_views(
     let replicas: Vec<_> = replicas.iter().map(|it| (NodeId(it.node), it.partition)).collect();
     views::await_repairs(cluster, &replicas).await;
     let mut violations = Vec::new();
+    for replica in &replicas {
+        violations.extend(views::catch_up(cluster, *replica, recorder.position(replica.1)).await);
+    }
+    views::await_repairs(cluster, &replicas).await;
     for partition in 1..=cluster.partitions() {
         for attempt in 1..=ATTEMPTS_MAX {
             let position = recorder.position(partition);

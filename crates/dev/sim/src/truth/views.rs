@@ -8,8 +8,7 @@ use std::time::Duration;
 use skep_check::check::Violation;
 use skep_protocol::{Key, PartitionId};
 use skep_search::{Condition, Search, Test};
-use skep_view::{Entity, Phase, ProblemKind, SearchQuery, View, ViewQuery, ViewRequest};
-use tokio::time::{Instant, sleep};
+use skep_view::{Entity, Phase, ProblemKind, SearchQuery, View, ViewError, ViewQuery, ViewRequest};
 
 use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
@@ -22,8 +21,27 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 /// How long a view may take to write what is committed, in simulated time.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Pause before a refused query is repeated.
-const QUERY_RETRY: Duration = Duration::from_millis(500);
+/// Makes a view read the log up to a position. It finds a gap only when it gets there, and reports none before, so
+/// [`await_repairs`] has to follow. This is the only query that it may refuse, and only while it fetches the missing history.
+pub(super) async fn catch_up(
+    cluster: &SimCluster,
+    (node, partition): (NodeId, PartitionId),
+    position: u64,
+) -> Option<Violation> {
+    // `check` reports a missing view.
+    let view = cluster.view(node)?;
+    let search = Search { limit: 1, ..Search::default() };
+    let query = SearchQuery { entity: KINDS[0].to_owned(), search, ..SearchQuery::default() };
+    let request = ViewRequest { position, question: Some(ViewQuery::Keys(query)) };
+    let problem = view.ask(partition, request, position, QUERY_TIMEOUT).await.problem?;
+    let is_fetching =
+        view.reports().iter().any(|it| it.partition == partition && it.phase == Phase::Seeding);
+    // The fetched database has just replaced the one that was queried.
+    let is_replaced = problem.reason == ViewError::Closed.to_string();
+    let is_refused = problem.kind() == ProblemKind::Unavailable;
+    let what = format!("node {} on partition {partition}: {}", node.0, problem.reason);
+    (!(is_refused && (is_fetching || is_replaced))).then_some(Violation { checker: VIEWS, what })
+}
 
 /// Waits until the views of these replicas follow the log and know of no gap.
 pub(super) async fn await_repairs(cluster: &SimCluster, replicas: &[(NodeId, PartitionId)]) {
@@ -79,16 +97,7 @@ async fn compare(
             let searched =
                 SearchQuery { entity: kind.to_owned(), search, ..SearchQuery::default() };
             let asked = ViewRequest { position, question: Some(ViewQuery::Keys(searched)) };
-            let deadline = Instant::now() + REPAIR_MAX;
-            let answer = loop {
-                let answer = view.ask(partition, asked.clone(), position, QUERY_TIMEOUT).await;
-                // A view may notice a gap only now, and refuses queries while it fetches the history.
-                let kind = answer.problem.as_ref().map(|it| it.kind());
-                if kind != Some(ProblemKind::Unavailable) || Instant::now() >= deadline {
-                    break answer;
-                }
-                sleep(QUERY_RETRY).await;
-            };
+            let answer = view.ask(partition, asked, position, QUERY_TIMEOUT).await;
             if let Some(problem) = answer.problem {
                 return Err(problem.reason);
             }
