@@ -23,6 +23,7 @@ mod error;
 mod exporting;
 mod folder;
 mod inspection;
+mod invariant;
 mod jobs;
 pub mod limits;
 mod management;
@@ -47,8 +48,8 @@ pub use backup::{
 pub use clock_offset::ClockOffset;
 pub use cluster_config::{
     AbandonedData, BrokerEntry, Change, ChangeStatus, ClusterConfig, CompletedOperation,
-    FinishedChange, METADATA_PARTITION, Member, MemberState, Operation, Placement, active_members,
-    check_counts, round_robin,
+    FinishedChange, METADATA_PARTITION, Member, MemberState, Operation, Placement,
+    RESTORED_CONFIG_VERSION, active_members, check_counts, round_robin,
 };
 pub use environment::{Environment, NodeClock};
 pub use error::BrokerError;
@@ -61,6 +62,7 @@ pub use folder::{
     keeps_history_by_default, read_partitions, stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
+pub use invariant::{InvariantMonitor, InvariantViolation, check_invariants};
 pub use jobs::{Activation, BoxFuture, Delivery, JobStream, JobSubscription, OpenStream};
 pub use management::{
     BackupCall, BackupHalf, BrokerSelection, ManageRequest, ManageResult, ReplicaControl,
