@@ -16,7 +16,7 @@ use skep_protocol::{
 
 use crate::distribute;
 use crate::limits::{BOOTSTRAP_PENDING_MAX, DUE_COMMANDS_MAX};
-use crate::state::{Layer, State, Table, TableKey, TableValue, TenantName};
+use crate::state::{Rows, State, Table, TableKey, TableValue, TenantName};
 
 /// Selects due work so that every process gets a share. Holds no state of the partition.
 #[derive(Default)]
@@ -134,7 +134,7 @@ fn first_keys<K: TableKey, V: TableValue>(
 }
 
 fn first_rows<K: TableKey, V: TableValue>(
-    table: &Table<K, V, impl Layer<K, V>>,
+    table: &impl Rows<K, V>,
     is_due: impl Fn(&K) -> bool,
 ) -> Vec<(K, V)> {
     let mut rows = Vec::new();

@@ -6,7 +6,7 @@ use skep_protocol::{BatchOperationType, Key};
 
 use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
-use crate::state::{BatchOperation as Stored, BatchState, Erased, State, Table};
+use crate::state::{BatchOperation as Stored, BatchState, Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -98,14 +98,13 @@ fn state_name(state: i32) -> &'static str {
 
 impl Entity for BatchOperation {
     type Stored = Stored;
-    type Layer = Erased;
 
     /// Its counts span tenants, and only the view can split them.
     fn is_readable(_: &Stored, _: &Rights) -> bool {
         false
     }
 
-    fn table(state: &State) -> &Table<Key, Stored> {
+    fn table(state: &State) -> &impl Rows<Key, Stored> {
         &state.batch_operations
     }
 

@@ -10,7 +10,7 @@ use super::access::READ_MESSAGE;
 use super::lookup::Lookup;
 use super::spelling::normalize;
 use super::table::{Entity, IndexHint, Searching};
-use crate::state::{Erased, State, Table};
+use crate::state::{Rows, State};
 
 /// Fields of a buffered message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -73,9 +73,8 @@ impl Row for BufferedMessage {
 
 impl Entity for BufferedMessage {
     type Stored = MessageRecord;
-    type Layer = Erased;
 
-    fn table(state: &State) -> &Table<Key, MessageRecord> {
+    fn table(state: &State) -> &impl Rows<Key, MessageRecord> {
         &state.messages
     }
 

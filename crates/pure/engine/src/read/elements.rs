@@ -9,7 +9,7 @@ use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
 use super::waits::{Wait, waits_of};
 use super::walk::incident_at;
-use crate::state::{ByKey, ElementInstance, State, Table};
+use crate::state::{ElementInstance, Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -88,7 +88,6 @@ fn cell(key: Key, record: &ProcessInstanceRecord, started_ms: i64, field: i32) -
 
 impl Entity for Element {
     type Stored = ElementInstance;
-    type Layer = ByKey<ElementInstance>;
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> = Some(|key, _| key);
 
@@ -96,7 +95,7 @@ impl Entity for Element {
         may_read(rights, &stored.record)
     }
 
-    fn table(state: &State) -> &Table<Key, ElementInstance, Self::Layer> {
+    fn table(state: &State) -> &impl Rows<Key, ElementInstance> {
         &state.element_instances
     }
 

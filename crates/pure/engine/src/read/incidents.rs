@@ -8,7 +8,7 @@ use skep_protocol::{IncidentRecord, Key, NO_KEY};
 use super::access::READ_INSTANCE;
 use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
-use crate::state::{Erased, State, Table};
+use crate::state::{Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -71,14 +71,13 @@ fn cell(incident_key: Key, record: &IncidentRecord, field: i32) -> Cell<'_> {
 
 impl Entity for Incident {
     type Stored = IncidentRecord;
-    type Layer = Erased;
 
     fn is_readable(stored: &IncidentRecord, rights: &Rights) -> bool {
         rights.has_tenant(&stored.tenant_id)
             && rights.allows(READ_INSTANCE, &stored.bpmn_process_id)
     }
 
-    fn table(state: &State) -> &Table<Key, IncidentRecord> {
+    fn table(state: &State) -> &impl Rows<Key, IncidentRecord> {
         &state.incidents
     }
 

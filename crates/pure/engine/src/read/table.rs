@@ -13,7 +13,7 @@ use super::page::{Draft, Page};
 use super::walk::Walk;
 use crate::behavior::variables;
 use crate::limits::LIKE_BYTES_PER_ROW;
-use crate::state::{ElementInstance, Layer, State, Table, TableValue};
+use crate::state::{ElementInstance, Rows, State, TableValue};
 use skep_search::{Cell, Kind};
 use skep_search::{Condition, Row, Search, Test};
 
@@ -22,11 +22,8 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     /// A row as the table has it.
     type Stored: TableValue;
 
-    /// How the table holds its recent rows.
-    type Layer: Layer<Key, Self::Stored>;
-
     /// Where they are.
-    fn table(state: &State) -> &Table<Key, Self::Stored, Self::Layer>;
+    fn table(state: &State) -> &impl Rows<Key, Self::Stored>;
 
     /// Whether a caller with these rights may read a row.
     fn is_readable(stored: &Self::Stored, rights: &Rights) -> bool;

@@ -9,7 +9,7 @@ use skep_protocol::{Key, NO_KEY, UserTaskRecord};
 use super::access::READ_TASK;
 use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
-use crate::state::{ElementInstance, Erased, State, Table, UserTask as Stored, UserTaskState};
+use crate::state::{ElementInstance, Rows, State, UserTask as Stored, UserTaskState};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -128,7 +128,6 @@ fn state_name(state: i32) -> &'static str {
 
 impl Entity for UserTask {
     type Stored = Stored;
-    type Layer = Erased;
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> =
         Some(|_, element| element.user_task_key);
@@ -141,7 +140,7 @@ impl Entity for UserTask {
                 || rights.allows_task(PermissionType::Read, &task.assignee, users, groups))
     }
 
-    fn table(state: &State) -> &Table<Key, Stored> {
+    fn table(state: &State) -> &impl Rows<Key, Stored> {
         &state.user_tasks
     }
 

@@ -14,7 +14,7 @@ use super::table::{Entity, IndexHint};
 use super::waits::{Wait, WaitKind, waits_of};
 use super::walk::Walk;
 use crate::element::types;
-use crate::state::{ByKey, ElementInstance, State, Table};
+use crate::state::{ElementInstance, Rows, State};
 use skep_search::Cell;
 use skep_search::Row;
 
@@ -80,7 +80,6 @@ impl Row for WaitState {
 
 impl Entity for WaitState {
     type Stored = ElementInstance;
-    type Layer = ByKey<ElementInstance>;
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> = Some(|key, _| key);
     const IS_PART: bool = true;
@@ -89,7 +88,7 @@ impl Entity for WaitState {
         may_read(rights, &stored.record)
     }
 
-    fn table(state: &State) -> &Table<Key, ElementInstance, Self::Layer> {
+    fn table(state: &State) -> &impl Rows<Key, ElementInstance> {
         &state.element_instances
     }
 

@@ -18,7 +18,7 @@ use skep_protocol::{
 };
 
 use crate::limits::{RETOLD_BYTES_MAX, RETOLD_RECORDS_MAX};
-use crate::state::{Backing, BackingError, Layer, State, Table, TableValue};
+use crate::state::{Backing, BackingError, Rows, State, TableValue};
 
 /// A state on its way to a reader.
 pub struct Retelling {
@@ -171,7 +171,7 @@ impl Retelling {
 
 /// Visits rows from this key on until the page is full, and gives the first that is left.
 fn some<V: TableValue>(
-    table: &Table<Key, V, impl Layer<Key, V>>,
+    table: &impl Rows<Key, V>,
     from: Key,
     page: &mut Page,
     mut visit: impl FnMut(&mut Page, Key, &V),

@@ -7,7 +7,7 @@ use skep_protocol::Key;
 
 use super::first_rows;
 use crate::limits::{DUE_BACKLOG_MAX, DUE_COMMANDS_MAX, DUE_SCAN_MAX};
-use crate::state::{Layer, Table, TableValue, TenantName};
+use crate::state::{Rows, TableValue, TenantName};
 
 /// Due date and key.
 type Id = (i64, Key);
@@ -27,7 +27,7 @@ impl Backlog {
     /// The oldest due rows of each lane, by due date.
     pub(super) fn due<V: TableValue>(
         &mut self,
-        table: &Table<Id, V, impl Layer<Id, V>>,
+        table: &impl Rows<Id, V>,
         now_ms: i64,
         lane_of: impl Fn(Key, &V) -> Option<TenantName>,
     ) -> Vec<(Id, V)> {
@@ -59,7 +59,7 @@ impl Backlog {
     }
 
     /// Serves the lanes round robin.
-    fn heads<V: TableValue>(&mut self, table: &Table<Id, V, impl Layer<Id, V>>) -> Vec<(Id, V)> {
+    fn heads<V: TableValue>(&mut self, table: &impl Rows<Id, V>) -> Vec<(Id, V)> {
         let share = (DUE_BACKLOG_MAX / self.lanes.len().max(1)).max(1);
         let mut rows = Vec::new();
         for _ in 0..self.lanes.len() {

@@ -10,7 +10,7 @@ use std::ops::ControlFlow;
 use prost::Message;
 use skep_protocol::fnv;
 
-use crate::state::{Layer, State, Table, TableKey, TableValue};
+use crate::state::{Rows, State, TableKey, TableValue};
 
 /// Digests of different versions are not compared.
 pub const DIGEST_VERSION: u32 = 1;
@@ -29,7 +29,7 @@ impl Row {
 }
 
 fn hash_table<K: TableKey, V: TableValue>(
-    table: &Table<K, V, impl Layer<K, V>>,
+    table: &impl Rows<K, V>,
     fields: impl Fn(&V, &mut Row),
 ) -> Option<u64> {
     let (mut hash, mut row) = (None, Row(Vec::new()));

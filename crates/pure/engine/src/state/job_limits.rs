@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use skep_protocol::{JobLimitRecord, JobPoolReport, JobRecord, Key, NO_KEY, fnv};
 
 use super::job_queues::{JobQueue, position};
-use super::{Layer, State, Table, TableKey, TableValue, TenantName};
+use super::{Rows, State, TableKey, TableValue, TenantName};
 use crate::limits::{JOB_POOL_VALUE_CHARS_MAX, UNSERVED_PROCESS_DEFERRAL_MS};
 
 /// (job type, header, header value): the jobs that share a limit's capacity.
@@ -174,7 +174,7 @@ fn first_held(pool: PoolKey) -> HeldKey {
 
 /// The first keys in `from..to`.
 pub(crate) fn keys_in<K: TableKey, V: TableValue>(
-    table: &Table<K, V, impl Layer<K, V>>,
+    table: &impl Rows<K, V>,
     from: &K,
     to: &K,
     count: usize,

@@ -37,6 +37,21 @@ fn take<'a>(bytes: &mut &'a [u8], count: usize) -> Option<&'a [u8]> {
     Some(head)
 }
 
+/// The key of a table whose types are erased. It takes all bytes, so it cannot be part of a tuple.
+impl TableKey for KeyBytes {
+    fn smallest() -> Self {
+        Self::new()
+    }
+
+    fn encode(&self, out: &mut KeyBytes) {
+        out.extend_from_slice(self);
+    }
+
+    fn decode(bytes: &mut &[u8]) -> Option<Self> {
+        Some(Self::from_slice(std::mem::take(bytes)))
+    }
+}
+
 impl TableKey for u64 {
     fn smallest() -> Self {
         0

@@ -82,7 +82,7 @@ pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
 pub(crate) use subscriptions::subscription_id;
-pub(crate) use table::{ByKey, Erased, Layer, ScopeBatch, Table, TableValue, Tree};
+pub(crate) use table::{Rows, ScopeBatch, Table, TableValue};
 pub(crate) use tenant_name::TenantName;
 pub(crate) use versions::DefinitionKind;
 
@@ -91,6 +91,12 @@ pub type RowVisitor<'a> = dyn FnMut(u8, &[u8], &[u8]) + 'a;
 
 /// Takes rows that were written: table, key, and the value unless it is gone.
 pub type WrittenVisitor<'a> = dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>) + 'a;
+
+/// A table with a layer of its own is compiled for its types.
+macro_rules! table_type {
+    ($key:ty, $value:ty) => { Table<$key, $value> };
+    ($key:ty, $value:ty, $layer:ty) => { table::TypedTable<$key, $value, $layer> };
+}
 
 macro_rules! tables {
     ($($(#[$doc:meta])* $number:literal $name:ident: $key:ty => $value:ty $(as $layer:ty)?,)*) => {
@@ -121,7 +127,7 @@ macro_rules! tables {
             compensation_indexes: RefCell<compensations::Indexes>,
             condition_indexes: RefCell<conditions::Indexes>,
             lanes: RefCell<Option<lanes::Lanes>>,
-            $($(#[$doc])* pub(crate) $name: Table<$key, $value $(, $layer)?>,)*
+            $($(#[$doc])* pub(crate) $name: table_type!($key, $value $(, $layer)?),)*
         }
 
         impl State {
@@ -155,7 +161,7 @@ macro_rules! tables {
                     condition_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
-                    $($name: Table::new($number, backing, last_keys.next().flatten(), &used, &rows_read),)*
+                    $($name: <table_type!($key, $value $(, $layer)?)>::new($number, backing, last_keys.next().flatten(), &used, &rows_read),)*
                     rows_read,
                     used,
                 };
@@ -299,17 +305,17 @@ macro_rules! tables {
 
 tables! {
     /// Element instances, the process instance itself among them.
-    1 element_instances: Key => ElementInstance as ByKey<ElementInstance>,
+    1 element_instances: Key => ElementInstance as table::ByKey<ElementInstance>,
     /// (scope, child).
-    2 element_children: (Key, Key) => () as Tree<(Key, Key), ()>,
+    2 element_children: (Key, Key) => () as table::Tree<(Key, Key), ()>,
     /// (scope, name).
     3 variables: (Key, Name) => Variable as table::ByScope<Variable>,
     /// Jobs. Boxed, because a change moves the row to the undo log.
-    4 jobs: Key => Box<Job> as ByKey<Box<Job>>,
+    4 jobs: Key => Box<Job> as table::ByKey<Box<Job>>,
     /// (job type, job).
-    5 jobs_activatable: (Name, Key) => () as Tree<(Name, Key), ()>,
+    5 jobs_activatable: (Name, Key) => () as table::Tree<(Name, Key), ()>,
     /// (deadline, job).
-    6 job_deadlines: (i64, Key) => () as Tree<(i64, Key), ()>,
+    6 job_deadlines: (i64, Key) => () as table::Tree<(i64, Key), ()>,
     /// (end of the back-off, job).
     7 job_back_offs: (i64, Key) => (),
     /// (element instance or 0, timer).

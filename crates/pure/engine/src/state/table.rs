@@ -7,13 +7,14 @@
 //! instances from ever touching the store.
 //!
 //! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
-//! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
+//! the engine takes back the command or stops the replay. Only [`TypedTable::remove_if_there`] takes what may be gone.
 
 mod by_key;
 mod by_scope;
 mod clear;
 mod erased;
 mod layer;
+mod rows;
 mod scan;
 mod tombstones;
 mod used;
@@ -24,28 +25,20 @@ use std::marker::PhantomData;
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
-use prost::Message;
-
 pub(crate) use self::by_key::ByKey;
 pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
-pub(crate) use self::erased::Erased;
+pub(crate) use self::erased::Table;
 use self::layer::Slot;
 pub(crate) use self::layer::{Layer, Tree};
+use self::rows::{RowType, StoredValue};
+pub(crate) use self::rows::{Rows, TableValue};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
 use super::key::{KeyBytes, TableKey};
 use super::{RowVisitor, WrittenVisitor};
 use crate::budget::RowMeter;
-
-/// A value of a table.
-pub(crate) trait TableValue:
-    Message + Default + Clone + PartialEq + Send + Sync + 'static
-{
-}
-
-impl<T: Message + Default + Clone + PartialEq + Send + Sync + 'static> TableValue for T {}
 
 /// The largest key that a backing ever held.
 struct LastKey<K> {
@@ -68,8 +61,8 @@ pub(super) fn last_keys(
     ids.iter().map(|id| backing.last_key(*id)).collect()
 }
 
-/// A typed ordered table.
-pub(crate) struct Table<K, V, L = Erased> {
+/// An ordered table that is compiled for its types: for the few that every instance writes. The others are a [`Table`].
+pub(crate) struct TypedTable<K, V, L = Tree<K, V>> {
     id: u8,
     /// Has `id` while there is anything to commit, and after a failure.
     used: UsedTables,
@@ -81,7 +74,7 @@ pub(crate) struct Table<K, V, L = Erased> {
     backing_last: Option<LastKey<K>>,
     undo: Vec<(K, Option<Slot<V>>)>,
     clearing: Clearing<K, V, L>,
-    /// What was written since somebody asked, if somebody does ([`Table::watch`]).
+    /// What was written since somebody asked, if somebody does ([`TypedTable::watch`]).
     written: Option<BTreeSet<KeyBytes>>,
     /// No live key is smaller; `None` if there is no live key. Queues (due dates, deadlines) are read from the front
     /// again and again; without it each read would step over everything that was taken before. Reads remember it
@@ -92,8 +85,7 @@ pub(crate) struct Table<K, V, L = Erased> {
     recent_bytes: usize,
     /// What the state's total has of them.
     counted_bytes: usize,
-    /// Estimates the bytes that a value has on the heap.
-    heap_bytes: fn(&V) -> usize,
+    row_type: RowType<K, V>,
     /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
     /// again, and each time is a way down a tree.
     looked_up: RefCell<Vec<(K, Option<V>)>>,
@@ -107,10 +99,24 @@ const LOOKED_UP_MAX: usize = 4;
 /// Undo entries in which an update looks for its row: a command alternates between an element and its scope.
 const UNDO_SEARCHED_MAX: usize = 4;
 
-impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
+impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
     /// A table over what `backing` holds under `id`, up to `last_key`. It notes its use in `used`, and its reads in `meter`.
-    #[inline(never)]
     pub(crate) fn new(
+        id: u8,
+        backing: &Arc<dyn Backing>,
+        last_key: Option<Vec<u8>>,
+        used: &UsedTables,
+        meter: &RowMeter,
+    ) -> Self
+    where
+        V: TableValue,
+    {
+        Self::of_type(RowType::typed(), id, backing, last_key, used, meter)
+    }
+
+    #[inline(never)]
+    fn of_type(
+        row_type: RowType<K, V>,
         id: u8,
         backing: &Arc<dyn Backing>,
         last_key: Option<Vec<u8>>,
@@ -132,7 +138,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             empty_ranges: RefCell::new(EmptyRanges::new()),
             recent_bytes: 0,
             counted_bytes: 0,
-            heap_bytes: V::encoded_len,
+            row_type,
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
         }
@@ -140,7 +146,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
 
     /// Replaces the encoded length as the estimate of the bytes that a value has on the heap.
     pub(crate) fn weigh_with(&mut self, heap_bytes: fn(&V) -> usize) {
-        self.heap_bytes = heap_bytes;
+        self.row_type.heap_bytes = heap_bytes;
     }
 
     /// The value of a key.
@@ -216,7 +222,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     }
 
     fn decode(&self, bytes: &[u8]) -> Option<V> {
-        match V::decode(bytes) {
+        match (self.row_type.decode)(bytes) {
             Ok(value) => Some(value),
             Err(error) => {
                 self.fail(BackingError(format!(
@@ -316,7 +322,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.used.add(self.id);
         self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
         if !old.fresh {
-            let weight = Self::weight(self.heap_bytes, None);
+            let weight = self.row_type.weight(None);
             self.recent_bytes += weight as usize;
             self.recent.set_slot(key.clone(), Slot { value: None, fresh: false, weight });
         }
@@ -332,10 +338,8 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
                 self.undo.push((key.clone(), Some(slot.clone())));
             }
             slot.value.as_mut().map(change);
-            let before = std::mem::replace(
-                &mut slot.weight,
-                Self::weight(self.heap_bytes, slot.value.as_ref()),
-            );
+            let before =
+                std::mem::replace(&mut slot.weight, self.row_type.weight(slot.value.as_ref()));
             self.recent_bytes =
                 (self.recent_bytes + slot.weight as usize).saturating_sub(before as usize);
             return;
@@ -368,7 +372,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             // No mistake of the engine: it ends without the noise of one.
             std::panic::resume_unwind(Box::new("the state could not be read".to_owned()));
         }
-        panic!("the table {} {what} {key:?}", super::table_name(self.id))
+        panic!("the table {} {what} {}", super::table_name(self.id), (self.row_type.describe)(key))
     }
 
     /// Whether a key certainly does not exist below `recent`.
@@ -380,7 +384,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Gives whether `recent` knew the key before. Its slot then says whether it is fresh.
     fn put(&mut self, key: K, value: Option<V>, fresh: bool) -> bool {
         self.used.add(self.id);
-        let weight = Self::weight(self.heap_bytes, value.as_ref());
+        let weight = self.row_type.weight(value.as_ref());
         self.recent_bytes += weight as usize;
         if value.is_some() {
             self.reveal(&key);
@@ -397,13 +401,6 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         let was_known = old.is_some();
         self.undo.push((key, old));
         was_known
-    }
-
-    fn weight(heap_bytes: fn(&V) -> usize, value: Option<&V>) -> u32 {
-        // Node overhead of the map and the small allocations of a value, measured on element instances.
-        let bytes =
-            96 + size_of::<K>() + value.map_or(0, |value| size_of::<V>() + heap_bytes(value));
-        u32::try_from(bytes).unwrap_or(u32::MAX)
     }
 
     /// The smallest key with its value.
@@ -459,7 +456,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.looked_up.get_mut().clear();
     }
 
-    /// Undoes everything since the last [`Table::commit`].
+    /// Undoes everything since the last [`TypedTable::commit`].
     pub(crate) fn rollback(&mut self) {
         self.undo_writes();
         while self.undo_clear() {
@@ -499,7 +496,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         self.recent_bytes + self.recent.overhead_bytes()
     }
 
-    /// Updates this table's share in a total of [`Table::recent_bytes`].
+    /// Updates this table's share in a total of [`TypedTable::recent_bytes`].
     pub(crate) fn recount(&mut self, total: &mut usize) {
         let bytes = self.recent_bytes();
         *total = *total + bytes - std::mem::replace(&mut self.counted_bytes, bytes);
@@ -567,7 +564,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
             return;
         };
         for bytes in std::mem::take(written) {
-            let value = self.read(&own_key(&bytes), Message::encode_to_vec);
+            let value = self.read(&own_key(&bytes), V::to_bytes);
             visit(self.id, bytes.into_vec(), value);
         }
     }
@@ -575,13 +572,13 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
     /// Visits every live row as bytes, for comparing states.
     pub(crate) fn visit_rows(&self, visit: &mut RowVisitor<'_>) {
         self.scan(&K::smallest(), None, &mut |key, value| {
-            visit(self.id, &key.encoded(), &value.encode_to_vec());
+            visit(self.id, &key.encoded(), &value.to_bytes());
             ControlFlow::Continue(())
         });
     }
 }
 
-/// Decodes a key that this table has encoded.
+/// Decodes a key that this table has encoded or validated.
 fn own_key<K: TableKey>(mut bytes: &[u8]) -> K {
     K::decode(&mut bytes).expect("an encoded key can be decoded")
 }
@@ -592,10 +589,10 @@ struct Section<K, V, L> {
     marker: PhantomData<(K, V)>,
 }
 
-impl<K: TableKey, V: TableValue, L: Layer<K, V>> CheckpointSection for Section<K, V, L> {
+impl<K: TableKey, V: StoredValue, L: Layer<K, V>> CheckpointSection for Section<K, V, L> {
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>)) {
         for (key, slot) in self.layer.slots(Bound::Unbounded, Bound::Unbounded) {
-            visit(self.id, key.bytes(), slot.value.as_ref().map(Message::encode_to_vec));
+            visit(self.id, key.bytes(), slot.value.as_ref().map(V::to_bytes));
         }
     }
 }

@@ -9,7 +9,7 @@ use std::ops::{Bound, ControlFlow};
 use skep_protocol::Key;
 
 use super::layer::{Layer, Slot, Tree, is_within};
-use super::{Table, TableValue};
+use super::{TableValue, TypedTable};
 use crate::budget::RowMeter;
 use crate::limits::SCOPE_ROWS_MOVED_MAX;
 use crate::state::{Name, TableKey};
@@ -206,7 +206,7 @@ impl<V: TableValue> Layer<Scoped, V> for ByScope<V> {
     }
 }
 
-/// Rows of one scope for [`Table::insert_batch`], in any order.
+/// Rows of one scope for [`TypedTable::insert_batch`], in any order.
 #[derive(Default)]
 pub(crate) struct ScopeBatch<V>(Vec<Row<V>>);
 
@@ -256,7 +256,7 @@ impl<'a, V> ScopeCursor<'a, V> {
     }
 }
 
-impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
+impl<V: TableValue> TypedTable<Scoped, V, ByScope<V>> {
     /// `None` unless all rows of the scope are recent and in a sorted vector.
     pub(crate) fn cursor(&self, scope: Key) -> Option<ScopeCursor<'_, V>> {
         let (rows, tree) = self.recent.scopes.get(&scope).map(Rows::parts).unwrap_or_default();
@@ -296,9 +296,10 @@ impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
         rows.iter().filter_map(|(key, slot)| Some(measure(&key.1, slot.value.as_ref()?))).sum()
     }
 
-    /// As [`Table::insert`], but a sorted vector stays one if that is cheap.
+    /// As [`TypedTable::insert`], but a sorted vector stays one if that is cheap.
     pub(crate) fn insert_in_scope(&mut self, key: Scoped, value: V) {
-        let (fresh, weight) = (self.is_fresh(&key), row_weight::<V>((self.heap_bytes)(&value)));
+        let (fresh, weight) =
+            (self.is_fresh(&key), row_weight::<V>((self.row_type.heap_bytes)(&value)));
         let Rows::Sorted(rows) = self.recent.scopes.entry(key.0).or_default() else {
             return self.insert(key, value);
         };
@@ -324,7 +325,7 @@ impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
         self.undo.push((key, old));
     }
 
-    /// Equals [`Table::insert`] of each row in turn. Into a new scope it is one step.
+    /// Equals [`TypedTable::insert`] of each row in turn. Into a new scope it is one step.
     pub(crate) fn insert_batch(&mut self, batch: ScopeBatch<V>) {
         let Some(scope) = batch.scope() else { return };
         let mut rows = batch.0;
@@ -349,7 +350,7 @@ impl<V: TableValue> Table<Scoped, V, ByScope<V>> {
         }
         rows.shrink_to_fit();
         for (_, slot) in &mut rows {
-            slot.weight = row_weight::<V>(slot.value.as_ref().map_or(0, self.heap_bytes));
+            slot.weight = row_weight::<V>(slot.value.as_ref().map_or(0, self.row_type.heap_bytes));
         }
         self.replace_scope(scope, Some(Rows::Sorted(rows)));
     }

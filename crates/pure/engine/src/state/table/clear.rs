@@ -8,7 +8,7 @@ use std::mem::{replace, take};
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
-use super::{LastKey, Layer, Slot, Table, TableValue};
+use super::{LastKey, Layer, Slot, StoredValue, TypedTable};
 use crate::state::TableKey;
 use crate::state::backing::{Backing, BackingError, CheckpointSection};
 
@@ -47,7 +47,7 @@ struct Before<K, V, L> {
     is_pending: bool,
 }
 
-impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
+impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
     /// Removes every row.
     pub(crate) fn clear(&mut self) {
         self.used.add(self.id);

@@ -1,208 +1,268 @@
-//! The layer of most tables: a B-tree from encoded keys to boxed rows of any type.
+//! The type of most tables: a thin wrapper around one [`TypedTable`] of encoded keys and boxed values.
 //!
-//! It is compiled once, not for each of a hundred tables. In return a lookup encodes its key, and a new row is an allocation.
+//! A table's code is compiled once, not for each of a hundred tables. In return a lookup encodes its key, a scan decodes
+//! the keys that it visits, and a row is an allocation.
 
 use std::any::Any;
-use std::collections::{BTreeMap, btree_map};
 use std::marker::PhantomData;
-use std::ops::Bound;
+use std::ops::{ControlFlow, Deref, DerefMut};
+use std::sync::Arc;
 
-use super::TableValue;
-use super::layer::{Layer, Slot, is_within};
+use super::{RowType, StoredValue, TableValue, TypedTable, UsedTables};
+use crate::budget::RowMeter;
+use crate::state::backing::Backing;
 use crate::state::key::{KeyBytes, TableKey};
 
-/// A key with its slot.
-trait AnyRow: Any + Send + Sync {
-    fn duplicate(&self) -> Box<dyn AnyRow>;
+/// The value of any table.
+pub(crate) trait AnyValue: Any + Send + Sync {
+    fn duplicate(&self) -> Boxed;
+
+    fn encoded(&self) -> Vec<u8>;
+
+    fn length(&self) -> usize;
 }
 
-impl<K: TableKey, V: TableValue> AnyRow for (K, Slot<V>) {
-    fn duplicate(&self) -> Box<dyn AnyRow> {
-        Box::new(self.clone())
+type Boxed = Box<dyn AnyValue>;
+
+/// Keeps [`Boxed`] itself from being an [`AnyValue`].
+struct Value<V>(V);
+
+impl<V: TableValue> AnyValue for Value<V> {
+    fn duplicate(&self) -> Boxed {
+        boxed(self.0.clone())
+    }
+
+    fn encoded(&self) -> Vec<u8> {
+        self.0.encode_to_vec()
+    }
+
+    fn length(&self) -> usize {
+        self.0.encoded_len()
     }
 }
 
-impl Clone for Box<dyn AnyRow> {
+/// A value with its type erased.
+pub(crate) struct ErasedValue(Boxed);
+
+impl Clone for ErasedValue {
     fn clone(&self) -> Self {
-        self.duplicate()
+        Self(self.0.duplicate())
     }
+}
+
+impl StoredValue for ErasedValue {
+    fn to_bytes(&self) -> Vec<u8> {
+        self.0.encoded()
+    }
+}
+
+fn boxed<V: TableValue>(value: V) -> Boxed {
+    Box::new(Value(value))
 }
 
 #[cold]
 fn wrong_type() -> ! {
-    unreachable!("a layer belongs to one table, whose rows have one type")
+    unreachable!("the values of a table have one type")
 }
 
-fn typed<K: TableKey, V: TableValue>(row: &dyn AnyRow) -> &(K, Slot<V>) {
-    let Some(row) = (row as &dyn Any).downcast_ref() else { wrong_type() };
-    row
-}
-
-fn typed_mut<K: TableKey, V: TableValue>(row: &mut dyn AnyRow) -> &mut (K, Slot<V>) {
-    let Some(row) = (row as &mut dyn Any).downcast_mut() else { wrong_type() };
-    row
-}
-
-fn into_typed<K: TableKey, V: TableValue>(row: Box<dyn AnyRow>) -> (K, Slot<V>) {
-    let Ok(row) = (row as Box<dyn Any>).downcast() else { wrong_type() };
-    *row
-}
-
-#[derive(Clone, Default)]
-pub(crate) struct Erased(BTreeMap<KeyBytes, Box<dyn AnyRow>>);
-
-// Not inlined, or each table would have its copy of the B-tree's code again.
-impl Erased {
-    #[inline(never)]
-    fn get(&self, key: &[u8]) -> Option<&dyn AnyRow> {
-        Some(&**self.0.get(key)?)
+impl ErasedValue {
+    fn typed<V: TableValue>(&self) -> &V {
+        let Some(Value(value)) = (&*self.0 as &dyn Any).downcast_ref() else { wrong_type() };
+        value
     }
 
-    #[inline(never)]
-    fn get_mut(&mut self, key: &[u8]) -> Option<&mut dyn AnyRow> {
-        Some(&mut **self.0.get_mut(key)?)
+    fn typed_mut<V: TableValue>(&mut self) -> &mut V {
+        let Some(Value(value)) = (&mut *self.0 as &mut dyn Any).downcast_mut() else {
+            wrong_type()
+        };
+        value
     }
 
-    #[inline(never)]
-    fn insert(&mut self, key: KeyBytes, row: Box<dyn AnyRow>) -> Option<Box<dyn AnyRow>> {
-        self.0.insert(key, row)
-    }
-
-    #[inline(never)]
-    fn remove(&mut self, key: &[u8]) -> Option<Box<dyn AnyRow>> {
-        self.0.remove(key)
-    }
-
-    #[inline(never)]
-    fn last(&self) -> Option<&dyn AnyRow> {
-        Some(&**self.0.last_key_value()?.1)
-    }
-
-    #[inline(never)]
-    fn rows_from(&self, lower: Bound<KeyBytes>) -> Rows<'_> {
-        Rows(self.0.range((lower, Bound::Unbounded)))
-    }
-
-    #[inline(never)]
-    fn each_row(&mut self, change: &mut dyn FnMut(&mut dyn AnyRow)) {
-        self.0.values_mut().for_each(|row| change(&mut **row));
+    fn into_typed<V: TableValue>(self) -> V {
+        let Ok(value) = (self.0 as Box<dyn Any>).downcast::<Value<V>>() else { wrong_type() };
+        value.0
     }
 }
 
-struct Rows<'a>(btree_map::Range<'a, KeyBytes, Box<dyn AnyRow>>);
+type Inner = TypedTable<KeyBytes, ErasedValue>;
 
-impl<'a> Rows<'a> {
-    #[inline(never)]
-    fn next_row(&mut self) -> Option<&'a dyn AnyRow> {
-        Some(&**self.0.next()?.1)
+/// A typed ordered table. Its methods are those of [`TypedTable`].
+pub(crate) struct Table<K, V>(Inner, PhantomData<(K, V)>);
+
+/// For the methods that take no key: commits, checkpoints and failures.
+impl<K, V> Deref for Table<K, V> {
+    type Target = Inner;
+
+    fn deref(&self) -> &Inner {
+        &self.0
     }
 }
 
-/// The slots up to a bound.
-struct Slots<'a, K, V> {
-    rows: Rows<'a>,
-    upper: Bound<&'a K>,
-    marker: PhantomData<V>,
-}
-
-impl<'a, K: TableKey, V: TableValue> Iterator for Slots<'a, K, V> {
-    type Item = (&'a K, &'a Slot<V>);
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let (key, slot) = typed(self.rows.next_row()?);
-        if is_within(key, self.upper) { Some((key, slot)) } else { None }
+impl<K, V> DerefMut for Table<K, V> {
+    fn deref_mut(&mut self) -> &mut Inner {
+        &mut self.0
     }
 }
 
-impl<K: TableKey, V: TableValue> Layer<K, V> for Erased {
-    fn slot(&self, key: &K) -> Option<&Slot<V>> {
-        // Most tables are empty most of the time.
-        if self.0.is_empty() {
+impl<K: TableKey, V: TableValue> Table<K, V> {
+    pub(crate) fn new(
+        id: u8,
+        backing: &Arc<dyn Backing>,
+        last_key: Option<Vec<u8>>,
+        used: &UsedTables,
+        meter: &RowMeter,
+    ) -> Self {
+        let row_type = RowType {
+            decode: |bytes| Ok(ErasedValue(boxed(V::decode(bytes)?))),
+            is_key: is_key::<K>,
+            describe: describe::<K>,
+            key_bytes: size_of::<K>(),
+            value_bytes: size_of::<V>(),
+            heap_bytes,
+        };
+        Self(Inner::of_type(row_type, id, backing, last_key, used, meter), PhantomData)
+    }
+
+    pub(crate) fn get(&self, key: &K) -> Option<V> {
+        Some(self.0.get(&self.lookup_key(key)?)?.into_typed())
+    }
+
+    pub(crate) fn read<R>(&self, key: &K, look: impl FnOnce(&V) -> R) -> Option<R> {
+        self.0.read(&self.lookup_key(key)?, |value| look(value.typed()))
+    }
+
+    pub(crate) fn contains(&self, key: &K) -> bool {
+        self.lookup_key(key).is_some_and(|key| self.0.contains(&key))
+    }
+
+    /// `None` if the table is unused, as most are. That lookup is charged like any other.
+    fn lookup_key(&self, key: &K) -> Option<KeyBytes> {
+        if self.0.is_unused() {
+            self.0.meter.charge();
             return None;
         }
-        Some(&typed::<K, V>(self.get(&key.encoded())?).1)
+        Some(key.encoded())
     }
 
-    fn slot_mut(&mut self, key: &K) -> Option<&mut Slot<V>> {
-        Some(&mut typed_mut::<K, V>(self.get_mut(&key.encoded())?).1)
+    pub(crate) fn expect(&self, key: &K) -> V {
+        self.0.expect(&key.encoded()).into_typed()
     }
 
-    fn set_slot(&mut self, key: K, slot: Slot<V>) -> Option<Slot<V>> {
-        Some(into_typed::<K, V>(self.insert(key.encoded(), Box::new((key, slot)))?).1)
+    pub(crate) fn insert_new(&mut self, key: K, value: V) {
+        self.0.insert_new(key.encoded(), ErasedValue(boxed(value)));
     }
 
-    fn take_slot(&mut self, key: &K) -> Option<(K, Slot<V>)> {
-        if self.0.is_empty() {
-            return None;
+    pub(crate) fn insert(&mut self, key: K, value: V) {
+        self.0.insert(key.encoded(), ErasedValue(boxed(value)));
+    }
+
+    pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
+        self.0.update(&key.encoded(), |value| change(value.typed_mut()));
+    }
+
+    pub(crate) fn remove(&mut self, key: &K) {
+        self.0.remove(&key.encoded());
+    }
+
+    pub(crate) fn take<R>(&mut self, key: &K, look: impl FnOnce(&V) -> R) -> R {
+        self.0.take(&key.encoded(), |value| look(value.typed()))
+    }
+
+    pub(crate) fn remove_if_there(&mut self, key: &K) -> bool {
+        !self.0.is_unused() && self.0.remove_if_there(&key.encoded())
+    }
+
+    pub(crate) fn remove_range(&mut self, from: &K, to: &K) {
+        if !self.0.is_unused() {
+            self.0.remove_range(&from.encoded(), &to.encoded());
         }
-        Some(into_typed(self.remove(&key.encoded())?))
     }
 
-    fn slots<'a>(
-        &'a self,
-        lower: Bound<&'a K>,
-        upper: Bound<&'a K>,
-    ) -> impl Iterator<Item = (&'a K, &'a Slot<V>)> {
-        Slots { rows: self.rows_from(lower.map(K::encoded)), upper, marker: PhantomData }
+    pub(crate) fn first(&self) -> Option<(K, V)> {
+        let (key, value) = self.0.first()?;
+        Some((super::own_key(&key), value.into_typed()))
     }
 
-    fn each_slot(&mut self, change: &mut dyn FnMut(&mut Slot<V>)) {
-        self.each_row(&mut |row| change(&mut typed_mut::<K, V>(row).1));
+    pub(crate) fn scan(
+        &self,
+        from: &K,
+        to: Option<&K>,
+        visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
+    ) {
+        if !self.0.is_unused() {
+            self.0.scan(&from.encoded(), to.map(K::encoded).as_ref(), &mut |key, value| {
+                visit(&super::own_key(key), value.typed())
+            });
+        }
     }
+}
 
-    fn has_slots(&self) -> bool {
-        !self.0.is_empty()
-    }
+fn is_key<K: TableKey>(mut bytes: &[u8]) -> bool {
+    K::decode(&mut bytes).is_some()
+}
 
-    fn last_key(&self) -> Option<&K> {
-        Some(&typed::<K, V>(self.last()?).0)
-    }
+fn describe<K: TableKey>(key: &KeyBytes) -> String {
+    format!("{:?}", super::own_key::<K>(key))
+}
+
+fn heap_bytes(value: &ErasedValue) -> usize {
+    value.0.length()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::table::layer::Tree;
+    use crate::state::NoBacking;
+    use crate::state::table::Rows;
 
     type Key = (String, i64);
 
-    fn rows(layer: &impl Layer<Key, u32>, from: &Key, to: &Key) -> Vec<(Key, Option<u32>)> {
-        let slots = layer.slots(Bound::Excluded(from), Bound::Included(to));
-        slots.map(|(key, slot)| (key.clone(), slot.value)).collect()
+    fn rows(table: &impl Rows<Key, u32>, from: &Key, to: &Key) -> Vec<(Key, u32)> {
+        let mut rows = Vec::new();
+        table.scan(from, Some(to), &mut |key, value| {
+            rows.push((key.clone(), *value));
+            ControlFlow::Continue(())
+        });
+        rows
     }
 
-    /// The results of one operation, and what can be read after it.
-    fn apply(
-        layer: &mut impl Layer<Key, u32>,
-        operation: usize,
-        [key, other]: &[Key; 2],
-        number: u32,
-    ) -> String {
-        let slot = Slot { value: Some(number), fresh: true, weight: 0 };
-        let before = match operation {
-            0..3 => layer.set_slot(key.clone(), slot).map(|it| it.value),
-            3 => layer.slot_mut(key).map(|it| it.value.take()),
-            _ => layer.take_slot(key).map(|(_, it)| it.value),
-        };
-        let (mut values, found) = (Vec::new(), layer.slot(other).map(|it| it.value));
-        layer.each_slot(&mut |it| values.push(it.value));
-        let copy = layer.clone();
-        format!("{:?}", (before, found, values, rows(&copy, key, other), layer.last_key()))
+    /// One operation, and all that can be observed after it.
+    macro_rules! step {
+        ($table:ident, $operation:ident, $key:ident, $other:ident, $number:ident) => {{
+            match $operation {
+                0..4 => $table.insert($key.clone(), $number),
+                4 if $table.contains($key) => $table.update($key, |it| *it += 1),
+                5..8 => drop($table.remove_if_there($key)),
+                8 => $table.remove_range($key, $other),
+                9 => $table.rollback(),
+                10 => {
+                    $table.commit();
+                    $table.unfreeze();
+                    drop($table.freeze());
+                }
+                _ => $table.commit(),
+            }
+            let reads = ($table.get($other), $table.first(), rows(&$table, $key, $other));
+            (reads, $table.recent_bytes(), $table.meter.total())
+        }};
     }
 
     #[test]
-    fn it_agrees_with_a_typed_b_tree() {
+    fn it_agrees_with_a_typed_table_in_rows_weights_and_charges() {
         let texts = ["", "\0", "a", "a\0", "ä", &"longer than the inline bytes".repeat(2)];
+        let (backing, used): (Arc<dyn Backing>, _) = (Arc::new(NoBacking), UsedTables::default());
+        let mut erased = Table::<Key, u32>::new(1, &backing, None, &used, &RowMeter::default());
+        let mut typed = TypedTable::<Key, u32>::new(1, &backing, None, &used, &RowMeter::default());
         let mut chance = skep_random::Chance::new(1);
-        let (mut erased, mut typed) = (Erased::default(), Tree::<Key, u32>::new());
-        for number in 0..2_000 {
-            let keys = [(); 2].map(|()| {
+        for number in 0..3_000 {
+            let [key, other] = &[(); 2].map(|()| {
                 (texts[chance.below(texts.len())].to_owned(), chance.below(9) as i64 - 4)
             });
-            let operation = chance.below(6);
+            let operation = chance.below(13);
             assert_eq!(
-                apply(&mut erased, operation, &keys, number),
-                apply(&mut typed, operation, &keys, number)
+                step!(erased, operation, key, other, number),
+                step!(typed, operation, key, other, number),
+                "step {number}"
             );
         }
     }

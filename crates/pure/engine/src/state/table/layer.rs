@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::TableValue;
+use super::StoredValue;
 use crate::state::TableKey;
 
 /// A row, or a tombstone.
@@ -17,7 +17,7 @@ pub(crate) struct Slot<V> {
 }
 
 /// An ordered map from keys to slots.
-pub(crate) trait Layer<K: TableKey, V: TableValue>:
+pub(crate) trait Layer<K: TableKey, V: StoredValue>:
     Default + Clone + Send + Sync + 'static
 {
     fn slot(&self, key: &K) -> Option<&Slot<V>>;
@@ -67,7 +67,7 @@ pub(super) fn is_within<K: Ord>(key: &K, upper: Bound<&K>) -> bool {
     }
 }
 
-impl<K: TableKey, V: TableValue> Layer<K, V> for Tree<K, V> {
+impl<K: TableKey, V: StoredValue> Layer<K, V> for Tree<K, V> {
     fn slot(&self, key: &K) -> Option<&Slot<V>> {
         self.get(key)
     }

@@ -2,14 +2,14 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use super::{Layer, Slot, Table, TableValue, own_key};
+use super::{Layer, Slot, StoredValue, TypedTable, own_key};
 use crate::state::TableKey;
 use crate::state::backing::BackingError;
 
 /// Sees a row, or a tombstone as `None`.
 type SlotVisitor<'a, K, V> = dyn FnMut(&K, Option<&V>) -> ControlFlow<()> + 'a;
 
-impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
+impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
     /// Visits the entries in `from..to` (to the end without `to`), ascending.
     pub(crate) fn scan(
         &self,
@@ -139,7 +139,7 @@ impl<K: TableKey, V: TableValue, L: Layer<K, V>> Table<K, V, L> {
         let (mut seen, mut bytes) = (0, 0);
         let result = self.backing.scan(self.id, &from, to_bytes.as_deref(), &mut |key, value| {
             let mut rest = key;
-            let Some(key) = K::decode(&mut rest) else {
+            let Some(key) = K::decode(&mut rest).filter(|_| (self.row_type.is_key)(key)) else {
                 self.fail(BackingError(format!(
                     "table {} contains a key that cannot be decoded",
                     self.id

@@ -63,18 +63,20 @@ impl Backing for Stored {
     }
 }
 
-fn open<K: TableKey, V: TableValue, L: Layer<K, V>>(backing: &Arc<dyn Backing>) -> Table<K, V, L> {
+fn open<K: TableKey, V: TableValue, L: Layer<K, V>>(
+    backing: &Arc<dyn Backing>,
+) -> TypedTable<K, V, L> {
     let last_key = backing.last_key(1).unwrap();
-    Table::new(1, backing, last_key, &UsedTables::default(), &RowMeter::default())
+    TypedTable::new(1, backing, last_key, &UsedTables::default(), &RowMeter::default())
 }
 
 #[test]
 fn a_scan_while_a_checkpoint_is_written_sees_every_row_once() {
     let stored = (0..900_u64).step_by(3).map(|key| (key.bytes(), 1_u32.encode_to_vec()));
     let backing: Arc<dyn Backing> = Arc::new(Stored(stored.collect()));
-    let mut table: Table<u64, u32> = open(&backing);
+    let mut table: TypedTable<u64, u32> = open(&backing);
     let mut expected: BTreeMap<u64, u32> = (0..900).step_by(3).map(|key| (key, 1)).collect();
-    let mut write = |table: &mut Table<u64, u32>, keys: Vec<u64>, value: u32| {
+    let mut write = |table: &mut TypedTable<u64, u32>, keys: Vec<u64>, value: u32| {
         for key in keys {
             if key % 5 == 0 {
                 expected.remove(&key);
@@ -102,7 +104,7 @@ fn a_scan_while_a_checkpoint_is_written_sees_every_row_once() {
 #[test]
 fn a_row_that_cannot_be_read_is_a_failure_of_the_disk_and_no_contradiction() {
     let backing: Arc<dyn Backing> = Arc::new(Gone);
-    let mut table: Table<u64, u32> = open(&backing);
+    let mut table: TypedTable<u64, u32> = open(&backing);
     table.update(&7, |value| *value += 1);
     assert_eq!(table.take_failure().unwrap().0, "the disk is gone");
     let expected = catch_unwind(AssertUnwindSafe(|| table.expect(&7)));
@@ -114,7 +116,7 @@ fn a_row_that_cannot_be_read_is_a_failure_of_the_disk_and_no_contradiction() {
 }
 
 /// A table with the rows 1 and 2 stored, 3 in a checkpoint that is being written, and 4 in memory.
-fn layered() -> Table<u64, u32> {
+fn layered() -> TypedTable<u64, u32> {
     let stored = [1_u64, 2].map(|key| (key.bytes(), 1_u32.encode_to_vec()));
     let backing: Arc<dyn Backing> = Arc::new(Stored(stored.into()));
     let mut table = open(&backing);
@@ -126,7 +128,7 @@ fn layered() -> Table<u64, u32> {
     table
 }
 
-fn keys(table: &Table<u64, u32>) -> Vec<u64> {
+fn keys(table: &TypedTable<u64, u32>) -> Vec<u64> {
     let mut keys = Vec::new();
     table.scan(&0, None, &mut |key, _| {
         keys.push(*key);
@@ -136,7 +138,7 @@ fn keys(table: &Table<u64, u32>) -> Vec<u64> {
 }
 
 /// Begins a checkpoint: the keys in it, and whether each is written or deleted.
-fn checkpoint(table: &mut Table<u64, u32>) -> Vec<(u64, bool)> {
+fn checkpoint(table: &mut TypedTable<u64, u32>) -> Vec<(u64, bool)> {
     let mut changes = Vec::new();
     table.freeze().unwrap().visit(&mut |_, key, value| {
         changes.push((<u64 as TableKey>::decode(&mut key.as_slice()).unwrap(), value.is_some()));
@@ -183,7 +185,7 @@ fn the_checkpoint_after_a_clear_deletes_the_stored_rows_even_after_failed_attemp
 #[test]
 fn a_clear_does_not_read_the_store_and_its_checkpoint_reports_that_it_cannot() {
     let backing: Arc<dyn Backing> = Arc::new(Gone);
-    let mut table: Table<u64, u32> = open(&backing);
+    let mut table: TypedTable<u64, u32> = open(&backing);
     table.clear();
     table.commit();
     assert_eq!((keys(&table), table.take_failure()), (vec![], None));
@@ -199,7 +201,7 @@ fn scans_that_skip_tombstones_agree_with_a_plain_set() {
         let mut expected: BTreeSet<u64> = (0..600).step_by(2).collect();
         let stored = expected.iter().map(|key| (key.bytes(), 1_u32.encode_to_vec()));
         let backing: Arc<dyn Backing> = Arc::new(Stored(stored.collect()));
-        let mut table: Table<u64, u32> = open(&backing);
+        let mut table: TypedTable<u64, u32> = open(&backing);
         let mut committed = expected.clone();
         for _ in 0..300 {
             let key = chance.below(600) as u64;
@@ -251,7 +253,7 @@ fn an_empty_queue_is_not_read_again() {
 
 type Scoped = (u64, Name);
 
-type ScopeTable = Table<Scoped, u32, ByScope<u32>>;
+type ScopeTable = TypedTable<Scoped, u32, ByScope<u32>>;
 
 fn scoped(scope: usize, name: usize) -> Scoped {
     (scope as u64, Name::new(&format!("n{name}")))
