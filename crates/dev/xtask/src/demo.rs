@@ -6,7 +6,7 @@ use std::process::Command;
 
 /// Cargo's arguments for the demo's binary. It has every command, but no Kubernetes client, which is slow to compile.
 /// The dependencies get the features of the whole workspace, so that `cargo xtask test` reuses them.
-pub(crate) const SELECTION: [&str; 6] = [
+const SELECTION: [&str; 6] = [
     "--workspace",
     "--bin",
     "skep",

@@ -66,10 +66,13 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run every test of the workspace
+    /// Run the tests of the workspace and the console, as CI does
     Test {
-        /// Leave out the slow tests, as CI does
+        /// Also run the slow tests, and all browser tests
         #[arg(long, conflicts_with = "arguments")]
+        full: bool,
+        /// The default
+        #[arg(long, hide = true, conflicts_with_all = ["arguments", "full"])]
         quick: bool,
         /// Arguments handed to `cargo test`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
@@ -176,7 +179,7 @@ fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Console { test } => console::run(test),
         Task::Demo { arguments } => demo::run(&arguments),
-        Task::Test { quick, arguments } if arguments.is_empty() => suite::run(quick),
+        Task::Test { full, arguments, .. } if arguments.is_empty() => suite::run(!full),
         Task::Test { arguments, .. } => suite::run_selected(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
         Task::Docs(options) => docs::run(&options),

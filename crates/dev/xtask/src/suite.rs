@@ -73,6 +73,9 @@ pub(crate) fn run(quick: bool) -> Outcome {
         println!("{:>8.1}  {label}{verdict}", time.as_secs_f64());
     }
     println!("{:>8.1}  in all\n", started.elapsed().as_secs_f64());
+    if quick {
+        println!("The slow tests count as skipped. `cargo xtask test --full` runs them too.");
+    }
     conclude(&reports)
 }
 

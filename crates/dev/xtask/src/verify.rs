@@ -1,7 +1,7 @@
 //! `cargo xtask verify`: everything that a change has to pass, read-only, each step with its time.
 
 use crate::shell::{self, Outcome};
-use crate::{chaos_compat, compat, console, demo, deny, lint, portable, suite, tidy, workspace};
+use crate::{chaos_compat, compat, console, deny, lint, portable, suite, tidy, workspace};
 use std::time::Instant;
 
 /// A step of the gate, in the order in which they run: what fails fast comes first.
@@ -48,6 +48,15 @@ const STEPS: [Step; 11] = [
 
 /// The steps that `--quick` leaves to `cargo xtask nightly`.
 const SLOW_STEPS: [Step; 3] = [Step::Portable, Step::Doc, Step::ChaosCompat];
+
+/// The code that the default features leave out: that without a Kubernetes client, as in the demo, and the mutations.
+const OTHER_FEATURES: [&str; 5] = [
+    "--workspace",
+    "--bins",
+    "--no-default-features",
+    "--features",
+    "skep-cli/lab,skep-cli/mutation,skep-sim/mutation,skep-system-tests/unify-with-kube",
+];
 
 /// The clients of a quick run: one for each language, the REST contract, and the connectors.
 const QUICK_CLIENTS: [&str; 7] =
@@ -101,10 +110,10 @@ fn run_step(step: Step, quick: bool) -> Outcome {
         Step::Fmt => shell::run(cargo.args(["fmt", "--all", "--check"])),
         // The other steps build, and so lint, the remaining targets.
         Step::Clippy if are_builds_linted() => {
-            build(&["--workspace", "--examples"]).and_then(|()| build(&demo::SELECTION))
+            build(&["--workspace", "--examples"]).and_then(|()| build(&OTHER_FEATURES))
         }
         Step::Clippy => {
-            clippy(&["--workspace", "--all-targets"]).and_then(|()| clippy(&demo::SELECTION))
+            clippy(&["--workspace", "--all-targets"]).and_then(|()| clippy(&OTHER_FEATURES))
         }
         Step::Console => console::lacks().map_or_else(
             || console::build().and_then(|()| console::check()),

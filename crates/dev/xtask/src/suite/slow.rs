@@ -1,4 +1,4 @@
-//! The tests that `--quick` leaves to `cargo xtask nightly`. Every area keeps quick tests of its own.
+//! The tests that run only with `--full`, and so in `cargo xtask nightly`. Every area keeps quick tests of its own.
 
 /// Name of a test binary, and a part of the names of its slow tests.
 const SLOW: &[(&str, &str)] = &[
