@@ -5,7 +5,7 @@
 //! [`Observer`], and keep no outcomes. The cluster knows which source keys it has imported, so an interrupted run needs no
 //! state of its own: it is run again.
 //!
-//! Not here: arguments and output, which belong to `skep_cli`, and the validation of a hierarchy, which is the engine's.
+//! Not here: arguments and output, which belong to `skep_commands`, and the validation of a hierarchy, which is the engine's.
 // It runs at a terminal: it may look at the clock, and sleep between retries.
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]

@@ -1,4 +1,4 @@
-//! Input and output shared by all commands, those of `skep_cli` and of `skep_lab`: connection options, parsers for
+//! Input and output shared by all commands, those of `skep_commands` and of `skep_lab`: connection options, parsers for
 //! variables and durations, blocking requests to a REST or management port, lines and tables, shutdown signals, and
 //! [`failure::Failure`], which carries a remedy and the exit code.
 //!
