@@ -253,6 +253,10 @@ fn tell_coverage(arguments: &Arguments, summary: &Summary) {
     );
     let shown = if arguments.coverage { pairs.len() } else { RAREST_SHOWN };
     pairs.iter().take(shown).for_each(|(pair, seeds)| println!("{seeds:>8} {pair}"));
+    if arguments.coverage {
+        // `cargo xtask nightly` intersects these lists over the pieces of a sweep.
+        println!("not reached: {}", serde_json::json!(summary.coverage.missing()));
+    }
     summary.unreached().iter().for_each(|what| println!("NEVER REACHED: {what}"));
 }
 
