@@ -58,5 +58,37 @@ jobs:
           apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
       - run: cargo install --locked mdbook@0.5.2 mdbook-mermaid@0.17.0
-      - run: .ci/run ${{ inputs.full && '--full' || '' }}
+      # The list of known failures is for these folders at this commit. The checksum covers their models and cases.
+      - name: Fetch the DMN TCK
+        shell: bash
+        env:
+          REPOSITORY: https://github.com/dmn-tck/tck
+          COMMIT: 0dbcaf9b
+          CHECKSUM: cea2b550238f98a835f461ccd15583877ffa4b790b49ebba5c4723530977649c
+        run: |
+          mapfile -t folders < crates/dmn/tests/tck-folders.txt
+          cd "$RUNNER_TEMP"
+          skip() {
+            echo "::warning title=The DMN TCK is skipped::$1"
+            echo "**The DMN TCK is skipped.** $1" >> "$GITHUB_STEP_SUMMARY"
+            exit 0
+          }
+          git clone --quiet --no-checkout "$REPOSITORY" tck || skip "Cannot clone $REPOSITORY."
+          git -C tck checkout --quiet "$COMMIT" -- "${folders[@]/#/TestCases/}" || skip "Cannot check out $COMMIT."
+          cd tck/TestCases
+          found=$(find . -type f \( -name '*.dmn' -o -name '*.xml' \) | LC_ALL=C sort | xargs -d '\n' sha256sum | sha256sum)
+          [ "${found%% *}" = "$CHECKSUM" ] || skip "Its checksum is ${found%% *}, not $CHECKSUM."
+          echo "SKEP_TCK=$PWD" >> "$GITHUB_ENV"
+      - shell: bash
+        run: .ci/run ${{ inputs.full && '--full' || '' }} > >(tee "$RUNNER_TEMP/ci.log") 2>&1
+      # The public models come from many repositories at unknown revisions, so their tests are always listed here.
+      - name: Report skipped tests
+        if: ${{ !cancelled() }}
+        shell: bash
+        run: |
+          grep --text --only-matching --extended-regexp '(^SKIPPED |([^ ]+ +)?SKIPPED: ).*' "$RUNNER_TEMP/ci.log" > "$RUNNER_TEMP/skipped" || [ $? = 1 ]
+          mapfile -t skipped < <(sort --unique "$RUNNER_TEMP/skipped")
+          [ "${#skipped[@]}" -gt 0 ] || exit 0
+          echo "::warning title=Skipped tests::${#skipped[@]} checks skipped themselves; the job summary names them."
+          printf '%s\n' '### Skipped tests' '```' "${skipped[@]}" '```' >> "$GITHUB_STEP_SUMMARY"
       - run: cargo xtask portable
