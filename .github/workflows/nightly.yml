@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, sim, mutations, counts, crash, cluster, chaos, upgrade, s3, login, operaton, kubernetes, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -37,7 +37,7 @@ jobs:
           # The upgrade test builds earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - if: matrix.step == 'login'
+      - if: matrix.step == 'login' || matrix.step == 'size'
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
           node-version: 22
@@ -63,7 +63,7 @@ jobs:
           }
           case $STEP in
             advisories) cargo install --locked cargo-deny ;;
-            counts) apt-get install --yes --no-install-recommends valgrind ;;
+            counts | valgrind) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
             login | operaton) apt-get install --yes --no-install-recommends maven python3-venv ;;
             kubernetes)
@@ -73,9 +73,12 @@ jobs:
             fuzz)
               rustup toolchain install nightly --profile minimal
               cargo install --locked cargo-fuzz
+              note="The corpus lacks the DMN TCK and the public models, which are not in the repository."
+              echo "::warning title=Fuzzing::$note"
+              echo "$note" >> "$GITHUB_STEP_SUMMARY"
               ;;
           esac
-      - run: cargo xtask nightly --only "$STEP"
+      - run: cargo xtask nightly --no-record --only "$STEP"
       - if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
@@ -86,6 +89,7 @@ jobs:
             target/cluster-test/**/report.json
             target/compat/operaton/*.log
             target/compat/operaton/failures
+            target/nightly/*.log
             target/testbench/runs
             target/tmp/**/*.log
           if-no-files-found: ignore

@@ -1,5 +1,7 @@
 //! `cargo xtask backup-test`: the system tests of `backup`, against SeaweedFS.
 
+use clap::ValueEnum;
+
 use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
@@ -19,7 +21,7 @@ pub(crate) struct Options {
     only: Option<Part>,
 }
 
-#[derive(Clone, Copy, clap::ValueEnum)]
+#[derive(Clone, Copy, ValueEnum)]
 enum Part {
     Documents,
     Backups,
@@ -34,6 +36,12 @@ impl Part {
             Self::Backups => "backup::a_cluster_is_backed_up_to_s3_and_restored_with_its_history",
         }
     }
+}
+
+/// The values of `--only`.
+pub(crate) fn parts() -> Vec<String> {
+    let values = Part::value_variants().iter().filter_map(Part::to_possible_value);
+    values.map(|value| value.get_name().to_owned()).collect()
 }
 
 /// Builds the server and runs each test in a process of its own, because they share their ports.

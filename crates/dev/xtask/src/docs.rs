@@ -10,6 +10,7 @@ mod site;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::nightly::{record, table};
 use crate::shell::Outcome;
 use crate::workspace;
 
@@ -19,7 +20,7 @@ pub(crate) struct Options {
     /// Only check the links and the generated pages; needs no mdBook
     #[arg(long)]
     check: bool,
-    /// Regenerate the limits page and the ADR index, then check; needs no mdBook
+    /// Regenerate the limits page, the ADR index and the nightly results, then check; needs no mdBook
     #[arg(long)]
     fix: bool,
 }
@@ -85,10 +86,12 @@ pub(crate) fn run(options: &Options) -> Outcome {
 }
 
 /// Path and expected content of each page that this task generates.
-fn generated(repository: &Repository) -> Result<[(&'static str, String); 2], String> {
+fn generated(repository: &Repository) -> Result<[(&'static str, String); 3], String> {
+    let text = |path| repository.text(path).ok_or_else(|| format!("{path} is missing"));
     Ok([
         (limits_page::PATH, limits_page::render(repository)?),
         (adr_index::PATH, adr_index::render(repository)),
+        (table::PAGE, table::render(text(table::PAGE)?, text(record::PATH)?)?),
     ])
 }
 

@@ -1,6 +1,6 @@
 //! `cargo xtask fuzz`: runs each libFuzzer target of `fuzz/` for a fixed time.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::shell::{self, Outcome};
@@ -47,8 +47,11 @@ pub(crate) fn run(options: &Options) -> Outcome {
     shell::run(&mut nightly(&["cargo", "fuzz", "build", "--sanitizer", "none", "--target", host]))?;
     std::fs::create_dir_all(folder.join("artifacts"))
         .map_err(|error| format!("cannot create fuzz/artifacts: {error}"))?;
+    let findings = workspace::files(&folder.join("artifacts"))?;
     let failures = chosen.iter().filter_map(|name| {
-        let outcome = shell::run(target(host, name, options.seconds).current_dir(&folder));
+        let outcome = inputs(name, &findings).iter().try_for_each(|input| {
+            shell::run(target(host, name, options.seconds).arg(input).current_dir(&folder))
+        });
         outcome.err().map(|error| format!("{name}: {error}"))
     });
     let failures: Vec<_> = failures.collect();
@@ -58,9 +61,17 @@ pub(crate) fn run(options: &Options) -> Outcome {
     Err(format!("{}\nThe failing inputs are in fuzz/artifacts.", failures.join("\n")))
 }
 
-fn targets(folder: &Path) -> Result<Vec<String>, String> {
+/// The names of the targets in this fuzz workspace.
+pub(crate) fn targets(folder: &Path) -> Result<Vec<String>, String> {
     let files = workspace::files(&folder.join("fuzz_targets"))?;
     Ok(files.iter().filter_map(|file| Some(file.file_stem()?.to_str()?.to_owned())).collect())
+}
+
+/// A target's earlier findings, which libFuzzer replays, and then its corpus. Fuzzing might not hit them again.
+fn inputs(target: &str, findings: &[PathBuf]) -> Vec<String> {
+    let findings = findings.iter().map(|file| format!("artifacts/{}", file.display()));
+    let own = findings.filter(|path| path.starts_with(&format!("artifacts/{target}-")));
+    own.chain([format!("target/corpus/{target}")]).collect()
 }
 
 /// A target's name begins with its language, which has the dictionary.
@@ -72,7 +83,7 @@ fn target(host: &str, name: &str, seconds: u32) -> Command {
     let mut command = Command::new("sh");
     command
         .args(["-c", &format!("ulimit -s {STACK_KIB} && exec \"$@\""), "sh"])
-        .args([format!("target/{host}/release/{name}"), format!("target/corpus/{name}")])
+        .arg(format!("target/{host}/release/{name}"))
         .arg(format!("-dict={}", dictionary(name)))
         .args(name.starts_with("feel_").then_some("-max_len=1024"))
         .args(["-timeout=10", "-rss_limit_mb=4096"])
@@ -86,6 +97,13 @@ fn target(host: &str, name: &str, seconds: u32) -> Command {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_target_replays_its_own_findings_first() {
+        let findings = ["dmn_xml-crash-1", "feel_parse-timeout-2"].map(PathBuf::from);
+        let expected = ["artifacts/dmn_xml-crash-1", "target/corpus/dmn_xml"];
+        assert_eq!(inputs("dmn_xml", &findings), expected);
+    }
 
     #[test]
     fn every_target_has_a_dictionary() {

@@ -34,8 +34,10 @@ mod package_test;
 mod portable;
 mod profile;
 mod revision;
+mod section;
 mod shell;
 mod sim;
+mod size;
 mod suite;
 mod system_test;
 mod tidy;
@@ -157,6 +159,8 @@ enum Task {
     },
     /// Run the benchmarks of docs/benchmarks.md, or compare with another engine or commit
     Bench(bench::Options),
+    /// Check the size of the stripped release binary against the published one
+    Size(size::Options),
     /// Run the libFuzzer targets; needs a nightly compiler and cargo-fuzz
     Fuzz(fuzz::Options),
     /// Run the long checks that a release has to pass: simulation, system tests, fuzzing and advisories
@@ -201,6 +205,7 @@ fn main() -> ExitCode {
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
         Task::Bench(options) => bench::run(options),
+        Task::Size(options) => size::run(&options),
         Task::Fuzz(options) => fuzz::run(&options),
         Task::Nightly(options) => nightly::run(&options),
         Task::Verify { skip, quick } => verify::run(&skip, quick),

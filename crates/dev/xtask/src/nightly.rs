@@ -1,92 +1,34 @@
 //! `cargo xtask nightly`: the checks that are too long for `.ci/run`, or need more than it installs.
 //!
-//! Each step runs other tasks as child processes, so the summary names a command that reproduces a failure.
+//! A step consists of pieces. Each piece is one Cargo command, so the summary names a command that reproduces a failure.
+//! The result of each piece goes into a tracked record, and counts until the code that its step covers changes.
 
-use std::io::{BufRead, BufReader, Write};
-use std::process::{Command, Stdio};
-use std::time::{Instant, UNIX_EPOCH};
+mod git;
+mod job;
+mod names;
+mod piece;
+pub(crate) mod record;
+mod runner;
+mod scope;
+mod status;
+mod steps;
+pub(crate) mod table;
+#[cfg(test)]
+mod tests;
+
+use std::fs::File;
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 use clap::ValueEnum;
 
+use crate::package::files;
 use crate::shell::{self, Outcome};
 use crate::workspace;
-
-/// Seeds of a sweep. From this number on, the simulator also checks its coverage.
-const SEEDS: u64 = 10_000;
-
-/// Random models that are compared with Operaton; each takes a second or two.
-const MODELS: u64 = 500;
-
-/// Instances that are imported from Operaton and run to their end.
-const IMPORTED: u64 = 10_000;
-
-/// A step, in the order in which they run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Step {
-    Verify,
-    Advisories,
-    Sim,
-    Mutations,
-    Counts,
-    Crash,
-    Cluster,
-    Chaos,
-    Upgrade,
-    S3,
-    Login,
-    Operaton,
-    Kubernetes,
-    Fuzz,
-}
-
-impl Step {
-    fn name(self) -> String {
-        format!("{self:?}").to_lowercase()
-    }
-
-    /// Its command lines of `cargo xtask`.
-    fn tasks(self, seed: u64) -> Vec<String> {
-        match self {
-            Self::Verify => vec!["verify".to_owned()],
-            Self::Advisories => vec!["deny --advisories".to_owned()],
-            Self::Sim => vec![format!("sim --seed {seed} --seeds {SEEDS}")],
-            // The seed budget of the mutations is measured from the default seed.
-            Self::Mutations => vec!["sim --mutations".to_owned()],
-            Self::Counts => vec!["bench --counts --check".to_owned()],
-            Self::Crash => vec![format!("crash-test --seed {seed}")],
-            Self::Cluster => vec![format!("cluster-test --seed {seed}")],
-            Self::Chaos => vec!["chaos-test".to_owned()],
-            Self::Upgrade => {
-                vec!["upgrade-test".to_owned(), "upgrade-test --from 11899db".to_owned()]
-            }
-            Self::S3 => vec!["backup-test".to_owned()],
-            Self::Login => vec!["login-test".to_owned()],
-            Self::Operaton => {
-                vec![format!("operaton-test --seed {seed} --models {MODELS} --imported {IMPORTED}")]
-            }
-            Self::Kubernetes => vec!["kube-test".to_owned()],
-            Self::Fuzz => vec!["fuzz".to_owned()],
-        }
-    }
-
-    /// Programs whose absence its tasks would notice only after a long build.
-    fn programs(self) -> &'static [&'static str] {
-        match self {
-            Self::Counts => &["valgrind"],
-            Self::S3 => &["weed"],
-            Self::Kubernetes => &[
-                "etcd",
-                "kube-apiserver",
-                "kube-controller-manager",
-                "kube-scheduler",
-                "kubectl",
-                "helm",
-                "bwrap",
-            ],
-            _ => &[],
-        }
-    }
-}
+use record::Store;
+use runner::{Runner, Settings};
+use status::{State, Status};
+use steps::Step;
 
 /// Arguments of `nightly`.
 #[derive(clap::Args)]
@@ -100,7 +42,19 @@ pub(crate) struct Options {
     /// Print the selected steps with their commands, and run nothing
     #[arg(long)]
     list: bool,
-    /// First seed of the sweep, and the seed of the crash, cluster and Operaton tests [default: new, from the clock]
+    /// Print which results are current, and run nothing; fails if one is outdated, incomplete or failed
+    #[arg(long, conflicts_with_all = ["list", "minutes", "again", "no_record", "seed"])]
+    status: bool,
+    /// Start only pieces that are expected to end within this time; the next run resumes
+    #[arg(long, value_name = "M", value_parser = clap::value_parser!(u32).range(1..))]
+    minutes: Option<u32>,
+    /// Start the steps afresh, also those whose results are current
+    #[arg(long)]
+    again: bool,
+    /// Run every piece, and neither read nor write the record; allows uncommitted changes
+    #[arg(long)]
+    no_record: bool,
+    /// Seed of the randomised steps [default: that of the recorded results, or a new one from the clock]
     #[arg(long, value_parser = clap::value_parser!(u64).range(..1 << 53))]
     seed: Option<u64>,
 }
@@ -114,108 +68,76 @@ impl Options {
 /// Runs the selected steps, also after a failure, and prints a summary.
 pub(crate) fn run(options: &Options) -> Outcome {
     let steps = Step::value_variants().iter().copied();
-    let (selected, left_out): (Vec<_>, Vec<_>) = steps.partition(|step| options.selects(*step));
-    if selected.is_empty() {
+    let steps: Vec<_> = steps.filter(|step| options.selects(*step)).collect();
+    if steps.is_empty() {
         return Err("--only and --skip leave no step to run".to_owned());
     }
+    let root = workspace::root();
     let now = UNIX_EPOCH.elapsed().map_err(|error| format!("the clock is wrong: {error}"))?;
     // Runs that start in different seconds share no seed.
-    let seed = options.seed.unwrap_or(now.as_secs() * SEEDS);
+    let new_seed = now.as_secs() * steps::SWEEP_SEEDS;
     if options.list {
-        for step in selected {
-            println!("{:<12}cargo xtask {}", step.name(), step.tasks(seed).join("; cargo xtask "));
-        }
-        return Ok(());
+        return list(&root, &steps, options.seed.unwrap_or(new_seed));
     }
-    let mut results = Vec::new();
-    for step in selected {
-        println!("==> {}", step.name());
-        let started = Instant::now();
-        let problems = run_step(step, seed);
-        results.push((step, started.elapsed().as_secs(), problems));
+    if options.status {
+        let results = summarise(&root, &steps, &Store::Tracked(root.clone()))?;
+        return conclude(&results, |state| matches!(state, State::Passed | State::CannotRun));
     }
-    println!("\nnightly, seed {seed}");
-    for (step, seconds, problems) in &results {
-        let verdict = if problems.is_empty() { "passed" } else { "FAILED" };
-        println!("{:<12}{verdict} in {seconds} s", step.name());
-        problems.iter().for_each(|problem| println!("{:<14}{problem}", ""));
-    }
-    left_out.iter().for_each(|step| println!("{:<12}not selected", step.name()));
-    let failed = results.iter().filter(|(.., problems)| !problems.is_empty()).count();
-    println!("{} passed, {failed} failed, {} not selected", results.len() - failed, left_out.len());
-    if failed > 0 {
-        return Err(format!("{failed} of {} steps failed", results.len()));
+
+    let logs = workspace::metadata(false)?.target_directory.join("nightly");
+    let _lock = lock(&logs)?;
+    let store = if options.no_record { Store::in_memory() } else { Store::Tracked(root.clone()) };
+    let settings = Settings {
+        budget: options.minutes.map(|minutes| Duration::from_secs(u64::from(minutes) * 60)),
+        seed: options.seed,
+        new_seed,
+        again: options.again,
+    };
+    let cargo = || shell::cargo(&root);
+    let mut runner = Runner::new(&root, &logs, &store, settings, &cargo);
+    let problems = runner.run(&steps, |step| step.job(&root))?;
+    println!("\nnightly");
+    let results = summarise(&root, &steps, &store)?;
+    problems.iter().for_each(|problem| println!("{problem}"));
+    conclude(&results, |state| state == State::Passed)?;
+    if problems.is_empty() { Ok(()) } else { Err("not every piece ran; see above".to_owned()) }
+}
+
+fn list(root: &Path, steps: &[Step], seed: u64) -> Outcome {
+    for step in steps {
+        let job = step.job(root)?;
+        (job.pieces)(seed).iter().for_each(|it| println!("{:<12}{}", job.name, it.label()));
     }
     Ok(())
 }
 
-/// Returns the step's problems; none if it passed.
-fn run_step(step: Step, seed: u64) -> Vec<String> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let is_missing = |name: &&str| !std::env::split_paths(&path).any(|it| it.join(name).is_file());
-    let missing: Vec<_> = step.programs().iter().copied().filter(is_missing).collect();
-    if !missing.is_empty() {
-        return vec![format!("cannot run: install {} on PATH", missing.join(", "))];
-    }
-    let run_task = |task: &String| {
-        let mut command = shell::cargo(&workspace::root());
-        // With CI=true a missing program fails a test.
-        command.arg("xtask").args(task.split(' ')).env("CI", "true");
-        if step == Step::Verify {
-            // Its tests may skip the public data that is kept outside the repository.
-            return Vec::from_iter(shell::run(&mut command).err());
-        }
-        problems_of(&mut command).unwrap_or_else(|error| vec![error])
-    };
-    step.tasks(seed).iter().flat_map(run_task).collect()
+/// Keeps a second run out of this checkout. The system releases the lock when the process dies.
+fn lock(folder: &Path) -> Result<File, String> {
+    files::create_folder(folder)?;
+    let path = folder.join("lock");
+    let file = File::create(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+    file.try_lock().map_err(|error| format!("is another nightly run active? {error}"))?;
+    Ok(file)
 }
 
-/// Runs a command with its output shown. A check that skips itself is a problem too: nothing else would run it.
-fn problems_of(command: &mut Command) -> Result<Vec<String>, String> {
-    let text = shell::shown(command);
-    let failed = |error: std::io::Error| format!("cannot run `{text}`: {error}");
-    let mut child = command.stdout(Stdio::piped()).spawn().map_err(failed)?;
-    let stdout = child.stdout.take().ok_or_else(|| format!("`{text}` has no output"))?;
-    let mut problems = Vec::new();
-    for line in BufReader::new(stdout).split(b'\n') {
-        let line = String::from_utf8_lossy(&line.map_err(failed)?).into_owned();
-        problems.extend(line.strip_prefix("SKIPPED ").map(|what| format!("cannot run {what}")));
-        writeln!(std::io::stdout(), "{line}").map_err(failed)?;
+/// Prints the status of each step, and returns its name with its state.
+fn summarise(root: &Path, steps: &[Step], store: &Store) -> Result<Vec<(String, State)>, String> {
+    let mut results = Vec::new();
+    for step in steps {
+        let job = step.job(root)?;
+        let Status { state, headline, details } = status::of(root, &job, store)?;
+        println!("{:<12}{headline}", job.name);
+        details.iter().for_each(|detail| println!("{:<14}{detail}", ""));
+        results.push((job.name, state));
     }
-    let status = child.wait().map_err(failed)?;
-    problems.extend((!status.success()).then(|| format!("`{text}` failed ({status})")));
-    Ok(problems)
+    Ok(results)
 }
 
-#[cfg(test)]
-mod tests {
-    use clap::Parser;
-
-    use super::*;
-
-    #[test]
-    fn every_step_is_a_valid_task_and_a_job_of_the_workflow() {
-        for task in Step::value_variants().iter().flat_map(|step| step.tasks(7)) {
-            let words = std::iter::once("xtask").chain(task.split(' '));
-            assert!(crate::Arguments::try_parse_from(words).is_ok(), "{task}");
-        }
-        let workflow = workspace::root().join(".github/workflows/nightly.yml");
-        let workflow = std::fs::read_to_string(workflow).unwrap();
-        // `verify` is a job of its own, with the set-up of the CI workflow.
-        let steps = Step::value_variants().iter().filter(|step| **step != Step::Verify);
-        let names: Vec<_> = steps.map(|step| step.name()).collect();
-        let matrix = format!("step: [{}]", names.join(", "));
-        assert!(workflow.contains(&matrix) && workflow.contains("full: true"), "{matrix}");
+fn conclude(results: &[(String, State)], is_accepted: fn(State) -> bool) -> Outcome {
+    let open = results.iter().filter(|(_, state)| !is_accepted(*state));
+    let open: Vec<_> = open.map(|(name, _)| name.as_str()).collect();
+    if open.is_empty() {
+        return Ok(());
     }
-
-    #[cfg(unix)]
-    #[test]
-    fn a_task_passes_only_if_it_succeeds_and_skips_nothing() {
-        let problems = |script| problems_of(Command::new("sh").args(["-c", script])).unwrap();
-        assert_eq!(problems("true"), [""; 0]);
-        assert!(problems("exit 3")[0].contains("failed"));
-        // Without the colon, `cargo xtask test` does not count this line.
-        assert_eq!(problems("echo SKIPPED example"), ["cannot run example"]);
-        assert!(problems_of(&mut Command::new("/no/such/program")).is_err());
-    }
+    Err(format!("{} of {} steps have not passed: {}", open.len(), results.len(), open.join(", ")))
 }

@@ -74,10 +74,7 @@ pub(super) fn section(root: &Path, name: &str) -> Result<String, String> {
 }
 
 fn locate(page: &str, name: &str) -> Result<Range<usize>, String> {
-    let (open, close) = (format!("<!-- {name} -->\n"), format!("<!-- /{name} -->"));
-    let start = page.find(&open).map(|at| at + open.len());
-    let range = start.and_then(|start| Some(start..start + page[start..].find(&close)?));
-    range.ok_or_else(|| format!("{PAGE} needs the lines {} and {close}", open.trim()))
+    crate::section::locate(PAGE, page, name)
 }
 
 /// The command, the commit and the machine.

@@ -197,7 +197,7 @@ async fn nothing_is_lost_or_done_twice_whatever_happens() {
     }
 }
 
-/// Run it by hand, in release: some seconds a hundred seeds.
+/// `cargo xtask nightly --only long` runs it. In a release build, a hundred seeds take some seconds.
 #[tokio::test(start_paused = true)]
 #[ignore = "long"]
 async fn nothing_is_lost_or_done_twice_over_many_seeds() {
