@@ -42,9 +42,8 @@ impl Scope {
     pub(super) fn covers(&self, path: &str) -> bool {
         let path = Path::new(path);
         let rule = path.ancestors().find_map(|prefix| self.0.get_key_value(prefix));
-        let is_prose = path.extension().is_some_and(|it| it == "md");
         rule.is_some_and(|(prefix, is_included)| {
-            *is_included && (!is_prose || prefix == path || prefix.as_os_str().is_empty())
+            *is_included && (!is_markdown(path) || prefix == path || prefix.as_os_str().is_empty())
         })
     }
 
@@ -116,7 +115,8 @@ impl Scope {
                 // A macro resolves it from the file, and a build script or a test from the package.
                 let paths = [file.parent(), package].into_iter().flatten();
                 for path in paths.filter_map(|base| normalise(&base.join(literal))) {
-                    let is_input = !file.starts_with(&path) && !path.starts_with("docs");
+                    let is_manual = path.starts_with("docs") || is_markdown(&path);
+                    let is_input = !file.starts_with(&path) && !is_manual;
                     if is_input && root.join(&path).exists() {
                         self.include(path);
                     }
@@ -125,6 +125,10 @@ impl Scope {
         }
         Ok(())
     }
+}
+
+fn is_markdown(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "md")
 }
 
 /// The folder of a crate, below the root.

@@ -92,6 +92,7 @@ pub(super) fn distinct(values: impl Iterator<Item = String>) -> Vec<String> {
 
 /// The output of a test must not become a link, a tag or a cell.
 fn escape(text: &str) -> String {
-    let escaped = |it| if "\\|[]<*".contains(it) { format!("\\{it}") } else { it.to_string() };
+    let escaped =
+        |it: char| if "\\|[]<*".contains(it) { format!("\\{it}") } else { it.to_string() };
     text.chars().map(escaped).collect()
 }
