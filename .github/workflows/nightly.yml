@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, kubernetes, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -47,7 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: matrix.step == 'login' || matrix.step == 'operaton'
+      - if: matrix.step == 'login' || matrix.step == 'operaton' || matrix.step == 'feel-oracle'
         uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
@@ -65,7 +65,8 @@ jobs:
             advisories) cargo install --locked cargo-deny ;;
             counts | valgrind) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
-            login | operaton) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            login | operaton | feel-oracle) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            placement) apt-get install --yes --no-install-recommends python3-venv ;;
             kubernetes)
               apt-get install --yes --no-install-recommends bubblewrap
               conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2

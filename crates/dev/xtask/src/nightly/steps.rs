@@ -51,6 +51,8 @@ pub(super) enum Step {
     S3,
     Login,
     Operaton,
+    FeelOracle,
+    Placement,
     Kubernetes,
     Fuzz,
 }
@@ -119,6 +121,8 @@ impl Step {
             Self::S3 => only("backup-test", crate::backup_test::parts()),
             Self::Login => fixed([xtask("login-test")]),
             Self::Operaton => Box::new(operaton),
+            Self::FeelOracle => seeded("feel-oracle"),
+            Self::Placement => fixed([xtask("placement-test")]),
             Self::Kubernetes => only("kube-test", names::kubernetes_scenarios(root)?),
             Self::Fuzz => only("fuzz", names::fuzz_targets(root)?),
         })
@@ -141,6 +145,14 @@ impl Step {
             Self::Operaton => {
                 &[Server, Path("tests/compat/operaton"), Path("docs/migrating-from-camunda-7.md")]
             }
+            Self::FeelOracle => &[
+                Tests("skep-random"),
+                Crate("skep-dmn"),
+                Path("crates/dev/random/examples"),
+                Path("tests/compat"),
+                Path("docs/feel-dialects.md"),
+            ],
+            Self::Placement => &[Server, Path("tests/compat")],
             Self::Kubernetes => {
                 &[Server, SystemTest("kube"), Path("deploy/helm"), Path("docs/chaos/kubernetes.md")]
             }
@@ -173,6 +185,8 @@ impl Step {
             Self::S3 => programs(&["weed"]),
             Self::Login => programs(&["java", "mvn", "curl", "node", "npm", "python3", "go"]),
             Self::Operaton => programs(&["java", "mvn", "curl", "python3"]),
+            Self::FeelOracle => programs(&["java", "mvn"]),
+            Self::Placement => programs(&["python3"]),
             Self::Kubernetes => Needs {
                 programs: &[
                     "etcd",
