@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, sim, mutations, counts, crash, cluster, chaos, upgrade, s3, login, operaton, kubernetes, fuzz]
+        step: [advisories, long, valgrind, sim, mutations, size, counts, crash, cluster, chaos, upgrade, s3, login, operaton, feel-oracle, placement, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -37,7 +37,7 @@ jobs:
           # The upgrade test builds earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - if: matrix.step == 'login'
+      - if: matrix.step == 'login' || matrix.step == 'size'
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
           node-version: 22
@@ -47,7 +47,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - if: matrix.step == 'login' || matrix.step == 'operaton'
+      - if: matrix.step == 'login' || matrix.step == 'operaton' || matrix.step == 'feel-oracle'
         uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
@@ -63,9 +63,10 @@ jobs:
           }
           case $STEP in
             advisories) cargo install --locked cargo-deny ;;
-            counts) apt-get install --yes --no-install-recommends valgrind ;;
+            counts | valgrind) apt-get install --yes --no-install-recommends valgrind ;;
             s3) conda_forge seaweedfs=4.18 ;;
-            login | operaton) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            login | operaton | feel-oracle) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            placement) apt-get install --yes --no-install-recommends python3-venv ;;
             kubernetes)
               apt-get install --yes --no-install-recommends bubblewrap
               conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2
@@ -73,9 +74,12 @@ jobs:
             fuzz)
               rustup toolchain install nightly --profile minimal
               cargo install --locked cargo-fuzz
+              note="The corpus lacks the DMN TCK and the public models, which are not in the repository."
+              echo "::warning title=Fuzzing::$note"
+              echo "$note" >> "$GITHUB_STEP_SUMMARY"
               ;;
           esac
-      - run: cargo xtask nightly --only "$STEP"
+      - run: cargo xtask nightly --no-record --only "$STEP"
       - if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
@@ -86,6 +90,7 @@ jobs:
             target/cluster-test/**/report.json
             target/compat/operaton/*.log
             target/compat/operaton/failures
+            target/nightly/*.log
             target/testbench/runs
             target/tmp/**/*.log
           if-no-files-found: ignore
