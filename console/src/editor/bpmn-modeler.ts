@@ -15,6 +15,7 @@ import { CopyExtensionsModule } from "./copy-extensions.ts";
 import { frame, markDiagram, onResize, revealInDiagram } from "./diagram-services.ts";
 import { withDiagram } from "./layout.ts";
 import type { Modeler, Options } from "./modeler.ts";
+import { PanelSelectionModule } from "./panel-selection.ts";
 import { type Package, RoundTrip } from "./round-trip.ts";
 
 export const styles = diagramStyles + bpmnStyles + fontStyles + panelStyles;
@@ -33,6 +34,7 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
       ZeebePropertiesProviderModule,
       behaviors,
       CopyExtensionsModule,
+      PanelSelectionModule,
     ],
   });
   const serialize = async () => trip.output((await modeler.saveXML({ format: true })).xml ?? "");

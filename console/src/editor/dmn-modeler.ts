@@ -18,6 +18,7 @@ import {
   revealInDiagram,
 } from "./diagram-services.ts";
 import type { Finding, Modeler, Options } from "./modeler.ts";
+import { PanelSelectionModule } from "./panel-selection.ts";
 import { type Package, RoundTrip } from "./round-trip.ts";
 
 const viewStyles = import.meta.glob<string>("../../node_modules/dmn-js/dist/assets/dmn-js-*.css", {
@@ -65,6 +66,7 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
         DmnPropertiesPanelModule,
         DmnPropertiesProviderModule,
         ZeebePropertiesProviderModule,
+        PanelSelectionModule,
         // The panel replaces this service with an older one, on which dmn-js cannot start.
         { dataTypes: dataTypes.dataTypes },
       ],
