@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { constant, line, needs, task, userTask } from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
+import { until } from "./until.ts";
 
 let server: ProtectedServer;
 let browser: Browser;
@@ -33,16 +34,9 @@ async function at(path: string): Promise<Person> {
   return me;
 }
 
-async function logIn(me: Person, username: string, password = PASSWORD): Promise<void> {
-  await me.page.getByLabel("Username", { exact: true }).last().fill(username);
-  await me.page.getByLabel("Password", { exact: true }).last().fill(password);
-  await me.key("Enter");
-}
-
 async function as(username: string, path: string): Promise<Person> {
   const me = await at(path);
-  await logIn(me, username);
-  await button(me, "Log out").waitFor();
+  await me.logIn(username, PASSWORD);
   return me;
 }
 
@@ -54,11 +48,11 @@ const places = (me: Person) =>
 
 it("logs in, returns to the requested page, and logs out", async () => {
   const me = await at("/instances?state=all");
-  await logIn(me, "admin", "wrong password");
+  await me.submitLogin("admin", "wrong password");
   await me.sees("The username or password is wrong.");
   expect(await me.barriers()).toEqual([]);
-  await logIn(me, "admin");
-  await me.page.getByRole("heading", { name: "Instances" }).waitFor();
+  await me.logIn("admin", PASSWORD);
+  await me.page.getByRole("heading", { name: "Instances", exact: true }).waitFor();
   expect(me.page.url()).toBe(`${server.url}/console/instances?state=all`);
   expect(await me.page.locator("header .user b").textContent()).toBe("admin");
   expect(await places(me)).toEqual([
@@ -74,8 +68,7 @@ it("logs in, returns to the requested page, and logs out", async () => {
     "Cluster",
     "Admin",
   ]);
-  await me.press("Log out");
-  await me.sees("Log in to Skep");
+  await me.logOut();
   const session = await me.page.request.get("/console/api/session");
   expect((await session.json()).user).toBeNull();
 });
@@ -103,6 +96,7 @@ it("creates a user with a role and an authorization, and deletes the user", asyn
   await me.press("Roles");
   await me.press("task-worker");
   await me.sees("Built-in: only its members can be changed.");
+  await me.settled();
   expect(await button(me, /^(Edit|Delete|Create authorization)$/).count()).toBe(0);
   await me.press("Add user");
   await me.type("Username", "kim.lee");
@@ -116,23 +110,26 @@ it("creates a user with a role and an authorization, and deletes the user", asyn
   await me.press("Delete");
   await me.press("Delete user");
   await me.type("Find users", "ADMI");
-  await me.sees("1 found");
-  await expect.poll(() => server.search("users", { username: "kim.lee" })).toEqual([]);
+  await me.sees(/^1 found/);
+  expect(await server.search("users", { username: "kim.lee" })).toEqual([]);
 });
 
 it("finds a login in the audit log", async () => {
   const me = await as("admin", "/admin/audit-log?action=login");
+  // A login is recorded after its response.
+  const isRecorded = async () =>
+    (await server.search("audit-logs", { actorId: "admin", result: "SUCCESS" })).some(
+      (it) => it.action === "login",
+    );
+  await until("the login is in the audit log", isRecorded);
   await me.page.getByLabel("Result").selectOption("SUCCESS");
+  await me.press("Refresh");
+  await me.settled();
   const rows = me.page.locator("tbody tr");
-  await expect
-    .poll(
-      async () => {
-        await me.press("Refresh");
-        return rows.first().allTextContents();
-      },
-      { timeout: 10_000, interval: 300 },
-    )
-    .toEqual([expect.stringMatching(/admin.*login.*Success.*127\.0\.0\.1/)]);
+  expect(await rows.allTextContents()).toContainEqual(
+    expect.stringMatching(/admin.*login.*Success.*127\.0\.0\.1/),
+  );
+  expect(await rows.filter({ hasNotText: /login.*Success/ }).allTextContents()).toEqual([]);
   expect(await me.barriers()).toEqual([]);
 });
 
@@ -143,10 +140,9 @@ it("keeps what was typed when the session ends", async () => {
   await me.type(/^Name/, "Typed before");
   await me.page.context().clearCookies();
   await me.sees("Your session has ended");
-  await logIn(me, "admin");
-  await me.page.getByText("Your session has ended").waitFor({ state: "detached" });
+  await me.logIn("admin", PASSWORD);
   await me.press("Create");
-  await me.sees("Members");
+  await me.page.getByRole("heading", { name: "Members", exact: true }).waitFor();
   expect(await server.api("GET", "/v2/groups/kept")).toMatchObject({ name: "Typed before" });
 });
 
@@ -174,6 +170,7 @@ it("lets a task worker claim and complete the tasks of their group", async () =>
   await me.page.waitForURL("**/console/tasks");
   expect(await places(me)).toEqual(["Tasks"]);
   await me.sees("Check for sales");
+  await me.settled();
   expect(await me.page.locator(".task").count()).toBe(1);
   expect(await me.page.getByLabel("I am").count()).toBe(0);
   await me.press("My groups");
@@ -219,6 +216,7 @@ it("offers a reader no actions", async () => {
     await me.page.goto(`/console${path}`);
     const main = me.page.getByRole("main");
     await main.getByText(content).or(main.getByLabel(content)).first().waitFor();
+    await me.settled();
     expect(await button(me, actions).allTextContents(), path).toEqual([]);
     expect(await me.page.getByRole("checkbox").count(), path).toBe(0);
   }
@@ -283,6 +281,7 @@ it("limits incidents and decisions to what the user may read and retry", async (
 
   const me = await as("ops", "/incidents");
   await me.sees("2 found");
+  await me.settled();
   expect(await places(me)).not.toContain("Operations");
   expect(await button(me, "Retry").count()).toBe(1);
   await me.press("Select all");
@@ -298,5 +297,6 @@ it("limits incidents and decisions to what the user may read and retry", async (
   await me.press("Decisions");
   await me.press("fee");
   await me.page.getByRole("cell", { name: "> 1000" }).waitFor();
+  await me.settled();
   expect(await me.page.getByText("Evaluations").count()).toBe(0);
 });

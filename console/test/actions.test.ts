@@ -162,8 +162,8 @@ it("does not list a retry as a success if its instances failed again", async () 
   };
   const failed = await retry({ kind: 1 });
   await failed.getByRole("cell", { name: "3 failing" }).waitFor();
-  expect(await failed.locator(".state").innerText()).toContain("Incidents open");
+  await failed.locator(".state", { hasText: "Incidents open" }).waitFor();
   const repaired = await retry({ kind: "act-again-work" });
   await repaired.getByRole("cell", { name: "0", exact: true }).waitFor();
-  expect(await repaired.locator(".state").innerText()).toContain("Completed");
+  await repaired.locator(".state", { hasText: "Completed" }).waitFor();
 });

@@ -46,13 +46,15 @@ it("shows messages as text, with tool calls and tokens, and follows the agent", 
     ],
   });
 
-  const me = await Person.at(browser, `/instances/${processInstanceKey}`);
+  const me = await Person.at(browser, "/nowhere");
   const requests: string[] = [];
   me.page.on("request", (request) => requests.push(request.url()));
+  await me.page.goto(`/console/instances/${processInstanceKey}`);
   await me.settled();
   expect(requests.filter((url) => url.includes("agent"))).toEqual([]);
   await me.press("Agents");
   await me.sees(MARKUP);
+  await me.settled();
 
   const toolCalls = [
     { toolCallId: "c", toolName: "find", elementId: null, arguments: { id: "A-1" } },

@@ -34,16 +34,13 @@ it("keeps every request and link under the base path", async () => {
       ...(await links.evaluateAll((all) => all.map((it) => (it as HTMLAnchorElement).href))),
     );
   };
-  await me.type("Username", "admin");
-  await me.page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await me.key("Enter");
+  await me.logIn("admin", PASSWORD);
   await me.page.locator(`a[href$="/instances/${key}"]`).first().waitFor();
   await collectLinks();
   await me.page.goto(`${PREFIX}/operate/processes/${key}`);
   await me.page.locator('[data-element-id="road"]').first().waitFor();
   await collectLinks();
-  await me.press("Log out");
-  await me.sees("Log in to Skep");
+  await me.logOut();
 
   const own = urls.filter((it) => it.startsWith(server.url));
   expect(own.filter((it) => !it.startsWith(`${server.url}${PREFIX}/`))).toEqual([]);

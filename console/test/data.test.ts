@@ -50,6 +50,9 @@ it("copies all of a long value", async () => {
   const long = "x".repeat(16_579);
   const { processInstanceKey: key } = await start("data-copy", { long });
   const me = await at(`/instances/${key}`, { permissions: ["clipboard-read", "clipboard-write"] });
+  await me.settled();
+  // The confirmation disappears after a moment, unless the clock is paused.
+  await me.page.clock.pauseAt(Date.now() + 3_600_000);
   await me.press("Copy long");
   await me.page.getByRole("button", { name: "Copied" }).waitFor();
   expect(await me.page.evaluate(() => navigator.clipboard.readText())).toBe(JSON.stringify(long));
@@ -60,6 +63,7 @@ it("applies the filter to the badges, and exports the variable columns", async (
   await startWithJson("data-list", '{"zone":"EU","id":9007199254740993,"note":"=1,2"}');
   await start("data-list", { zone: "US" });
   const me = await at("/instances?process=data-list&where=zone%3DEU&variable=id&variable=note");
+  await me.settled();
   expect(await me.page.locator(".badge .active").first().innerText()).toBe("1");
   const [file] = await Promise.all([me.page.waitForEvent("download"), me.press("CSV")]);
   const [head, ...rows] = readFileSync(await file.path(), "utf8")

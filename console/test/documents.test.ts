@@ -24,9 +24,7 @@ beforeAll(async () => {
     baseURL: server.url,
     viewport: { width: 1280, height: 1600 },
   });
-  await me.type("Username", "admin");
-  await me.page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await me.key("Enter");
+  await me.logIn("admin", PASSWORD);
   await me.sees("Choose a task.");
 });
 
@@ -102,6 +100,7 @@ it("uploads a task's files once, although the first attempt fails halfway", asyn
   await me.sees("mistake.txt");
   await choose("kept");
   await me.press("Add new");
+  await me.page.getByRole("button", { name: "Remove list item 2" }).waitFor();
   await choose("bill", "d.txt");
   await me.press("Complete and next");
   await me.sees("b.txt was not uploaded: Too large.");
@@ -187,6 +186,7 @@ it("previews images and PDFs, and neither runs content nor follows a reference's
   await me.type("Note", "typing reloads nothing");
   expect(await download("logo.svg")).toBe(ACTIVE);
   expect(await image.getAttribute("src")).toBe(source);
+  await me.settled();
   expect(await me.page.getByTitle("fake.pdf").count()).toBe(0);
   expect(await me.page.locator(".documents img").count()).toBe(1);
   const isStray = (url: string) =>

@@ -56,7 +56,7 @@ it("stores a large model when typing pauses, and before a reload, a download or 
   const type = async (text: string) => {
     const general = me.page.locator('[data-group-id="group-general"]');
     const name = general.getByLabel("Name", { exact: true });
-    await general.waitFor();
+    await name.waitFor({ state: "attached" });
     if (!(await name.isVisible())) await general.getByText("General").click();
     await name.selectText();
     await me.page.keyboard.type(text);
@@ -82,5 +82,6 @@ it("stores a large model when typing pauses, and before a reload, a download or 
   await type("Left");
   await me.page.goBack();
   await me.sees("Your drafts in this browser");
-  await expect.poll(stored).toContain("Left");
+  await me.rendered();
+  expect(await stored()).toContain("Left");
 });

@@ -1,8 +1,17 @@
 /** The editors on a protected server with tenants and 10 000 instances. Results are read through the API. */
 import { readFile } from "node:fs/promises";
-import type { Browser, Locator } from "playwright-core";
+import type { Browser, Locator, Route } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, inject, it } from "vitest";
-import { callActivity, constant, forEach, line, script, task, userTask } from "./models.ts";
+import {
+  callActivity,
+  constant,
+  forEach,
+  line,
+  script,
+  task,
+  twoDecisions,
+  userTask,
+} from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
 import { until } from "./until.ts";
@@ -14,6 +23,7 @@ const unexpected: string[] = [];
 
 const SOON = { timeout: 30_000 };
 const CROWD = 10_000;
+const HOUR_MS = 3_600_000;
 
 beforeAll(async () => {
   server = await ProtectedServer.start(["--virtual-time"]);
@@ -47,13 +57,6 @@ afterEach(async () => {
   expect(unexpected.splice(0)).toEqual([]);
 });
 
-async function logIn(me: Person, username: string): Promise<void> {
-  await me.page.getByLabel("Username", { exact: true }).fill(username);
-  await me.page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await me.key("Enter");
-  await button(me, "Log out").waitFor();
-}
-
 /** A forbidden request, or one to another host, fails the test. */
 async function as(username: string, path: string): Promise<Person> {
   const viewport = { width: 1280, height: 900 };
@@ -61,7 +64,7 @@ async function as(username: string, path: string): Promise<Person> {
   people.push(me);
   me.page.on("response", (it) => it.status() === 403 && unexpected.push(it.url()));
   me.page.on("request", (it) => it.url().includes(server.url) || unexpected.push(it.url()));
-  await logIn(me, username);
+  await me.logIn(username, PASSWORD);
   return me;
 }
 
@@ -74,7 +77,9 @@ const shape = (me: Person, id: string) =>
 async function property(me: Person, group: string, label: string): Promise<Locator> {
   const section = me.page.locator(`[data-group-id="group-${group}"]`);
   const field = section.getByLabel(label, { exact: true });
-  await section.waitFor();
+  // The previous selection may have the same group.
+  await field.waitFor({ state: "attached" });
+  await me.rendered();
   if (!(await field.isVisible()))
     await section.locator(".bio-properties-panel-group-header").click();
   return field;
@@ -116,6 +121,10 @@ async function drop(me: Person, name: string, content: string): Promise<void> {
   await me.page.getByRole("dialog").getByLabel("Tenant").selectOption("<default>");
 }
 
+/** Holds the matching requests, and returns the route of the first. */
+const hold = (me: Person, url: string) =>
+  new Promise<Route>((resolve) => me.page.route(url, resolve));
+
 /** A trial click fails if the watermark is hidden or covered. */
 const seesWatermark = (me: Person) =>
   me.page
@@ -137,11 +146,10 @@ it("corrects the model of an instance, deploys it and migrates the old version's
   await setProperty(me, "taskDefinition", "Job type", "");
   await me.page.locator('[data-container-id="charge"] .finding.error').waitFor();
   await me.sees("Error in Charge");
-  await (await property(me, "taskDefinition", "Job type")).pressSequentially("right", {
-    delay: 30,
-  });
+  await (await property(me, "taskDefinition", "Job type")).focus();
+  for (const key of "right") await me.key(key);
   await me.sees("No problems");
-  expect(await me.page.locator(".finding").count()).toBe(0);
+  await me.page.locator(".finding").first().waitFor({ state: "detached" });
   await me.page.reload();
   await me.sees("Draft of version 1, saved in this browser");
   expect((await latest("process", "pay")).version).toBe(1);
@@ -162,6 +170,53 @@ it("corrects the model of an instance, deploys it and migrates the old version's
   await me.page.goto("/console/editor");
   await me.sees("No drafts.");
 });
+
+it("shows the properties of a linked element if the editor loads just after the findings", async () => {
+  await server.deploy({ "linked.bpmn": line("linked", "Linked", [task("work", "Work")]) });
+  const key = await server.startInstance("linked");
+  const me = await as("admin", `/instances/${key}?element=work`);
+  const held = Promise.all([hold(me, "**/api/lint"), hold(me, "**/assets/bpmn-modeler-*.js")]);
+  await me.page.clock.install();
+  await me.press("Edit model");
+  const [lint, chunk] = await held;
+  await me.page.clock.pauseAt(Date.now() + HOUR_MS);
+  // The findings schedule the page's effects. The one that selects the element joins them, ahead of the panel's.
+  await lint.fallback();
+  await (await lint.request().response())?.finished();
+  await until("the findings are shown", async () => {
+    await me.page.clock.runFor(1);
+    return me.page.getByText("No problems").isVisible();
+  });
+  await chunk.fallback();
+  await button(me, "Undo").click({ trial: true });
+  await me.page.clock.resume();
+  await shape(me, "work").and(me.page.locator(".selected")).waitFor();
+  expect(await (await property(me, "taskDefinition", "Job type")).inputValue()).toBe("work");
+});
+
+it.each([
+  ["bpmn", line("early", "Early", [task("work", "Work")]), "work", "Work"],
+  ["dmn", twoDecisions("early"), "base", "Base"],
+])(
+  "shows the properties of an element that is selected before the %s panel is ready",
+  async (kind, model, id, name) => {
+    const me = await as("admin", "/editor");
+    const held = hold(me, `**/assets/${kind}-modeler-*.js`);
+    await me.page.clock.install();
+    await openFile(me, `early.${kind}`, model);
+    const route = await held;
+    // The panel subscribes to the selection in an effect, and no effect runs while the clock is paused.
+    await me.page.clock.pauseAt(Date.now() + HOUR_MS);
+    await route.fallback();
+    const title = me.page.locator(".bio-properties-panel-header-label");
+    await title.waitFor();
+    await shape(me, id).click();
+    await shape(me, id).and(me.page.locator(".selected")).waitFor();
+    expect(await title.textContent()).not.toBe(name);
+    await me.page.clock.resume();
+    await title.getByText(name, { exact: true }).waitFor();
+  },
+);
 
 it("creates a process, deploys it to the chosen tenant and starts it", async () => {
   const me = await as("admin", "/processes");
@@ -339,7 +394,7 @@ it("takes an expression that is typed key by key into the BPMN properties panel"
   await me.key("ControlOrMeta+a");
   await me.key("=");
   await me.page.locator(".modeler .cm-content:focus").waitFor();
-  await me.page.keyboard.type("first + second", { delay: 30 });
+  for (const key of "first + second") await me.key(key);
   await me.page.reload();
   expect(await downloaded(me)).toContain('type="=first + second"');
 });
@@ -420,17 +475,19 @@ it("keeps drafts per user and across tabs, and needs the deployment permission",
   await me.page.locator(".bio-properties-panel").waitFor();
   expect(me.page.url()).toContain("new=dmn");
   await me.type("File name", "mine.dmn");
+  await me.page.waitForURL(/draft=/);
   const tab = await me.page.context().newPage();
   await tab.goto(me.page.url());
-  await tab.getByRole("button", { name: "Source" }).click();
+  await tab.getByRole("button", { name: "Create knowledge source" }).waitFor();
+  await tab.getByRole("button", { name: "Source", exact: true }).click();
   await tab.getByLabel("Source of the file").fill(constant("theirs", "1"));
   await me.press("Load its changes");
   await tab.close();
   expect(await downloaded(me)).toBe(constant("theirs", "1"));
 
   const become = async (username: string) => {
-    await me.press("Log out");
-    await logIn(me, username);
+    await me.logOut();
+    await me.logIn(username, PASSWORD);
     await me.page.goto("/console/editor");
   };
   await become("second");

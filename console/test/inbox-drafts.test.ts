@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { field } from "./forms.ts";
 import { complete, has, inbox, NOTE, POLL } from "./inbox.ts";
-import { logIn } from "./loaded-server.ts";
 import type { Person } from "./person.ts";
+import { PASSWORD } from "./protected-server.ts";
 
 const { as, api, start, deploy, taskOf, variablesOf, setVariables } = inbox();
 
@@ -29,10 +29,11 @@ describe("a draft", () => {
       ["ben", ""],
       ["ada", "first"],
     ] as const) {
-      await me.press("Log out");
-      await logIn(me, user);
+      await me.logOut();
+      await me.logIn(user, PASSWORD);
       await me.page.goto(`/console${one.path}`);
       await has(me, "note", note);
+      await me.settled();
       expect(await me.page.locator(".task", { hasText: "Draft" }).count()).toBe(note ? 2 : 0);
     }
     await complete(me);

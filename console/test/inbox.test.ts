@@ -1,8 +1,9 @@
 /** Finding, assigning and completing tasks. */
 import { expect, it } from "vitest";
 import { complete, focuses, has, inbox, input, lists, NOTE, TEAM } from "./inbox.ts";
-import { LOAD_INSTANCES, logIn } from "./loaded-server.ts";
+import { LOAD_INSTANCES } from "./loaded-server.ts";
 import { jobUserTask, line } from "./models.ts";
+import { PASSWORD } from "./protected-server.ts";
 import { until } from "./until.ts";
 
 const { loaded, as, api, start, deploy, taskOf, variablesOf } = inbox();
@@ -26,8 +27,8 @@ it("finds tasks by words and by a variable, and saves the filter for one user", 
   await me.press("Small");
   await lists(me, "Meier-4712");
   await has(me, "Find tasks", "amount < 500");
-  await me.press("Log out");
-  await logIn(me, "ben");
+  await me.logOut();
+  await me.logIn("ben", PASSWORD);
   await me.page.getByText("Saved filters", { exact: true }).click();
   await me.sees("No saved filters");
 });

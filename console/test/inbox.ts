@@ -101,10 +101,19 @@ export const POLL = { timeout: 20_000 };
 export const input = (me: Person, label: string) => me.page.getByLabel(label, { exact: true });
 export const has = (me: Person, label: string, value: string) =>
   expect.poll(() => input(me, label).first().inputValue(), POLL).toBe(value);
-export const lists = (me: Person, ...ids: string[]) =>
-  expect
-    .poll(() => me.page.locator("[aria-busy=false] .task > b + span").allTextContents(), POLL)
-    .toEqual(ids);
+
+/** Waits until the list has loaded, and has exactly the tasks with these business ids, in this order. */
+export async function lists(me: Person, ...ids: string[]): Promise<void> {
+  const read = () =>
+    me.page
+      .locator("#task-list[aria-busy=false]")
+      .evaluateAll(
+        ([list]) =>
+          list && [...list.querySelectorAll(".task > b + span")].map((it) => it.textContent),
+      );
+  await expect.poll(read, POLL).toEqual(ids);
+}
+
 export const focuses = (me: Person, selector: string) =>
   me.page.locator(`${selector}:focus`).waitFor();
 

@@ -23,6 +23,7 @@ it("follows the token until the user pans, and is resizable", async () => {
   const me = await at(`/instances/${key}`);
   const readable = { isInView: true, fontPx: 12 };
   await expect.poll(() => appearance(me, "dia-a"), SOON).toEqual(readable);
+  await me.settled();
   await completeAll("dia-a");
   await expect.poll(() => appearance(me, "dia-b"), SOON).toEqual(readable);
 
@@ -57,7 +58,9 @@ it("follows the token until the user pans, and is resizable", async () => {
   expect((await frame()).height).toBe(height + 100);
   await me.press("Full screen");
   await me.page.getByRole("button", { name: "Exit full screen" }).waitFor();
-  expect((await frame()).height).toBe(await me.page.evaluate(() => innerHeight));
+  const uncovered = async () =>
+    (await me.page.evaluate(() => innerHeight)) - (await frame()).height;
+  await expect.poll(uncovered, SOON).toBe(0);
   await expect.poll(() => appearance(me, "dia-c"), SOON).toEqual(readable);
 });
 
@@ -97,6 +100,7 @@ it("shares the selection between history, diagram, variables and URL, also into 
   await history.getByRole("link", { name: "Pack" }).click();
   await details.getByRole("heading", { name: "Pack" }).waitFor();
   expect(me.page.url()).toContain(`/instances/${called?.processInstanceKey}?element=dia-pack`);
+  await me.settled();
   await shapeOf(me, "start").click();
   await history.locator("[aria-current]", { hasText: "start" }).waitFor();
 });
@@ -128,6 +132,7 @@ it("finds and repairs the one failed iteration of 1 500 in five steps", async ()
   await me.page.getByRole("cell", { name: "zone", exact: true }).waitFor();
   await me.page.locator(".badge .active:visible", { hasText: /^1\s499$/ }).waitFor();
   await me.page.locator(".badge .incident:visible", { hasText: /^⚠ 1$/ }).waitFor();
+  await me.settled();
   expect(await appearance(me, "work")).toEqual({ isInView: true, fontPx: 12 });
   await me.press("Repair");
   await me.type(/^item in Each #1\s234/, '"dia-fixed"');

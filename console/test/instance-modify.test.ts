@@ -25,10 +25,11 @@ it("moves and adds tokens by clicks and by keyboard, and shows the plan before i
   const elements = region(me, "Modify").getByLabel("Element", { exact: true });
   await elements.selectOption({ label: "Check (service task) after Pay" });
   await me.page.getByRole("button", { name: "Add token" }).press("Enter");
+  await me.rendered();
   await me.page.reload();
   await me.page.locator('.token-removed[data-element-id="mod-a"]').waitFor();
   expect(await me.page.locator(".badge .added:visible").allInnerTexts()).toEqual(["+1", "+1"]);
-  await region(me, "Modify").getByRole("button", { name: "Check" }).click();
+  await region(me, "Modify").getByRole("button", { name: "Check", exact: true }).click();
   await me.sees("The dry run passed.");
   expect(await activeIn(key)).toEqual(["mod-a"]);
   expect(await me.barriers()).toEqual([]);

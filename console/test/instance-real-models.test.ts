@@ -66,6 +66,7 @@ it.each(files)("opens %s on its failed element, at a readable size", async (file
   await expect
     .poll(() => shapeOf(me, failed).getAttribute("class"), SOON)
     .toContain("has-incident");
+  await me.settled();
   const { isInView, fontPx } = await appearance(me, failed);
   expect(isInView).toBe(true);
   expect(fontPx).toBeGreaterThanOrEqual(READABLE_PX);

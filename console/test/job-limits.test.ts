@@ -66,7 +66,7 @@ it("sets a limit per header, shows why jobs wait, raises it and deletes it", asy
   await me.press(type);
   await me.press("Delete");
   await me.press("Delete the limit");
-  await me.page.getByRole("heading", { name: "Job limits" }).waitFor();
+  await me.page.getByRole("heading", { name: "Job limits", exact: true }).waitFor();
   expect(await takeAtLeast(type, 2)).toBe(2);
 });
 

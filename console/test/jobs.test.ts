@@ -66,7 +66,7 @@ it("where is order 4711? two steps by its business id, by a variable and by its 
   await me.type("Search", "total = 4711.5");
   await me.key("Enter");
   await me.sees("where-4711");
-  await me.sees("1 found");
+  await me.sees(/^1 found/);
   expect(await me.page.getByText("where-4712").count()).toBe(0);
 });
 
@@ -83,6 +83,7 @@ it("which orders are large? comparisons and paths, and a fault instead of an emp
     await me.type("Search", text);
     await me.key("Enter");
     await me.sees(seen);
+    await me.settled();
     expect(await me.page.getByText("1 found").count()).toBe(typeof seen === "string" ? 1 : 0);
     await me.leave();
   }
@@ -99,7 +100,7 @@ it("why does it stand still? the page says what it waits for, the newest first",
   await me.sees("why-second");
   await me.sees(/0 connected/);
   const lines = me.page.getByRole("region", { name: "History" }).getByRole("listitem");
-  expect(await lines.first().innerText()).toContain("Second");
+  await lines.first().filter({ hasText: "Second" }).waitFor();
   // bpmn.io's mark has to be seen in every diagram.
   await me.page.locator(".bjs-powered-by").waitFor();
 });
@@ -151,10 +152,10 @@ it("completes a task and goes to the next one", async () => {
   await start("tasks", { amount: 621 }, "tasks-2");
   const me = await at("/tasks?group=tasks-group");
   await me.press(/Approve.*tasks-1/);
-  await me.sees("620");
+  await me.sees(/^620$/);
   await me.type(/Variables to set/, '{"approved": true}');
   await me.press("Complete and next");
-  await me.sees("621");
+  await me.sees(/^621$/);
   expect(await me.page.getByText("tasks-1").count()).toBe(0);
   const done = await search("process-instances", { businessId: "tasks-1", state: "COMPLETED" });
   const approved = { processInstanceKey: done[0]?.processInstanceKey, name: "approved" };
@@ -184,14 +185,15 @@ it("shows the form of a task, and keeps what is missing in it from being sent", 
     "forms.bpmn": line("forms", "Forms", [userTask("fill", "Fill it in", definition)]),
   });
   const { processInstanceKey: key } = await start("forms", { amount: 620 }, "forms-1");
-  const me = await at("/tasks");
+  const me = await at("/tasks?process=forms");
   await me.press(/Fill it in.*forms-1/);
   expect(await me.page.getByLabel("Amount").inputValue()).toBe("620");
   await me.press("Complete and next");
   await me.sees("Field is required.");
   await me.type("Reason", "damaged");
   await me.press("Complete and next");
-  await me.page.getByText("forms-1").first().waitFor({ state: "detached" });
+  await me.sees('Completed "Fill it in".');
+  expect(await me.page.getByText("forms-1").count()).toBe(0);
   const { items } = await api<{ items: { value: string }[] }>("/v2/variables/search", {
     filter: { processInstanceKey: key, name: "reason" },
   });
@@ -238,7 +240,7 @@ it("shows a variable beside each instance, under a name of one's own", async () 
   await me.page.getByText("Columns", { exact: true }).click();
   await me.type("Variable name", "total");
   await me.press("Add variable");
-  await me.page.getByRole("cell", { name: "4711" }).waitFor();
+  await me.page.getByRole("cell", { name: "4711", exact: true }).waitFor();
   await me.page.getByLabel("Start date", { exact: true }).uncheck();
   await me.page.getByRole("columnheader", { name: "Start date" }).waitFor({ state: "detached" });
   await me.page.getByText("Saved filters", { exact: true }).click();

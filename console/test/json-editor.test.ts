@@ -13,6 +13,8 @@ async function startDialog(id: string): Promise<Person> {
   const me = await at(`/processes?process=${id}`);
   await me.press("Start");
   await me.page.getByLabel(LABEL).waitFor();
+  // "Start" is disabled until the dialog knows that there is no start form.
+  await me.settled();
   return me;
 }
 

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { constant, decision, forEach, line, needs, script, task, twoDecisions } from "./models.ts";
 import type { Person } from "./person.ts";
-import { api, completeAll, deploy, failAll, search, start, stateOf } from "./server.ts";
+import { api, completeAll, deploy, failAll, search, start, stateOf, untilCount } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("lists-");
@@ -32,6 +32,7 @@ it("filters, sorts and pages incidents, and links to the failed element", async 
   await completeAll("lists-find-job");
   const { processInstanceKey: key } = await start("lists-find");
   await failAll("lists-find-job", "<b>Bank</b> is 100% *closed*");
+  await untilCount("incidents", { processDefinitionId: "lists-find" }, 106);
   const me = await at("/incidents?process=lists-find");
   await me.sees("100 of 106 incidents");
   await me.press("Show more");
@@ -108,8 +109,10 @@ it("follows a retried job to the next incident, also in a suspended instance", a
   expect(await incidentsOf("lists-job")).toEqual([]);
   await api(`/v2/process-instances/${key}/resumption`, {});
   await me.sees("1 failed again");
-  expect(await incidentsOf("lists-job")).toHaveLength(1);
+  const again = await incidentsOf("lists-job");
+  expect(again).toHaveLength(1);
   await me.press("Done");
+  await me.page.locator(`tr[data-key="${again[0]?.incidentKey}"]`).waitFor();
 
   await me.page.route("**/resolution", (route) =>
     route.fulfill({ status: 503, json: { detail: "No leader" } }),
@@ -264,9 +267,12 @@ it("shows and reads times in the chosen zone, and remembers it", async () => {
   const me = await at("/incidents?process=lists-zone&from=2001-07-01T00:00:00Z", {
     timezoneId: "America/New_York",
   });
-  const from = () => me.page.getByLabel("Created from").inputValue();
+  const from = async () => {
+    await me.rendered();
+    return me.page.getByLabel("Created from").inputValue();
+  };
   await me.sees(timeIn("America/New_York"));
-  await expect.poll(from).toBe("2001-06-30T20:00");
+  expect(await from()).toBe("2001-06-30T20:00");
   await me.press(/^Time zone/);
   await me.press("UTC");
   await me.sees(timeIn("UTC"));
@@ -278,7 +284,7 @@ it("shows and reads times in the chosen zone, and remembers it", async () => {
   await me.type("Other time zone", "Asia/Kolkata");
   await me.press("Apply");
   await me.sees(timeIn("Asia/Kolkata"));
-  await expect.poll(from).toBe("2001-07-01T05:30");
+  expect(await from()).toBe("2001-07-01T05:30");
 
   await me.page.goto("/console/instances?process=lists-zone");
   await choose(me, "Filter by", "to");

@@ -30,13 +30,6 @@ async function load(server: ProtectedServer): Promise<void> {
   await until("the view has caught up", hasLast, CATCH_UP_MS);
 }
 
-export async function logIn(me: Person, username: string): Promise<void> {
-  await me.page.getByLabel("Username", { exact: true }).fill(username);
-  await me.page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await me.page.keyboard.press("Enter");
-  await me.page.getByRole("button", { name: "Log out" }).waitFor();
-}
-
 export interface LoadedServer {
   /** Available from the file's own `beforeAll` on. */
   readonly server: ProtectedServer;
@@ -71,7 +64,7 @@ export function loadedServer(flags: readonly string[] = []): LoadedServer {
       const me = await Person.at(browser, path, { baseURL: server.url, ...options });
       people.push(me);
       me.page.on("response", (it) => it.status() === 403 && forbidden.push(it.url()));
-      await logIn(me, username);
+      await me.logIn(username, PASSWORD);
       return me;
     },
   };

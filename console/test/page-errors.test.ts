@@ -14,6 +14,7 @@ it("reports exceptions, unhandled rejections, logged errors and missing files", 
     setTimeout(() => {
       throw new Error("thrown");
     });
+    // biome-ignore lint/nursery/noFloatingPromises: the test needs an unhandled rejection
     Promise.reject(new Error("rejected"));
   });
   const expected = ["missing.js", "logged", "thrown", "rejected"];

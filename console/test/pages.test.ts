@@ -96,13 +96,15 @@ describe.each(SCREENS)("on a screen that is $name", ({ name: _, ...options }) =>
 
 it("keeps what is typed when the server is gone, and says so", async () => {
   const person = await Person.at(browser, pages.instance ?? "");
+  // Whatever is still loading would fail too while the browser is offline.
+  await person.settled();
   await person.press("Add a variable");
   await person.type("Name", "kept");
   await person.type(/Value, as JSON/, "12345678901234567890");
   await person.page.context().setOffline(true);
   await person.press("Save");
   await person.sees(/The server is unreachable/);
-  expect(await person.page.getByLabel("Name").inputValue()).toBe("kept");
+  expect(await person.page.getByRole("dialog").getByLabel("Name").inputValue()).toBe("kept");
   await person.page.context().setOffline(false);
   await person.press("Save");
   // Not one digit is lost on the way through the browser.

@@ -6,6 +6,7 @@ import {
   type Browser,
   type BrowserContextOptions,
   chromium,
+  type Locator,
   type Page,
   type Request,
 } from "playwright-core";
@@ -19,20 +20,36 @@ const WAIT_MS = 20_000;
 /** The stream of changes stays open for as long as its page. */
 const STREAM = "/console/api/changes";
 
+const MODAL = "dialog[not(contains(@class, 'drawer'))]";
+
+/** Excludes what a modal dialog makes inert. The page behind it often has controls with the same names. */
+const REACHABLE = `xpath=self::*[not(//${MODAL}) or ancestor::${MODAL}[not(.//${MODAL})]]`;
+
+/** Buttons and regions have labels too. */
+const FIELD = "xpath=self::*[self::input or self::textarea or @contenteditable]";
+
 export class Person {
   steps = 0;
   readonly complaints: string[];
   private readonly requests = new Set<Request>();
+  /** The request for a document that has not committed yet. */
+  private navigation: Request | undefined;
 
   private constructor(readonly page: Page) {
     this.complaints = watchPageErrors(page.context());
-    page.on("request", (it) => {
-      // Requests of a document that is gone never finish.
-      if (it.isNavigationRequest()) this.requests.clear();
-      if (!it.url().includes(STREAM)) this.requests.add(it);
-    });
+    page.on("request", (it) => this.requests.add(it));
+    page.on("response", (it) => it.url().includes(STREAM) && this.requests.delete(it.request()));
     page.on("requestfinished", (it) => this.requests.delete(it));
     page.on("requestfailed", (it) => this.requests.delete(it));
+    // Requests of a document that is gone never finish, and it sends them until the next one commits.
+    page.on("request", (it) => {
+      if (it.isNavigationRequest() && it.frame() === page.mainFrame()) this.navigation = it;
+    });
+    page.on("framenavigated", (frame) => {
+      if (frame !== page.mainFrame() || frame.url() !== this.navigation?.url()) return;
+      this.navigation = undefined;
+      this.requests.clear();
+    });
   }
 
   static async at(
@@ -54,42 +71,78 @@ export class Person {
     const wanted = this.page
       .getByRole("button", { name, exact })
       .or(this.page.getByRole("link", { name, exact }));
-    await wanted.first().click();
+    await wanted.locator(REACHABLE).first().click();
   }
 
   /** Fills a field: a step. */
   async type(label: string | RegExp, text: string): Promise<void> {
     this.steps += 1;
-    await this.page.getByLabel(label).first().fill(text);
+    await this.fill(this.page.getByLabel(label).locator(FIELD).locator(REACHABLE).first(), text);
   }
 
+  /** The effects of a new field may still set its value or move the focus. */
+  private async fill(field: Locator, text: string): Promise<void> {
+    await field.waitFor();
+    await this.rendered();
+    await field.fill(text);
+  }
+
+  /** Presses a key: a step. Effects install the shortcuts and move the focus, so it waits for them. */
   async key(name: string): Promise<void> {
     this.steps += 1;
+    await this.rendered();
     await this.page.keyboard.press(name);
   }
 
   async sees(text: string | RegExp): Promise<void> {
-    await this.page.getByText(text).first().waitFor();
+    await this.page.getByText(text).filter({ visible: true }).first().waitFor();
   }
 
-  /** Waits until the page shows no loading indicator and has no request in flight. */
+  /** Submits the login page or dialog, without waiting for the result. */
+  async submitLogin(username: string, password: string): Promise<void> {
+    const form = this.page.locator(".login");
+    await this.fill(form.getByLabel("Username", { exact: true }), username);
+    await form.getByLabel("Password", { exact: true }).fill(password);
+    await this.page.keyboard.press("Enter");
+  }
+
+  async logIn(username: string, password: string): Promise<void> {
+    await this.submitLogin(username, password);
+    await this.page.locator(".login").waitFor({ state: "detached" });
+  }
+
+  /** Waits for the page load too: until then, the old page may show its login dialog. */
+  async logOut(): Promise<void> {
+    await this.press("Log out");
+    await this.sees("Log in to Skep");
+  }
+
+  /** Waits for the pending effects, and for those of the render that they cause. Needs a running clock. */
+  async rendered(): Promise<void> {
+    await this.page.evaluate(async () => {
+      // Preact runs effects in a task that it queues from the next animation frame.
+      const afterPaint = () => new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
+      await afterPaint();
+      await afterPaint();
+    });
+  }
+
+  /** Waits until the page shows no loading indicator and has no request in flight, and its change stream is open. */
   async settled(): Promise<void> {
     await this.page.locator("main > *").first().waitFor();
     const loading = this.page.getByText("Loading…", { exact: true }).filter({ visible: true });
     const isIdle = async () => {
       if (this.requests.size > 0) return false;
       // A response leads to further requests only after it has been rendered.
-      await this.page.evaluate(async () => {
-        await new Promise(requestAnimationFrame);
-        await new Promise(requestAnimationFrame);
-      });
+      await this.rendered();
       return (await loading.count()) === 0 && this.requests.size === 0;
     };
     await until(`${this.page.url()} has loaded`, isIdle, WAIT_MS);
   }
 
-  /** Faults for people who cannot see, or use no mouse; each with its place. */
+  /** Faults for people who cannot see, or use no mouse; each with its place. Waits until the page has loaded. */
   async barriers(): Promise<string[]> {
+    await this.settled();
     if (!(await this.page.evaluate(() => "axe" in window))) await this.page.evaluate(axe.source);
     const found = await this.page.evaluate(async () => {
       const page = window as unknown as { axe: typeof import("axe-core") };

@@ -2,6 +2,7 @@
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import type { ProcessInstanceStep } from "../src/api/schema.ts";
+import { LOAD_INSTANCES } from "./loaded-server.ts";
 import {
   callActivity,
   constant,
@@ -14,6 +15,7 @@ import {
 } from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
+import { until } from "./until.ts";
 
 let server: ProtectedServer;
 let browser: Browser;
@@ -33,10 +35,11 @@ beforeAll(async () => {
     "fill.bpmn": line("fill", "Fill", [calls]),
     "filler.bpmn": line("filler", "Filler", []),
   });
-  for (let thousands = 0; thousands < 10; thousands += 1) await server.startInstance("fill");
+  const thousands = LOAD_INSTANCES / 1_000;
+  for (let started = 0; started < thousands; started += 1) await server.startInstance("fill");
   const filled = () =>
     server.search("process-instances", { processDefinitionId: "fill", state: "COMPLETED" });
-  await vi.waitFor(async () => expect(await filled()).toHaveLength(10), {
+  await vi.waitFor(async () => expect(await filled()).toHaveLength(thousands), {
     timeout: 170_000,
     interval: 500,
   });
@@ -52,9 +55,7 @@ afterEach(() => Promise.all(people.splice(0).map((it) => it.leave())));
 async function at(path: string): Promise<Person> {
   const me = await Person.at(browser, path, { baseURL: server.url });
   people.push(me);
-  await me.page.getByLabel("Username", { exact: true }).fill("admin");
-  await me.page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await me.key("Enter");
+  await me.logIn("admin", PASSWORD);
   return me;
 }
 
@@ -75,15 +76,21 @@ async function checkLayout(me: Person, name: string): Promise<void> {
   }
 }
 
-const rows = async (me: Person, name: string | RegExp) =>
-  (await me.page.getByRole("table", { name }).locator("tbody tr").allInnerTexts()).map((it) =>
+async function rows(me: Person, name: string | RegExp): Promise<string[]> {
+  const table = me.page.getByRole("table", { name });
+  await table.waitFor();
+  await me.settled();
+  return (await table.locator("tbody tr").allInnerTexts()).map((it) =>
     it.replace(/\s+/g, " ").trim(),
   );
+}
 
-const tokens = (me: Person) =>
-  me.page
+async function tokens(me: Person): Promise<(string | null)[]> {
+  await me.settled();
+  return me.page
     .locator(".djs-overlays:has(.badge .active:not([hidden]))")
     .evaluateAll((all) => all.map((it) => it.getAttribute("data-container-id")));
+}
 
 const slider = (me: Person) => me.page.getByRole("slider", { name: "Step" });
 
@@ -121,16 +128,19 @@ it("finds the step that set a wrong value among 200, and migrates to the correct
   await server.deploy({ "long.bpmn": long("total - 1000") });
   const key = await server.startInstance("long", { total: 0, items: Array(50).fill("item") });
   await completeJob("quote", { total: 10 });
+  const hasArrived = async () =>
+    (await server.search("user-tasks", { processInstanceKey: key })).length > 0;
+  await until("the instance has taken all steps", hasArrived);
   const me = await at(`/instances/${key}`);
   await me.press("Replay");
   await me.sees("Step 203 of 203");
   await me.type("Find a variable or value", "-853");
-  await expect
-    .poll(() => rows(me, "All changes"))
-    .toEqual(["141 total -853 Add 137: completed Job completed: quote, worker w1, by admin"]);
+  expect(await rows(me, "All changes")).toEqual([
+    "141 total -853 Add 137: completed Job completed: quote, worker w1, by admin",
+  ]);
   await me.press("Go to step 141");
-  await expect.poll(() => rows(me, "Changes of this step")).toEqual(["total 147 -853"]);
-  await expect.poll(() => tokens(me)).toEqual(["s138"]);
+  expect(await rows(me, "Changes of this step")).toEqual(["total 147 -853"]);
+  expect(await tokens(me)).toEqual(["s138"]);
   const { items } = await server.api<{ items: ProcessInstanceStep[] }>(
     "POST",
     `/v2/process-instances/${key}/steps/search`,
@@ -141,9 +151,7 @@ it("finds the step that set a wrong value among 200, and migrates to the correct
   await me.page.waitForURL(/replay=141/);
   await me.page.reload();
   await slider(me).press("ArrowLeft");
-  await expect
-    .poll(async () => (await rows(me, "Variables after this step"))[1])
-    .toBe("total 147 140");
+  expect((await rows(me, "Variables after this step"))[1]).toBe("total 147 140");
   await slider(me).fill("3");
   await me.sees('{"total":10}');
 
@@ -151,9 +159,9 @@ it("finds the step that set a wrong value among 200, and migrates to the correct
   await drop(me, "long.bpmn", long("total + 1"));
   await me.press("Deploy");
   await me.press("Compare and migrate");
-  await expect
-    .poll(() => rows(me, "Properties of Add 137"), { timeout: 20_000 })
-    .toEqual(["script › expression =total - 1000 =total + 1"]);
+  expect(await rows(me, "Properties of Add 137")).toEqual([
+    "script › expression =total - 1000 =total + 1",
+  ]);
   await me.page.locator('.diff-changed[data-element-id="s137"]').first().waitFor();
   await me.press("Migrate to version 2");
   await me.page.getByRole("dialog").getByRole("button", { name: "Migrate", exact: true }).click();
@@ -197,9 +205,9 @@ it("moves the tokens without variable history, and records after a migration to 
   await completeJob("first", { total: 2 });
   const me = await at(`/instances/${key}?replay=2`);
   await me.sees("--variable-history plain");
-  await expect.poll(() => tokens(me)).toEqual(["first"]);
+  expect(await tokens(me)).toEqual(["first"]);
   await me.press("Next step");
-  await expect.poll(() => tokens(me)).toEqual(["second"]);
+  expect(await tokens(me)).toEqual(["second"]);
   await checkLayout(me, "tokens");
 
   const property =
@@ -249,7 +257,7 @@ it("lists the results that a decision would change before it is deployed, and st
   expect(await server.search("decision-instances")).toHaveLength(4);
   expect(await server.search("decision-definitions")).toHaveLength(1);
   await me.press("Deploy");
-  await me.sees("version 2");
+  await me.sees(/^fee version 2/);
 
   await me.page.goto("/console/decisions?decision=fee");
   await me.press("Compare versions");

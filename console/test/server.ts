@@ -1,6 +1,7 @@
 /** What the tests do beside the browser: they deploy, start, and work as a worker does. */
 import { readFileSync } from "node:fs";
 import { type Job, RestClient, type Started } from "./rest-client.ts";
+import { until } from "./until.ts";
 
 export type { Started };
 
@@ -38,6 +39,14 @@ export async function completeAll(type: string, variables = {}): Promise<void> {
 
 export const search = <T = Record<string, string>>(list: string, filter: object): Promise<T[]> =>
   client.search(list, filter);
+
+/** Waits for this many matches. A large multi-instance starts its iterations in batches, after the response. */
+export async function untilCount(list: string, filter: object, count: number): Promise<void> {
+  await until(
+    `there are ${count} ${list}`,
+    async () => (await client.count(list, filter)) === count,
+  );
+}
 
 export const stateOf = async (instance: string): Promise<string> =>
   (await api<{ state: string }>(`/v2/process-instances/${instance}`, undefined, "GET")).state;

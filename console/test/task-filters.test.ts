@@ -1,8 +1,9 @@
 /** The task list's filters and sort orders, and the diagram beside a task. */
 import { expect, it } from "vitest";
+import { lists } from "./inbox.ts";
 import { forEach, jobUserTask, line, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
-import { deploy, search, start } from "./server.ts";
+import { deploy, search, start, untilCount } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("tf-");
@@ -26,14 +27,6 @@ async function threeTasks(process: string, node: ReturnType<typeof userTask>): P
   await version("tf-other", node.xml);
   await start("tf-other", a, "other");
 }
-
-/** Waits until the list has exactly the tasks with these business ids, in this order. */
-const lists = (me: Person, ...ids: string[]) =>
-  expect
-    .poll(() => me.page.locator("[aria-busy=false] .task > b + span").allTextContents(), {
-      timeout: 20_000,
-    })
-    .toEqual(ids);
 
 async function filter(me: Person, label: string, text: string): Promise<void> {
   await me.type(label, text);
@@ -126,6 +119,7 @@ it("sorts on the server, across pages", async () => {
   const each = forEach("each", "Each", "for i in 0..100 return i", sign);
   await deploy({ "pages.bpmn": line("tf-pages", "Pages", [each]) });
   await start("tf-pages");
+  await untilCount("user-tasks", { processDefinitionId: "tf-pages" }, 101);
   const me = await at("/tasks?process=tf-pages");
   await me.sees("100 of 101 tasks");
   const tasks = me.page.locator(".task");

@@ -262,6 +262,7 @@ it("shows the values that a task was completed with, and no later ones", async (
   await complete(me);
   await setVariables(key, { note: "later", city: "Jena" });
   await me.page.goto(`/console${path}`);
+  await me.settled();
   expect(await me.page.getByLabel("note").inputValue()).toBe("submitted");
   expect(await me.page.getByLabel("city").inputValue()).toBe("Bonn");
   expect(await me.page.getByLabel("note").isEditable()).toBe(false);

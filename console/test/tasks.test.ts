@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { field, form, startFormTask } from "./forms.ts";
 import { forEach, jobUserTask, line, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
-import { api, deploy, search, start, stateOf, variablesOf } from "./server.ts";
+import { api, deploy, search, start, stateOf, untilCount, variablesOf } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("ut-");
@@ -92,9 +92,7 @@ it("lets only one of two users claim a task", async () => {
   await second.press("Claim");
   await second.page.getByRole("alert").waitFor();
   await second.sees("Assigned to first");
-  expect(await second.page.getByRole("button", { name: "Complete and next" }).isDisabled()).toBe(
-    true,
-  );
+  await second.page.getByRole("button", { name: "Complete and next", disabled: true }).waitFor();
   expect((await taskOf(key)).assignee).toBe("first");
   await first.press("Unassign");
   await first.page.getByRole("button", { name: "Claim", exact: true }).waitFor();
@@ -107,6 +105,8 @@ it("keeps a draft when a name is entered, and records that name with the complet
   await me.type("I am", "ada");
   await me.key("Tab");
   await me.sees("Restored your draft");
+  // The form is created again for the new name, and cannot be submitted before.
+  expect(await me.page.getByLabel("note").inputValue()).toBe("typed");
   await me.press("Complete and next");
   await me.sees("Choose a task.");
   expect(await taskOf(key)).toMatchObject({ state: "COMPLETED", assignee: "ada" });
@@ -131,6 +131,7 @@ it("lists and completes job-based user tasks, each with the variables of its ite
   });
   const me = await at("/tasks?group=ut-job");
   await me.press(/Review.*Reviews/);
+  await me.page.waitForURL(/\/tasks\/\d+/);
   const seen = [];
   for (let left = 3; left > 0; left -= 1) {
     const url = me.page.url();
@@ -158,8 +159,10 @@ it("pages through 260 tasks", async () => {
   );
   await deploy({ "many.bpmn": line("ut-many", "Many", [each]) });
   const { processInstanceKey: key } = await start("ut-many");
+  await untilCount("user-tasks", { processInstanceKey: key }, 260);
   const me = await at("/tasks?group=ut-many");
   await me.sees("100 of 260 tasks");
+  await me.settled();
   // A live refresh cancels the request for the next page, which must then be repeated.
   let isHeld = false;
   await me.page.route("**/user-tasks/search", async (route) => {

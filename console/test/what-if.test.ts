@@ -16,6 +16,7 @@ const evaluate = (decisionDefinitionId: string, variables: object) =>
 async function evaluateUnchanged(decisionDefinitionId: string) {
   const [found] = await search("decision-instances", { decisionDefinitionId });
   const me = await at(`/decisions/${found?.decisionEvaluationInstanceKey}`);
+  await me.settled();
   await me.press("Evaluate");
   const result = await me.page.locator("[role=status] .value").innerText();
   const variables: unknown = JSON.parse(await me.page.locator("textarea").inputValue());
