@@ -115,6 +115,13 @@ async function drop(me: Person, name: string, content: string): Promise<void> {
   await me.page.getByLabel("Files to deploy").setInputFiles(file);
 }
 
+async function confirmMigration(me: Person): Promise<void> {
+  await me.sees("Map automatically");
+  // The button moves until both diagrams are drawn.
+  await me.settled();
+  await me.press("Migrate");
+}
+
 /** 200 steps that each add 1 to `total`, but for the one that has `fault`. */
 function long(fault: string): string {
   const adders = Array.from({ length: 200 }, (_, index) => {
@@ -164,7 +171,7 @@ it("finds the step that set a wrong value among 200, and migrates to the correct
   ]);
   await me.page.locator('.diff-changed[data-element-id="s137"]').first().waitFor();
   await me.press("Migrate to version 2");
-  await me.page.getByRole("dialog").getByRole("button", { name: "Migrate", exact: true }).click();
+  await confirmMigration(me);
   await me.sees(/is now in Long, version 2/);
   const [instance] = await server.search("process-instances", { processInstanceKey: key });
   expect(instance?.processDefinitionVersion).toBe(2);
@@ -226,7 +233,7 @@ it("moves the tokens without variable history, and records after a migration to 
   await me.page.locator('.diff-added[data-element-id="third"]').waitFor();
   await checkLayout(me, "process-diff");
   await me.press("Migrate to version 2");
-  await me.page.getByRole("dialog").getByRole("button", { name: "Migrate", exact: true }).click();
+  await confirmMigration(me);
   await me.sees(/is now in Plain, version 2/);
   await me.page.goto(`/console/instances/${key}?replay=1`);
   await me.sees("The variable history of this instance is incomplete.");
