@@ -120,7 +120,7 @@ def business_ids(server: Server) -> None:
     server.do(f"/jobs/{job['jobKey']}/completion", {"businessId": business_id})
     equal(business_id, server.do_get(f"/process-instances/{key}")["businessId"])
     for verb in ("publication", "correlation"):
-        message = {"name": "contract-begin", "correlationKey": "", "businessId": uuid.uuid4().hex}
+        message = {"name": "contract-begin", "correlationKey": server.start_key, "businessId": server.unique()}
         server.do(f"/messages/{verb}", message)
         # A published message starts its instance once the partition of the id has granted that.
         search, end = {"filter": {"businessId": message["businessId"]}}, time.monotonic() + PATIENCE_S
@@ -154,7 +154,7 @@ def batch_control(server: Server) -> None:
 def events(server: Server) -> None:
     deploy(server)
     equal(1, len(server.do("/conditionals/evaluation", {"variables": {"contractReady": True}})["processInstances"]))
-    server.do("/messages/correlation", {"name": "contract-begin", "correlationKey": ""})
+    server.do("/messages/correlation", {"name": "contract-begin", "correlationKey": server.start_key})
     server.do("/signals/broadcast", {"signalName": "contract-signal"})
 
 

@@ -27,6 +27,9 @@ def equal(expected: Any, actual: Any) -> None:
 class Server:
     """The REST API."""
 
+    # The correlation key of messages that start an instance. It selects the instance's partition.
+    start_key = ""
+
     def __init__(self, address: str, traffic: Traffic, credentials: str | None = None) -> None:
         """`credentials` are `USERNAME:PASSWORD`."""
         self.origin = f"http://{address}"
@@ -34,6 +37,10 @@ class Server:
         self.headers: dict[str, str] = {}
         if credentials:
             self.headers["Authorization"] = f"Basic {base64.b64encode(credentials.encode()).decode()}"
+
+    def unique(self) -> str:
+        """A new business id or correlation key. Its hash selects a partition."""
+        return uuid.uuid4().hex
 
     def send(self, method: str, path: str, body: bytes | None, kind: str) -> Answer:
         url = self.origin + (path if path.startswith("/cluster/v2/") else f"/v2{path}")
@@ -98,18 +105,18 @@ def deploy(server: Server, models: Path) -> None:
 
 def run(server: Server) -> None:
     # A server may be used twice.
-    own = uuid.uuid4().hex
+    own = server.unique()
     instances = []
     for total in range(4):
         variables = {"total": total, "orderId": f"{own}-{total}", "jobType": own, "long": "x" * 9_000}
         creation = {"processDefinitionId": "contract", "variables": variables, "tags": [f"tag{total % 2}"]}
         if total % 2:
-            creation["businessId"] = f"{own}-{total}"
+            creation["businessId"] = server.unique()
         instances.append(server.do("/process-instances", creation)["processInstanceKey"])
     work_jobs(server, f"{own}-work")
     decide_tasks(server, instances)
     server.do("/messages/publication", {"name": "contract-paid", "correlationKey": f"{own}-1", "timeToLive": 0})
-    server.do("/messages/publication", {"name": "contract-begin", "correlationKey": "", "timeToLive": 0})
+    server.do("/messages/publication", {"name": "contract-begin", "correlationKey": server.start_key, "timeToLive": 0})
     decision = {"decisionDefinitionId": "compat-fee", "variables": {"age": 30, "total": 50}}
     server.do("/decision-definitions/evaluation", decision)
     server.do("/decision-definitions/evaluation", {"decisionDefinitionId": "compat-fee", "variables": {}})
