@@ -9,6 +9,7 @@ mod email;
 pub(crate) mod login;
 pub(crate) mod operaton;
 mod options;
+pub(crate) mod placement;
 mod process_test;
 pub(crate) mod toolchains;
 pub(crate) mod workers;

@@ -5,7 +5,7 @@
 
 use std::process::Command;
 
-use crate::compat::{Places, Suite, operaton, toolchains, workers};
+use crate::compat::{Places, Suite, operaton, placement, toolchains, workers};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
 
@@ -78,19 +78,24 @@ fn python(places: &Places) -> Outcome {
     };
     let tests = PYTHON_TESTS.map(|file| workspace::root().join(file));
     run_quietly(ruff("check", places).args(["--ignore", "ANN"]).args(tests))?;
-    // The Operaton suite is checked as strictly as the example.
-    for program in [places, &operaton::install(&places.target)?] {
+    // These suites are checked as strictly as the example, but not the folders that they import from.
+    for (program, imported) in [
+        (places, ""),
+        (&operaton::install(&places.target)?, ""),
+        (&placement::install(&places.target)?, "../contract:../camunda8"),
+    ] {
         run_quietly(&mut ruff("check", program))?;
         run_quietly(ruff("format", program).arg("--diff"))?;
         run_quietly(
             tool("mypy", program)
+                .env("MYPYPATH", imported)
                 .arg("--config-file")
                 .arg(&config)
                 .arg("--python-executable")
                 .arg(program.made.join("venv/bin/python"))
                 .arg("--cache-dir")
                 .arg(program.made.join("mypy-cache"))
-                .args(["--explicit-package-bases", "."]),
+                .args(["--follow-imports=silent", "--explicit-package-bases", "."]),
         )?;
     }
     Ok(())

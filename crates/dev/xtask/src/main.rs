@@ -99,6 +99,8 @@ enum Task {
     LoginTest(compat::login::Options),
     /// Run random models on Skep and on a real Operaton, and compare the traces
     OperatonTest(compat::operaton::Options),
+    /// Run REST and gRPC scenarios on one partition and on three, and compare the responses
+    PlacementTest(compat::placement::Options),
     /// Run the dashboard's queries and the alert rules on a real Prometheus that scrapes a loaded cluster
     MonitoringTest(monitoring::Options),
     /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
@@ -186,6 +188,7 @@ fn main() -> ExitCode {
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
         Task::OperatonTest(options) => compat::operaton::run(&options),
+        Task::PlacementTest(options) => compat::placement::run(&options),
         Task::MonitoringTest(options) => monitoring::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist(options) => dist::run(&options),
