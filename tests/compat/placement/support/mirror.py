@@ -24,6 +24,9 @@ STEPS = "POST /v2/process-instances/{processInstanceKey}/steps/search"
 
 PAGES_MAX = 1_000
 
+# No scenario expects these, so it does not suffice that both servers agree on them.
+SERVER_ERRORS = (500, "INTERNAL", "UNKNOWN", "DATA_LOSS")
+
 # Sends a request to a node. The second argument rewrites keys for that node.
 Request = Callable[[Node, Callable[[str], str]], Response]
 
@@ -54,6 +57,7 @@ class Mirror:
                 node.advance_clock(0)
         reference, subject = responses
         self.requests += 1
+        assert reference.status not in SERVER_ERRORS, f"{operation}: {summary(reference)}"
         if reference.is_success() and subject.is_success():
             self.coverage.succeeded.add(operation)
         if self.placer:
