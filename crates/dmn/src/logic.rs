@@ -139,7 +139,7 @@ pub(crate) struct OutputClause {
     pub(crate) type_ref: TypeRef,
     /// Unary tests that the value has to satisfy.
     pub(crate) allowed: Option<Expression>,
-    /// The values in the order of their priority.
+    /// The values in the order of their priority; in Camunda's dialect, their texts.
     pub(crate) priorities: Box<[Value]>,
     pub(crate) default: Option<Expression>,
 }

@@ -101,28 +101,20 @@ impl Evaluator<'_, '_> {
                 self.session.spend_walk(value)?;
             }
         }
-        let place = |outputs: &Outputs| -> Vec<usize> {
-            let columns = table.outputs.iter().zip(outputs);
-            columns
-                .map(|(clause, value)| {
-                    let found = clause.priorities.iter().position(|listed| listed == value);
-                    found.unwrap_or(usize::MAX)
-                })
-                .collect()
-        };
         if self.is_dmn() {
-            matched.sort_by_cached_key(place);
+            matched.sort_by_cached_key(|outputs| -> Vec<usize> {
+                let columns = table.outputs.iter().zip(outputs);
+                let places = columns
+                    .map(|(clause, value)| clause.priorities.iter().position(|it| it == value));
+                places.map(|place| place.unwrap_or(usize::MAX)).collect()
+            });
             return Ok(());
         }
         // Camunda compares the places as one text.
         matched.sort_by_cached_key(|outputs| -> String {
-            let places = place(outputs).into_iter();
-            places
-                .map(|place| match place {
-                    usize::MAX => "~".to_owned(),
-                    place => place.to_string(),
-                })
-                .collect()
+            let columns = table.outputs.iter().zip(outputs);
+            let places = columns.map(|(clause, value)| camunda_priority(&clause.priorities, value));
+            places.map(|place| place.map_or("~".into(), |place| place.to_string())).collect()
         });
         Ok(())
     }
@@ -157,6 +149,12 @@ impl Evaluator<'_, '_> {
         }
         Ok(true)
     }
+}
+
+/// Camunda ranks only strings and numbers, by their text. A repeated value has its last position.
+fn camunda_priority(priorities: &[Value], output: &Value) -> Option<usize> {
+    let text = matches!(output, Value::String(_) | Value::Number(_)).then(|| output.to_string())?;
+    priorities.iter().rposition(|listed| listed.as_str() == Some(&text))
 }
 
 /// What an aggregation makes of the list `?`: parsed once, not for every table that is evaluated.

@@ -312,3 +312,35 @@ fn qualified_types_of_dmn_1_1_are_checked() {
     assert_eq!(output(Dialect::Camunda, "own:number", "true"), Some(feel("true")));
     assert_eq!(output(Dialect::Dmn, "feel:number", "true"), Some(Value::Null));
 }
+
+/// The results in Camunda's dialect are those of dmn-scala 1.12.2.
+#[test]
+fn camunda_ranks_outputs_by_their_text() {
+    for (values, first, second, camunda, dmn) in [
+        ("2, 1", "1", "2", "2", "2"),
+        ("2, 1", "1", "2.0", "1", "2"),
+        ("false, true", "true", "false", "true", "false"),
+        (r#""a,b", "c""#, r#""c""#, r#""a,b""#, r#""c""#, r#""a,b""#),
+        ("&gt;= 2", "3", "2", "3", "3"),
+    ] {
+        let rule = |output| {
+            format!(
+                "<rule><inputEntry><text>-</text></inputEntry><outputEntry><text>{output}</text></outputEntry></rule>"
+            )
+        };
+        let content = format!(
+            r#"<decision id="d" name="d"><decisionTable hitPolicy="PRIORITY">
+            <input><inputExpression><text>1</text></inputExpression></input>
+            <output name="x"><outputValues><text>{values}</text></outputValues></output>
+            {}{}</decisionTable></decision>"#,
+            rule(first),
+            rule(second),
+        );
+        let output = |dialect| {
+            let model = model_in(dialect, &content);
+            model.evaluate("d", &NoVariables, &Environment::at(0)).unwrap().output.unwrap()
+        };
+        assert_eq!(output(Dialect::Camunda), feel(camunda), "{values}");
+        assert_eq!(output(Dialect::Dmn), feel(dmn), "{values}");
+    }
+}
