@@ -51,6 +51,7 @@ pub mod translate;
 mod types;
 mod value;
 
+pub use builtin::builtin_signatures;
 pub use dialect::Dialect;
 pub use environment::{Budget, Environment, NoVariables, Variables};
 pub use error::{EvaluationError, MsgpackError, ParseError, Warning, WarningKind, part_of};

@@ -2,7 +2,7 @@
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::{Failure, shown};
-use crate::temporal::{DateTime, Time, Zone};
+use crate::temporal::{Time, Zone};
 use crate::value::{parse_json, write_json};
 use crate::{Context, Dialect, Value};
 
@@ -14,6 +14,7 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("context", &["entries"], context),
     Overload::new("to json", &["value"], to_json),
     Overload::new("from json", &["value"], from_json),
+    Overload::new("from json", &["json"], from_json),
 ];
 
 fn string(call: &mut Call<'_, '_>) -> Outcome {
@@ -33,7 +34,9 @@ fn number(call: &mut Call<'_, '_>) -> Outcome {
     let text = call.scanned_text(0)?;
     let mut digits = text.to_string();
     let same = !call.argument(1).is_null() && call.argument(1) == call.argument(2);
-    call.in_domain(!same, "A decimal separator equal to the grouping separator")?;
+    if same {
+        return null("The decimal separator must differ from the grouping separator");
+    }
     if let Some(grouping) = separator(call, 1, &[" ", ",", "."])? {
         digits = digits.replace(grouping, "");
     }
@@ -107,7 +110,7 @@ fn json_text(value: &Value) -> Option<String> {
             let offset = offset(value.offset_seconds()).unwrap_or_default();
             let name = value.zone.as_ref().and_then(Zone::name);
             let name = name.map(|name| format!("[{name}]")).unwrap_or_default();
-            Some(format!("{}{offset}{name}", DateTime::local(value.date, value.time)))
+            Some(format!("{}T{}{offset}{name}", value.date, Time::local(value.time)))
         }
         Value::Function(_) | Value::Range(_) => Some(value.to_string()),
         _ => None,

@@ -13,6 +13,9 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("list contains", &["list", "element"], list_contains),
     Overload::new("sublist", &["list", "start position"], sublist),
     Overload::new("sublist", &["list", "start position", "length"], sublist),
+    Overload::new("sublist", &["list", "start"], sublist).only(Dialect::Camunda),
+    Overload::new("sublist", &["list", "start", "length"], sublist).only(Dialect::Camunda),
+    Overload::new("append", &["list", "items"], append_named).only(Dialect::Camunda).named_only(),
     Overload::variadic("append", &["list", "items"], append),
     Overload::variadic("concatenate", &["lists"], concatenate),
     Overload::new("insert before", &["list", "position", "newItem"], insert_before),
@@ -91,6 +94,13 @@ fn append(call: &mut Call<'_, '_>) -> Outcome {
     call.list_value(values)
 }
 
+/// In Camunda's dialect, a list as the named argument `items` holds the items.
+fn append_named(call: &mut Call<'_, '_>) -> Outcome {
+    let mut values: Vec<Value> = call.list(0)?.iter().collect();
+    add_elements(call, call.argument(1), &mut values)?;
+    call.list_value(values)
+}
+
 /// The elements of all arguments; an argument that is no list is its own only element. In Camunda's
 /// dialect a list that is the only argument holds the arguments.
 fn all_elements(call: &mut Call<'_, '_>) -> Result<Vec<Value>, Failure> {
@@ -149,7 +159,7 @@ fn insert_before(call: &mut Call<'_, '_>) -> Outcome {
     call.in_domain((0..list.len() as i64).contains(&at), "The position")?;
     let mut values: Vec<Value> = list.iter().collect();
     // There may be fewer than the list says, in MessagePack that nobody checked.
-    let at = (at as usize).min(values.len());
+    let at = (at.max(0) as usize).min(values.len());
     values.insert(at, call.argument(2).clone());
     call.list_value(values)
 }
@@ -319,6 +329,9 @@ fn merge_sort(
             {
                 let arguments = smallvec![first_right.clone(), first_left.clone()];
                 let right_first = call.evaluator.call_function(precedes, arguments)?;
+                if right_first.as_bool().is_none() && !call.dialect().is_dmn() {
+                    return null("expected a function that returns a boolean");
+                }
                 if right_first.as_bool() == Some(true) {
                     merged.push(first_right.clone());
                     right = rest_right;

@@ -36,6 +36,8 @@ pub(crate) struct Overload {
     dialect: Option<Dialect>,
     /// Whether named arguments may be left out in Camunda's dialect too; they are null then.
     lenient: bool,
+    /// Whether only calls with named arguments select it.
+    named_only: bool,
     /// Whether the result depends on the clock or the random source.
     pub(crate) impure: bool,
     pub(crate) function: fn(&mut Call<'_, '_>) -> Outcome,
@@ -53,6 +55,7 @@ impl Overload {
             variadic: false,
             dialect: None,
             lenient: false,
+            named_only: false,
             impure: false,
             function,
         }
@@ -83,6 +86,12 @@ impl Overload {
     /// The same with named arguments that may be left out.
     const fn lenient(mut self) -> Overload {
         self.lenient = true;
+        self
+    }
+
+    /// The same for named arguments only.
+    const fn named_only(mut self) -> Overload {
+        self.named_only = true;
         self
     }
 
@@ -118,7 +127,7 @@ impl Overload {
             };
             count >= least
         } else {
-            count == self.parameters.len()
+            count == self.parameters.len() && !self.named_only
         }
     }
 }
@@ -153,6 +162,14 @@ static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<&'static Overload>>> = LazyL
 /// Whether there is a built-in function of this name.
 pub(crate) fn exists(name: &str, dialect: Dialect) -> bool {
     BY_NAME.get(name).is_some_and(|overloads| overloads.iter().any(|one| one.is_in(dialect)))
+}
+
+/// The name and the parameter names of each overload of the built-in functions of a dialect.
+pub fn builtin_signatures(
+    dialect: Dialect,
+) -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    let overloads = TABLES.iter().copied().flatten().filter(move |one| one.is_in(dialect));
+    overloads.map(|overload| (overload.name, overload.parameters))
 }
 
 /// The built-in function of this name as a value.

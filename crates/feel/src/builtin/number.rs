@@ -7,6 +7,7 @@ use crate::{Dialect, Number, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("decimal", &["n", "scale"], |call| rounded(call, Rounding::HalfEven)),
+    Overload::new("decimal", &["n", "scale", "mode"], decimal_with_mode).only(Dialect::Camunda),
     Overload::new("floor", &["n"], |call| rounded(call, Rounding::Floor)),
     Overload::new("floor", &["n", "scale"], |call| rounded(call, Rounding::Floor)),
     Overload::new("ceiling", &["n"], |call| rounded(call, Rounding::Ceiling)),
@@ -15,6 +16,11 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("round down", &["n", "scale"], |call| rounded(call, Rounding::Down)),
     Overload::new("round half up", &["n", "scale"], |call| rounded(call, Rounding::HalfUp)),
     Overload::new("round half down", &["n", "scale"], |call| rounded(call, Rounding::HalfDown)),
+    // feel-scala misspells `scale` in these two, so models that run on Camunda may do so too.
+    Overload::new("floor", &["n", "scala"], |call| rounded(call, Rounding::Floor))
+        .only(Dialect::Camunda),
+    Overload::new("round half down", &["n", "scala"], |call| rounded(call, Rounding::HalfDown))
+        .only(Dialect::Camunda),
     Overload::new("abs", &["n"], abs),
     Overload::new("abs", &["number"], abs).only(Dialect::Camunda),
     Overload::new("modulo", &["dividend", "divisor"], modulo),
@@ -38,6 +44,28 @@ fn rounded(call: &mut Call<'_, '_>, rounding: Rounding) -> Outcome {
         Ok(places) => number_value(call.number(0)?.round(places, rounding)),
         Err(_) => null(format!("The scale {places} is out of range")),
     }
+}
+
+/// The mode is the name of a `java.math.RoundingMode`, in any case.
+fn decimal_with_mode(call: &mut Call<'_, '_>) -> Outcome {
+    let rounding = match call.scanned_text(2)?.to_ascii_uppercase().as_str() {
+        "UP" => Rounding::Up,
+        "DOWN" => Rounding::Down,
+        "CEILING" => Rounding::Ceiling,
+        "FLOOR" => Rounding::Floor,
+        "HALF_UP" => Rounding::HalfUp,
+        "HALF_DOWN" => Rounding::HalfDown,
+        "HALF_EVEN" => Rounding::HalfEven,
+        "UNNECESSARY" if rounded(call, Rounding::Down)? == *call.argument(0) => Rounding::Down,
+        "UNNECESSARY" => return null("The number needs rounding, but the mode is UNNECESSARY"),
+        _ => {
+            return null(
+                "Illegal rounding mode, expected one of UP, DOWN, CEILING, FLOOR, HALF_UP, HALF_DOWN, \
+                 HALF_EVEN, UNNECESSARY",
+            );
+        }
+    };
+    rounded(call, rounding)
 }
 
 fn abs(call: &mut Call<'_, '_>) -> Outcome {

@@ -8,43 +8,44 @@ use crate::node::Comparison;
 use crate::value::order;
 use crate::{Dialect, Range, Value};
 
+// With both names, Camunda's `before` and `after` take `point` first, whatever the order of the call.
 pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("before", &["a", "b"], before_of).only(Dialect::Camunda),
     Overload::new("before", &["point1", "point2"], before_of),
-    Overload::new("before", &["point", "range"], before_of).only(Dialect::Dmn),
+    Overload::new("before", &["point", "range"], before_of),
     Overload::new("before", &["range", "point"], before_of).only(Dialect::Dmn),
-    Overload::new("before", &["range1", "range2"], before_of).only(Dialect::Dmn),
+    Overload::new("before", &["range1", "range2"], before_of),
     Overload::new("after", &["a", "b"], after_of).only(Dialect::Camunda),
     Overload::new("after", &["point1", "point2"], after_of),
-    Overload::new("after", &["point", "range"], after_of).only(Dialect::Dmn),
+    Overload::new("after", &["point", "range"], after_of),
     Overload::new("after", &["range", "point"], after_of).only(Dialect::Dmn),
-    Overload::new("after", &["range1", "range2"], after_of).only(Dialect::Dmn),
+    Overload::new("after", &["range1", "range2"], after_of),
     Overload::new("meets", &["range1", "range2"], meets_of),
     Overload::new("met by", &["range1", "range2"], met_by_of),
     Overload::new("overlaps", &["range1", "range2"], overlaps_of),
     Overload::new("overlaps before", &["range1", "range2"], overlaps_before_of),
     Overload::new("overlaps after", &["range1", "range2"], overlaps_after_of),
     Overload::new("finishes", &["a", "b"], finishes_of).only(Dialect::Camunda),
-    Overload::new("finishes", &["point", "range"], finishes_of).only(Dialect::Dmn),
-    Overload::new("finishes", &["range1", "range2"], finishes_of).only(Dialect::Dmn),
+    Overload::new("finishes", &["point", "range"], finishes_of),
+    Overload::new("finishes", &["range1", "range2"], finishes_of),
     Overload::new("finished by", &["a", "b"], finished_by_of).only(Dialect::Camunda),
-    Overload::new("finished by", &["range", "point"], finished_by_of).only(Dialect::Dmn),
-    Overload::new("finished by", &["range1", "range2"], finished_by_of).only(Dialect::Dmn),
+    Overload::new("finished by", &["range", "point"], finished_by_of),
+    Overload::new("finished by", &["range1", "range2"], finished_by_of),
     Overload::new("includes", &["a", "b"], includes_of).only(Dialect::Camunda),
-    Overload::new("includes", &["range", "point"], includes_of).only(Dialect::Dmn),
-    Overload::new("includes", &["range1", "range2"], includes_of).only(Dialect::Dmn),
+    Overload::new("includes", &["range", "point"], includes_of),
+    Overload::new("includes", &["range1", "range2"], includes_of),
     Overload::new("during", &["a", "b"], during_of).only(Dialect::Camunda),
-    Overload::new("during", &["point", "range"], during_of).only(Dialect::Dmn),
-    Overload::new("during", &["range1", "range2"], during_of).only(Dialect::Dmn),
+    Overload::new("during", &["point", "range"], during_of),
+    Overload::new("during", &["range1", "range2"], during_of),
     Overload::new("starts", &["a", "b"], starts_of).only(Dialect::Camunda),
-    Overload::new("starts", &["point", "range"], starts_of).only(Dialect::Dmn),
-    Overload::new("starts", &["range1", "range2"], starts_of).only(Dialect::Dmn),
+    Overload::new("starts", &["point", "range"], starts_of),
+    Overload::new("starts", &["range1", "range2"], starts_of),
     Overload::new("started by", &["a", "b"], started_by_of).only(Dialect::Camunda),
-    Overload::new("started by", &["range", "point"], started_by_of).only(Dialect::Dmn),
-    Overload::new("started by", &["range1", "range2"], started_by_of).only(Dialect::Dmn),
+    Overload::new("started by", &["range", "point"], started_by_of),
+    Overload::new("started by", &["range1", "range2"], started_by_of),
     Overload::new("coincides", &["a", "b"], coincides_of).only(Dialect::Camunda),
-    Overload::new("coincides", &["point1", "point2"], coincides_of).only(Dialect::Dmn),
-    Overload::new("coincides", &["range1", "range2"], coincides_of).only(Dialect::Dmn),
+    Overload::new("coincides", &["point1", "point2"], coincides_of),
+    Overload::new("coincides", &["range1", "range2"], coincides_of),
     Overload::new("range", &["from"], range).only(Dialect::Dmn),
 ];
 
@@ -136,6 +137,7 @@ struct Interval<'a> {
     start_included: bool,
     end: &'a Value,
     end_included: bool,
+    is_point: bool,
     /// How the bounds compare.
     dialect: Dialect,
 }
@@ -150,6 +152,7 @@ impl<'a> Interval<'a> {
                     start_included: *start_included,
                     end,
                     end_included: *end_included,
+                    is_point: false,
                     dialect,
                 }
             }
@@ -158,6 +161,7 @@ impl<'a> Interval<'a> {
                 start_included: true,
                 end: point,
                 end_included: true,
+                is_point: true,
                 dialect,
             },
         }
@@ -174,12 +178,21 @@ fn relate(
     if dialect.is_dmn() && (!shape.is_of(left, right) || excludes(left) || excludes(right)) {
         return Err(Failure::Arguments);
     }
+    if !dialect.is_dmn() && !(has_comparable_endpoints(left) && has_comparable_endpoints(right)) {
+        return Err(Failure::Arguments);
+    }
     let left = Interval::of(call.argument(0), dialect);
     let right = Interval::of(call.argument(1), dialect);
     match relation(&left, &right) {
         Some(result) => Ok(Value::Boolean(result)),
         None => Err(Failure::Arguments),
     }
+}
+
+/// False for a range such as `[1..null]`, even if a relation needs only one of its endpoints.
+fn has_comparable_endpoints(value: &Value) -> bool {
+    let Value::Range(range) = value else { return true };
+    order(&range.start, &range.end, Dialect::Camunda).is_some()
 }
 
 /// Whether the value is a range that is no interval: `(!= 5)`.
@@ -228,17 +241,20 @@ fn overlaps_before(a: &Interval<'_>, b: &Interval<'_>) -> Option<bool> {
 }
 
 fn finishes(a: &Interval<'_>, b: &Interval<'_>) -> Option<bool> {
-    Some(ends_order(a, b)?.is_eq() && starts_order(a, b)?.is_ge())
+    Some(ends_order(a, b)?.is_eq() && (a.is_point || starts_order(a, b)?.is_ge()))
 }
 
 fn starts(a: &Interval<'_>, b: &Interval<'_>) -> Option<bool> {
-    Some(starts_order(a, b)?.is_eq() && ends_order(a, b)?.is_le())
+    Some(starts_order(a, b)?.is_eq() && (a.is_point || ends_order(a, b)?.is_le()))
 }
 
 fn includes(a: &Interval<'_>, b: &Interval<'_>) -> Option<bool> {
-    Some(starts_order(a, b)?.is_le() && ends_order(a, b)?.is_ge())
+    let (start, end) = (starts_order(a, b)?, ends_order(a, b)?);
+    // An included endpoint is in the range, whatever the other endpoint is.
+    let is_endpoint = b.is_point && (start.is_eq() || end.is_eq());
+    Some(is_endpoint || start.is_le() && end.is_ge())
 }
 
 fn coincides(a: &Interval<'_>, b: &Interval<'_>) -> Option<bool> {
-    Some(starts_order(a, b)?.is_eq() && ends_order(a, b)?.is_eq())
+    Some(starts_order(a, b)?.is_eq() && ends_order(a, b)?.is_eq() && a.is_point == b.is_point)
 }

@@ -30,7 +30,7 @@ fn substring(call: &mut Call<'_, '_>) -> Outcome {
     let count = text.chars().count() as i64;
     call.in_domain(start != 0 && start.unsigned_abs() <= count as u64, "The start position")?;
     let skipped = match start {
-        0 => return call.text_value(""),
+        0 => count,
         1.. => start - 1,
         _ => start.saturating_add(count).max(0),
     };
@@ -85,12 +85,22 @@ fn ends_with(call: &mut Call<'_, '_>) -> Outcome {
 }
 
 fn trim(call: &mut Call<'_, '_>) -> Outcome {
-    let text = call.scanned_text(0)?.trim();
+    // As Java's `String.trim`: spaces and ASCII control characters, but no other white space.
+    let text = call.scanned_text(0)?.trim_matches(|character| character <= ' ');
     call.text_value(text)
 }
 
 fn is_blank(call: &mut Call<'_, '_>) -> Outcome {
-    Ok(Value::Boolean(call.scanned_text(0)?.trim().is_empty()))
+    Ok(Value::Boolean(call.scanned_text(0)?.chars().all(is_java_whitespace)))
+}
+
+/// Java's `Character.isWhitespace`, which excludes the no-break spaces.
+fn is_java_whitespace(character: char) -> bool {
+    match character {
+        '\u{1c}'..='\u{1f}' => true,
+        '\u{85}' | '\u{a0}' | '\u{2007}' | '\u{202f}' => false,
+        other => other.is_whitespace(),
+    }
 }
 
 /// A version 4 UUID from the random seed of the environment.

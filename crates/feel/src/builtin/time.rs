@@ -99,7 +99,7 @@ fn time_from_parts(
     let (second, nanosecond) = (nanoseconds / SECOND_NANOSECONDS, nanoseconds % SECOND_NANOSECONDS);
     let local = TimeOfDay::new(hour, minute, second, nanosecond)?;
     let Some(offset) = offset else { return Some(Time::local(local)) };
-    let offset = i32::try_from(offset.0.as_secs()).ok()?;
+    let offset = i32::try_from(offset.0.as_nanos().div_euclid(SECOND_NANOSECONDS.into())).ok()?;
     let fits = (-OFFSET_SECONDS_MAX..=OFFSET_SECONDS_MAX).contains(&offset);
     fits.then(|| Time::zoned(local, Zone::Offset(offset)))
 }
@@ -117,7 +117,8 @@ fn date_and_time(call: &mut Call<'_, '_>) -> Outcome {
 fn date_and_time_of_parts(call: &mut Call<'_, '_>) -> Outcome {
     let (first, second) = (call.argument(0), call.argument(1));
     if let (Value::DateTime(value), Value::String(name)) = (first, second) {
-        return match Zone::named(name).or_else(|| temporal::zone(name, call.dialect())) {
+        let zone = Zone::named(name).or_else(|| temporal::zone(name, call.dialect()));
+        return match zone.or_else(|| temporal::zone_id_offset(name)) {
             Some(zone) => Ok(value.with_zone(zone).into()),
             None => null(format!("There is no time zone '{}'", shown(second))),
         };

@@ -60,8 +60,8 @@ pub(crate) fn in_range(value: &Value, range: &Range, dialect: Dialect) -> Option
         Some(Comparison::NotEqual) => {
             return equal(value, &range.start, dialect).ok().map(|equal| !equal);
         }
-        // In DMN a missing bound is one that is not known, unless there is none to be given.
-        None if dialect.is_dmn() && (range.start.is_null() || range.end.is_null()) => return None,
+        // A null endpoint is unknown. Only a range with an operator is unbounded.
+        None if range.start.is_null() || range.end.is_null() => return None,
         _ => {}
     }
     let above = match (range.start.is_null(), range.start_included) {
@@ -198,9 +198,14 @@ impl Evaluator<'_> {
         let value = self.eval(value)?;
         self.walk(&value)?;
         let range = Range::new(self.eval(lower)?, true, self.eval(upper)?, true);
-        let result = match range.start.is_null() || range.end.is_null() {
-            true => None,
-            false => in_range(&value, &range, self.dialect()),
+        let dialect = self.dialect();
+        let above = order(&value, &range.start, dialect).map(Ordering::is_ge);
+        let below = order(&value, &range.end, dialect).map(Ordering::is_le);
+        let result = match (above, below) {
+            (Some(above), Some(below)) => Some(above && below),
+            // Camunda evaluates a conjunction, which one false comparison decides.
+            (Some(false), _) | (_, Some(false)) if !dialect.is_dmn() => Some(false),
+            _ => None,
         };
         if result.is_none() {
             self.warn_outside_range(&value, &range, span);

@@ -121,15 +121,21 @@ fn multiply(left: &Value, right: &Value, dialect: Dialect) -> Option<Value> {
 }
 
 fn divide(left: &Value, right: &Value, dialect: Dialect) -> Option<Value> {
+    let truncated = |duration: &DaysTimeDuration| match dialect {
+        Dialect::Dmn => *duration,
+        // Camunda divides whole milliseconds.
+        Dialect::Camunda => duration.whole_milliseconds(),
+    };
     let ratio = match (left, right) {
         (Value::DaysTimeDuration(duration), Value::Number(divisor)) => {
-            return duration.checked_div(*divisor).map(Value::DaysTimeDuration);
+            let quotient = truncated(duration).checked_div(*divisor)?;
+            return Some(Value::DaysTimeDuration(truncated(&quotient)));
         }
         (Value::YearsMonthsDuration(duration), Value::Number(divisor)) => {
             return duration.checked_div(*divisor).map(Value::YearsMonthsDuration);
         }
         (Value::DaysTimeDuration(left), Value::DaysTimeDuration(right)) => {
-            left.to_seconds()?.checked_div(right.to_seconds()?)?
+            truncated(left).to_seconds()?.checked_div(truncated(right).to_seconds()?)?
         }
         (Value::YearsMonthsDuration(left), Value::YearsMonthsDuration(right)) => {
             Number::from(left.0).checked_div(Number::from(right.0))?

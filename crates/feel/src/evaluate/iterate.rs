@@ -14,6 +14,11 @@ enum Domain {
         from: i64,
         to: i64,
     },
+    /// Steps of one from a bound with a fraction, or towards one.
+    Decimals {
+        from: Number,
+        to: Number,
+    },
     /// Days since 1970-01-01.
     Days {
         from: i64,
@@ -27,6 +32,16 @@ impl Domain {
             Domain::List(list) => {
                 for element in list {
                     if let Flow::Break = visit(element)? {
+                        return Ok(Flow::Break);
+                    }
+                }
+            }
+            Domain::Decimals { from, to } => {
+                let step = Number::from(if from <= to { 1i64 } else { -1 });
+                let within = *from.min(to)..=*from.max(to);
+                let numbers = std::iter::successors(Some(*from), |at| at.checked_add(step));
+                for number in numbers.take_while(|at| within.contains(at)) {
+                    if let Flow::Break = visit(number.into())? {
                         return Ok(Flow::Break);
                     }
                 }
@@ -93,7 +108,8 @@ impl Evaluator<'_> {
         if returned != slot || !self.is_at_hand(domain) || !self.is_at_hand(end) {
             return Ok(None);
         }
-        let (Some(from), Some(to)) = (integer(self.peek(domain)), integer(self.peek(end))) else {
+        let whole = |node| self.peek(node).as_number().and_then(Number::to_i64);
+        let (Some(from), Some(to)) = (whole(domain), whole(end)) else {
             return Ok(None);
         };
         let others = from.abs_diff(to);
@@ -178,6 +194,11 @@ impl Evaluator<'_> {
         {
             let (from, to) = (from.epoch_days(), to.epoch_days());
             return Ok(Some(Domain::Days { from, to }));
+        }
+        if let (Value::Number(from), Value::Number(to)) = (&start, &end)
+            && !(self.dialect().is_dmn() || from.is_integer() && to.is_integer())
+        {
+            return Ok(Some(Domain::Decimals { from: *from, to: *to }));
         }
         match (integer(&start), integer(&end)) {
             (Some(from), Some(to)) => Ok(Some(Domain::Integers { from, to })),
@@ -276,7 +297,17 @@ impl Evaluator<'_> {
         if let Some(Value::Number(place)) = filter.condition.literal() {
             return Ok(element_at(&list, *place, self.dialect()).into());
         }
-        if list.is_empty() && self.dialect().is_dmn() {
+        // Camunda takes a comparison or a call for a condition, without evaluating it.
+        if list.is_empty()
+            && (self.dialect().is_dmn()
+                || !matches!(
+                    filter.condition.kind,
+                    Kind::Compare(..)
+                        | Kind::Builtin(_)
+                        | Kind::Invoke(_)
+                        | Kind::UnknownFunction(_)
+                ))
+        {
             return self.filter_nothing(filter);
         }
         /// Places for elements that are made before any is kept.
@@ -326,13 +357,13 @@ impl Evaluator<'_> {
     }
 }
 
-/// The element at a place from 1, or from -1 backwards; none beyond the list. Camunda's dialect cuts
-/// a fraction off.
+/// The element at a place from 1, or from -1 backwards; none beyond the list. Camunda's dialect
+/// rounds a fraction down.
 pub(super) fn element_at(list: &List, place: Number, dialect: Dialect) -> Option<Value> {
     if dialect.is_dmn() && !place.is_integer() {
         return None;
     }
-    let place = place.truncate_to_i64()?;
+    let place = place.floor().to_i64()?;
     let position = if place < 0 { place.saturating_add(list.len() as i64) } else { place - 1 };
     list.get(usize::try_from(position).ok()?)
 }

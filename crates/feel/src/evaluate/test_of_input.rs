@@ -90,7 +90,7 @@ impl Evaluator<'_> {
                 Ok(result) => Ok(Value::Boolean(result)),
                 Err(_) => {
                     self.warn_not_comparable(&input, &value, span);
-                    Ok((!self.dialect().is_dmn()).then_some(false).into())
+                    Ok(Value::Null)
                 }
             },
         }

@@ -117,6 +117,11 @@ impl DaysTimeDuration {
         DaysTimeDuration::from_seconds(self.to_seconds()?.checked_mul(factor)?)
     }
 
+    /// The duration truncated to milliseconds.
+    pub(crate) fn whole_milliseconds(self) -> DaysTimeDuration {
+        DaysTimeDuration(SignedDuration::new(self.0.as_secs(), self.0.subsec_millis() * 1_000_000))
+    }
+
     /// The duration divided by a number; none for zero and beyond its range.
     pub(crate) fn checked_div(self, divisor: Number) -> Option<DaysTimeDuration> {
         DaysTimeDuration::from_seconds(self.to_seconds()?.checked_div(divisor)?)

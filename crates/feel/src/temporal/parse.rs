@@ -12,7 +12,9 @@ use crate::{Dialect, Value};
 
 /// Reads whatever `@"..."` may hold; none if it is nothing of it.
 pub(crate) fn at_literal(text: &str, dialect: Dialect) -> Option<Value> {
-    if let Some(duration) = duration(text, dialect) {
+    if text.starts_with(['P', '-'])
+        && let Some(duration) = duration(text, dialect)
+    {
         return Some(duration);
     }
     if text.contains('T')
@@ -26,6 +28,23 @@ pub(crate) fn at_literal(text: &str, dialect: Dialect) -> Option<Value> {
 
 /// Reads a duration of FEEL: either years and months or days and time, no weeks.
 pub(crate) fn duration(text: &str, dialect: Dialect) -> Option<Value> {
+    match strict_duration(text, dialect) {
+        None if !dialect.is_dmn() => lenient_days_time(text),
+        duration => duration,
+    }
+}
+
+/// Java reads a days and time duration also in lower case, with a plus sign or a decimal comma.
+fn lenient_days_time(text: &str) -> Option<Value> {
+    let text = text.strip_prefix('+').filter(|rest| !rest.starts_with('-')).unwrap_or(text);
+    if !text.trim_start_matches('-').starts_with(['P', 'p']) {
+        return None;
+    }
+    let duration = strict_duration(&text.to_ascii_uppercase().replace(',', "."), Dialect::Camunda);
+    duration.filter(|duration| matches!(duration, Value::DaysTimeDuration(_)))
+}
+
+fn strict_duration(text: &str, dialect: Dialect) -> Option<Value> {
     if !text.starts_with(['P', '-']) || text.contains('W') {
         return None;
     }
@@ -140,6 +159,20 @@ pub(crate) fn zone(text: &str, dialect: Dialect) -> Option<Zone> {
         Some(name) => Zone::named(name).or_else(|| offset(name, dialect)),
         None => offset(text, dialect),
     }
+}
+
+/// Reads the offsets that Java accepts as a zone id: `+2`, `+02`, `-0530`, `+053015` and `+05:30`,
+/// each also after `UTC`, `GMT` or `UT`.
+pub(crate) fn zone_id_offset(text: &str) -> Option<Zone> {
+    let text = ["UTC", "GMT", "UT"].iter().find_map(|it| text.strip_prefix(it)).unwrap_or(text);
+    let (sign, rest) = text.split_at_checked(1).filter(|(sign, _)| matches!(*sign, "+" | "-"))?;
+    let extended = match (rest.len(), rest.contains(':')) {
+        (1 | 2, false) => format!("{sign}{rest:0>2}:00"),
+        (4, false) => format!("{sign}{}:{}", rest.get(..2)?, rest.get(2..)?),
+        (6, false) => format!("{sign}{}:{}:{}", rest.get(..2)?, rest.get(2..4)?, rest.get(4..)?),
+        _ => return offset(text, Dialect::Camunda),
+    };
+    offset(&extended, Dialect::Camunda)
 }
 
 fn offset(text: &str, dialect: Dialect) -> Option<Zone> {

@@ -4,7 +4,7 @@ use super::Value;
 use super::extent::Extent;
 use crate::node::Comparison;
 
-/// An interval; a null bound is unbounded.
+/// An interval. A null bound is unknown, except on the open side of a range such as `(< 5)`.
 #[derive(Clone, Debug)]
 pub struct Range {
     /// The lower bound, null for none.

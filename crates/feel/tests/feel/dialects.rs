@@ -91,8 +91,10 @@ fn the_documentation_has_every_row_and_no_other() {
         text.lines().filter(is_row).map(str::to_owned).collect()
     };
     let wanted = documented();
+    // The tests of the example `feel_oracle` of `skep-random` check the last section.
+    let (dialects, _) = DOCUMENT.split_once("\n## Differences from feel-scala\n").unwrap();
     assert_eq!(
-        tables(DOCUMENT),
+        tables(dialects),
         tables(&wanted),
         "docs/feel-dialects.md should have the tables:\n\n{wanted}"
     );

@@ -28,6 +28,7 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("replace", &["input", "pattern", "replacement", "flags"], replace),
     Overload::new("split", &["string", "delimiter"], split),
     Overload::new("extract", &["string", "pattern"], extract),
+    Overload::new("extract", &["input", "pattern"], extract),
 ];
 
 /// A compiled pattern of one of the dialects.
@@ -64,16 +65,13 @@ fn compiled<'c>(
     Ok(Cow::Owned(regex))
 }
 
-/// The flags at this argument: any of `i`, `s`, `m`, `x`.
-fn flags<'c>(call: &Call<'c, '_>, index: usize) -> Result<&'c str, Failure> {
+/// The flags at this argument: any of `i`, `s`, `m`, `x`. Camunda ignores other characters.
+fn flags(call: &mut Call<'_, '_>, index: usize) -> Result<String, Failure> {
     if call.argument(index).is_null() {
-        return Ok("");
+        return Ok(String::new());
     }
-    let flags = call.text(index)?;
-    if flags.chars().all(|flag| matches!(flag, 'i' | 's' | 'm' | 'x')) {
-        return Ok(flags);
-    }
-    null(format!("Invalid flags '{flags}', expected any of 'i', 's', 'm', 'x'"))
+    let flags = call.scanned_text(index)?;
+    Ok("ismx".chars().filter(|flag| flags.contains(*flag)).collect())
 }
 
 fn matches(call: &mut Call<'_, '_>) -> Outcome {
@@ -82,7 +80,7 @@ fn matches(call: &mut Call<'_, '_>) -> Outcome {
     }
     let (text, pattern) = (call.text(0)?, call.text(1)?);
     let flags = flags(call, 2)?;
-    let regex = compiled(call, pattern, flags)?;
+    let regex = compiled(call, pattern, &flags)?;
     call.evaluator.steps(Cost::of(pattern).pass(text.len()))?;
     Ok(Value::Boolean(regex.is_match(text)))
 }
@@ -93,7 +91,7 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
     }
     let (text, pattern, replacement) = (call.text(0)?, call.text(1)?, call.text(2)?);
     let flags = flags(call, 3)?;
-    let regex = compiled(call, pattern, flags)?;
+    let regex = compiled(call, pattern, &flags)?;
     let cost = Cost::of(pattern);
     call.evaluator.steps(cost.pass(text.len()))?;
     let mut result = String::new();
@@ -102,7 +100,7 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
         let Some(whole) = captures.get(0) else { continue };
         let before = result.len();
         result.push_str(text.get(end..whole.start()).unwrap_or(""));
-        if !expand(replacement, &captures, &mut result) {
+        if !expand(replacement, &regex, &captures, &mut result) {
             return null(format!("Invalid replacement '{replacement}'"));
         }
         end = whole.end();
@@ -116,7 +114,7 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
 
 /// Appends a replacement as Java reads it: `$1` and `${name}` are groups, `\` quotes. False if there
 /// is no such group.
-fn expand(replacement: &str, captures: &Captures<'_>, out: &mut String) -> bool {
+fn expand(replacement: &str, regex: &Regex, captures: &Captures<'_>, out: &mut String) -> bool {
     let mut rest = replacement;
     while let Some(at) = rest.find(['$', '\\']) {
         let (plain, special) = rest.split_at(at);
@@ -130,9 +128,12 @@ fn expand(replacement: &str, captures: &Captures<'_>, out: &mut String) -> bool 
         let group = special.get(1..).unwrap_or("");
         let length = if let Some(name) = group.strip_prefix('{') {
             let Some(end) = name.find('}') else { return false };
-            out.push_str(
-                captures.name(name.get(..end).unwrap_or("")).map_or("", |found| found.as_str()),
-            );
+            let name = name.get(..end).unwrap_or("");
+            match captures.name(name) {
+                Some(found) => out.push_str(found.as_str()),
+                None if regex.capture_names().flatten().any(|known| known == name) => {}
+                None => return false,
+            }
             end + 2
         } else {
             let Some((index, length)) = group_number(group, captures.len()) else { return false };
