@@ -6,6 +6,7 @@
 mod cluster;
 mod connector_runtime;
 mod email;
+pub(crate) mod feel_oracle;
 pub(crate) mod login;
 pub(crate) mod operaton;
 mod options;

@@ -1,19 +1,20 @@
-//! `cargo xtask lint`: the linters and type checkers of the example job workers.
+//! `cargo xtask lint`: the linters and type checkers of the example job workers and the FEEL oracle's driver.
 //!
 //! The examples are built as for `cargo xtask compat`, below `target/`. That build is already the check for Java
 //! (`javac -Xlint:all -Werror`) and the type check for TypeScript (`tsc`). Clippy covers the Rust example.
 
 use std::process::Command;
 
-use crate::compat::{Places, Suite, operaton, toolchains, workers};
+use crate::compat::{Places, Suite, feel_oracle, operaton, toolchains, workers};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
 
 /// An example, the names of its checks, and those of them that its build does not run.
 type Language = (Suite, &'static str, fn(&Places) -> Outcome);
 
-const LANGUAGES: [Language; 4] = [
+const LANGUAGES: [Language; 5] = [
     (workers::JAVA, "javac -Xlint:all", |_| Ok(())),
+    (feel_oracle::DRIVER, "javac -Xlint:all", |_| Ok(())),
     (workers::PYTHON, "ruff, mypy", python),
     (workers::NODE, "tsc, biome", typescript),
     (workers::GO, "go vet, gofmt", go),

@@ -99,6 +99,8 @@ enum Task {
     LoginTest(compat::login::Options),
     /// Run random models on Skep and on a real Operaton, and compare the traces
     OperatonTest(compat::operaton::Options),
+    /// Compare generated FEEL expressions and decision tables with feel-scala and dmn-scala
+    FeelOracle(compat::feel_oracle::Options),
     /// Run the dashboard's queries and the alert rules on a real Prometheus that scrapes a loaded cluster
     MonitoringTest(monitoring::Options),
     /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
@@ -186,6 +188,7 @@ fn main() -> ExitCode {
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
         Task::OperatonTest(options) => compat::operaton::run(&options),
+        Task::FeelOracle(options) => compat::feel_oracle::run(&options),
         Task::MonitoringTest(options) => monitoring::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist(options) => dist::run(&options),

@@ -1,0 +1,75 @@
+//! `cargo xtask feel-oracle`: differential tests against feel-scala and dmn-scala.
+//!
+//! This task builds the Java driver in `tests/compat/feel-scala`. The comparison is the example
+//! `feel_oracle` of `skep-random`, because xtask must not depend on Skep's crates.
+
+use std::ffi::OsString;
+
+use super::{CLIENTS, Places, Suite, toolchains};
+use crate::shell::{self, Outcome};
+use crate::workspace;
+
+/// The driver. Its build is also its lint check: `javac -Xlint:all -Werror`.
+pub(crate) const DRIVER: Suite = Suite {
+    name: "feel-scala",
+    tools: &[("java", "-version"), ("mvn", "-v")],
+    prepare: toolchains::maven_compile,
+    run: |_| oracle(),
+    searches: None,
+    server_flags: &[],
+    has_protected_server: false,
+    parent: CLIENTS,
+    is_worker: false,
+};
+
+/// Arguments of `cargo xtask feel-oracle`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// Seed of the generated cases
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    /// Number of generated expressions and unary tests
+    #[arg(long, default_value_t = 20_000)]
+    cases: u32,
+    /// Number of generated decision tables
+    #[arg(long, default_value_t = 1_000)]
+    tables: u32,
+    /// Run only this expression, or the unary tests or decision table that a failure printed
+    #[arg(long, value_name = "CASE", allow_hyphen_values = true)]
+    #[arg(conflicts_with_all = ["seed", "cases", "tables"])]
+    replay: Option<String>,
+}
+
+/// Runs the oracle with its output shown.
+pub(crate) fn run(options: &Options) -> Outcome {
+    if let Some(tool) = DRIVER.missing_tool() {
+        return Err(format!("the FEEL oracle needs {tool}, which is not installed"));
+    }
+    let target = workspace::metadata(false)?.target_directory;
+    let places = DRIVER.build(&workspace::root(), &target)?;
+    let mut command = (DRIVER.run)(&places);
+    command.env("CLASSPATH", classpath(&places)?);
+    let Options { seed, cases, tables, replay } = options;
+    match replay {
+        Some(case) => command.args(["replay", case]),
+        None => {
+            command.args(["generate", &seed.to_string(), &cases.to_string(), &tables.to_string()])
+        }
+    };
+    shell::run(&mut command)
+}
+
+fn oracle() -> std::process::Command {
+    let mut command = shell::cargo(&workspace::root());
+    command.args(["run", "--quiet", "--package", "skep-random", "--example", "feel_oracle", "--"]);
+    command
+}
+
+/// The driver's classes, and the libraries that its build has listed.
+fn classpath(places: &Places) -> Result<OsString, String> {
+    let list = places.made.join("target/classpath");
+    let libraries = std::fs::read_to_string(&list)
+        .map_err(|error| format!("cannot read {}: {error}", list.display()))?;
+    let paths = std::env::split_paths(&libraries).chain([places.made.join("target/classes")]);
+    std::env::join_paths(paths).map_err(|error| format!("invalid class path: {error}"))
+}
