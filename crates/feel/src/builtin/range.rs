@@ -178,7 +178,7 @@ fn relate(
     if dialect.is_dmn() && (!shape.is_of(left, right) || excludes(left) || excludes(right)) {
         return Err(Failure::Arguments);
     }
-    if !dialect.is_dmn() && !(has_comparable_endpoints(left) && has_comparable_endpoints(right)) {
+    if !dialect.is_dmn() && ![left, right].into_iter().all(has_comparable_endpoints) {
         return Err(Failure::Arguments);
     }
     let left = Interval::of(call.argument(0), dialect);
