@@ -184,16 +184,18 @@ fn priorities(reader: &mut Reader, node: Node<'_>, type_ref: &TypeRef) -> Option
         true => of_type().map_or("", Expression::text).to_owned(),
         false => listed,
     };
-    let values: Option<Vec<Value>> = if reader.is_dmn() {
-        let list = reader.expression(node, "the list of output values", &format!("[{text}]"))?;
-        list.as_literal().and_then(Value::as_list).map(|values| values.iter().collect())
-    } else {
-        // Camunda does not parse them: it splits the text at commas and removes all quotes.
-        let texts = text.split(',').filter(|_| !text.is_empty()).take(ENTRIES_MAX + 1);
-        Some(texts.map(|text| text.trim().replace(['"', '\''], "").into()).collect())
-    };
-    match values {
-        Some(values) if values.len() <= ENTRIES_MAX => Some(values),
+    // Camunda does not parse them: it splits the text at commas and removes all quotes.
+    let pieces = || text.split(',').filter(|_| !text.is_empty());
+    let texts = || pieces().map(|text| text.trim().replace(['"', '\''], "").into()).collect();
+    if !reader.is_dmn() && pieces().count() <= ENTRIES_MAX {
+        return Some(texts());
+    }
+    // The limit counts values, and a string with commas is one value.
+    let list = reader.expression(node, "the list of output values", &format!("[{text}]"))?;
+    match list.as_literal().and_then(Value::as_list) {
+        Some(values) if values.len() <= ENTRIES_MAX => {
+            Some(if reader.is_dmn() { values.iter().collect() } else { texts() })
+        }
         Some(_) => {
             let reason = format!("more than {ENTRIES_MAX} output values; shorten the list");
             reader.refuse(node, reason);

@@ -313,10 +313,13 @@ fn qualified_types_of_dmn_1_1_are_checked() {
     assert_eq!(output(Dialect::Dmn, "feel:number", "true"), Some(Value::Null));
 }
 
-/// The results in Camunda's dialect are those of dmn-scala 1.12.2.
+/// Except in the first row, the results in Camunda's dialect were observed on dmn-scala 1.12.2.
 #[test]
 fn camunda_ranks_outputs_by_their_text() {
+    // More pieces than the limit on output values, but fewer values.
+    let with_commas = format!("{}2, 1", r#""Smith, John", "#.repeat(501));
     for (values, first, second, camunda, dmn) in [
+        (with_commas.as_str(), "1", "2", "2", "2"),
         ("2, 1", "1", "2", "2", "2"),
         ("2, 1", "1", "2.0", "1", "2"),
         ("false, true", "true", "false", "true", "false"),

@@ -73,7 +73,7 @@ fn time_of_parts(call: &mut Call<'_, '_>) -> Outcome {
         Value::DaysTimeDuration(offset) => Some(*offset),
         _ => return Err(Failure::Arguments),
     };
-    match time_from_parts(hour, minute, second, offset) {
+    match time_from_parts(hour, minute, second, offset, call.dialect()) {
         Some(time) => Ok(time.into()),
         None => {
             let offset = offset.map_or(String::new(), |offset| format!(", offset={offset}"));
@@ -89,6 +89,7 @@ fn time_from_parts(
     minute: i64,
     second: Number,
     offset: Option<DaysTimeDuration>,
+    dialect: Dialect,
 ) -> Option<Time> {
     const SECOND_NANOSECONDS: i64 = 1_000_000_000;
     let nanoseconds = second
@@ -99,7 +100,11 @@ fn time_from_parts(
     let (second, nanosecond) = (nanoseconds / SECOND_NANOSECONDS, nanoseconds % SECOND_NANOSECONDS);
     let local = TimeOfDay::new(hour, minute, second, nanosecond)?;
     let Some(offset) = offset else { return Some(Time::local(local)) };
-    let offset = i32::try_from(offset.0.as_nanos().div_euclid(SECOND_NANOSECONDS.into())).ok()?;
+    let seconds = match dialect {
+        Dialect::Camunda => offset.0.as_nanos().div_euclid(SECOND_NANOSECONDS.into()),
+        Dialect::Dmn => offset.0.as_secs().into(),
+    };
+    let offset = i32::try_from(seconds).ok()?;
     let fits = (-OFFSET_SECONDS_MAX..=OFFSET_SECONDS_MAX).contains(&offset);
     fits.then(|| Time::zoned(local, Zone::Offset(offset)))
 }

@@ -1,5 +1,6 @@
 //! From text to a [`Program`]: a lexer and a precedence-climbing parser that needs no variables.
 
+mod brackets;
 mod lexer;
 mod literal;
 mod names;
@@ -23,20 +24,12 @@ use crate::node::{Node, Program, Span};
 
 /// Parses an expression.
 pub(crate) fn expression(text: &str, syntax: &Syntax<'_>) -> Result<Program, ParseError> {
-    let parsed = Parser::new(text, syntax).and_then(|mut parser| {
-        let root = parser.expression()?;
-        parser.finish(root)
-    });
-    parsed.map_err(|error| *error)
+    Parser::parse(text, syntax, Parser::expression)
 }
 
 /// Parses the unary tests of a table cell.
 pub(crate) fn unary_tests(text: &str, syntax: &Syntax<'_>) -> Result<Program, ParseError> {
-    let parsed = Parser::new(text, syntax).and_then(|mut parser| {
-        let root = parser.unary_tests()?;
-        parser.finish(root)
-    });
-    parsed.map_err(|error| *error)
+    Parser::parse(text, syntax, Parser::unary_tests)
 }
 
 /// The error is in a box to keep results, and with them the stack of the recursion, small.

@@ -36,45 +36,10 @@ impl Parser<'_> {
     /// How far ahead the parenthesis is that closes the one at `ahead`.
     fn closing_parenthesis(&mut self, ahead: usize) -> Option<usize> {
         if self.closing.is_empty() {
-            let mut closing = vec![None; self.tokens.len()];
-            let mut open = Vec::new();
-            for index in 0..self.tokens.len() {
-                match self.opens(index) {
-                    Some(true) => open.push(index),
-                    Some(false) => {
-                        if let Some(slot) = open.pop().and_then(|index| closing.get_mut(index)) {
-                            *slot = Some(index as u32);
-                        }
-                    }
-                    None => {}
-                }
-            }
-            self.closing = closing;
+            self.closing = self.paired_brackets();
         }
         let close = (*self.closing.get(self.at + ahead)?)? as usize;
         close.checked_sub(self.at)
-    }
-
-    /// Whether a bracket or parenthesis opens or closes; none for other tokens. Ranges mix the two,
-    /// and reverse brackets: `(1..5]`, `]1..5[`.
-    fn opens(&self, index: usize) -> Option<bool> {
-        let is = |index: usize, kinds: &[TokenKind], words: &[&str]| {
-            self.tokens.get(index).is_some_and(|token| {
-                kinds.contains(&token.kind) || words.contains(&self.text_of(*token))
-            })
-        };
-        match self.tokens.get(index)?.kind {
-            TokenKind::ParenOpen => Some(true),
-            TokenKind::ParenClose => Some(false),
-            TokenKind::BracketOpen => {
-                let words = ["and", "or", "then", "else"];
-                Some(!is(index + 1, &[TokenKind::Comma, TokenKind::ParenClose], &words))
-            }
-            TokenKind::BracketClose => {
-                Some(is(index.checked_sub(1)?, &[TokenKind::Comma, TokenKind::ParenOpen], &["in"]))
-            }
-            _ => None,
-        }
     }
 
     fn negation(&mut self) -> Parsed {

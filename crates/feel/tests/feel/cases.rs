@@ -67,3 +67,26 @@ fn every_case_gives_its_result() {
     assert!(failures.is_empty(), "\n{failures}");
     assert!(count > 500, "only {count} cases were found");
 }
+
+#[test]
+fn ranges_do_not_hide_the_end_of_a_negation() {
+    let variables = BTreeMap::from([("?".to_owned(), Value::from(7i64))]);
+    for (tests, expected) in [
+        ("not(during(point: ?, range: ]1..5[)) and ? > 0", "true"),
+        ("not(if true then ]1..5] else ]2..6])", "true"),
+        ("not(if false then [1..5[ else ]2..8])", "false"),
+        ("not({a: ]1..5[}.a)", "true"),
+        ("not([[1..5[][1])", "true"),
+        ("not([1][]1..5] = null])", "true"),
+        ("not((function() ]1..5])())", "true"),
+        ("not(some x in [1..5[ satisfies x = ?)", "true"),
+        ("not(for x in [1..5[ return x)", "true"),
+        ("not(for x in 1..[5][1] return x)", "true"),
+        ("not(for x in 1..[[5]][1][1] return x)", "true"),
+        ("not([], (1..5])", "true"),
+        ("not([1 instance of list<number>], (1..5])", "true"),
+        ("not(? in (1..9]), 7", "true"),
+    ] {
+        assert_eq!(run(tests, &variables, true).0, expected, "{tests}");
+    }
+}

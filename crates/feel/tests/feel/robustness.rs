@@ -469,3 +469,13 @@ fn long_lists_are_deduplicated_within_the_default_budget() {
         }
     }
 }
+
+#[test]
+fn a_replacement_is_charged_for_each_match() {
+    let replace = |references: usize| {
+        let (text, replacement) = ("a".repeat(1_000), "${n}".repeat(references));
+        evaluate(&format!(r#"replace("{text}", "a(?<n>b)?", "{replacement}")"#))
+    };
+    assert_eq!(replace(1).unwrap(), Value::from(""));
+    assert!(replace(1_000).is_err());
+}

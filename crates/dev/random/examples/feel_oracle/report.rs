@@ -9,6 +9,9 @@ use crate::grammar::Grammar;
 use crate::known::{KnownDifferences, Rule};
 use crate::reference::Functions;
 
+/// The kind of agreement that compares more than errors and nulls.
+const VALUE: &str = "a value";
+
 pub(crate) struct Report<'k> {
     known: &'k KnownDifferences,
     /// Cases on which the engines agree, by the kind of outcome.
@@ -61,7 +64,7 @@ impl<'k> Report<'k> {
                 FAILED => "an error",
                 REJECTED => "a syntax error",
                 "null" | "null by rules []" => "null",
-                _ => "a value",
+                _ => VALUE,
             };
             *self.agreed.entry(kind).or_default() += 1;
         } else if let Some(rule) = self.known.explaining(&comparison) {
@@ -72,7 +75,7 @@ impl<'k> Report<'k> {
     }
 
     /// Prints the summary, and returns whether the run has passed.
-    pub(crate) fn finish(self, seed: u64) -> bool {
+    pub(crate) fn finish(mut self, seed: u64) -> bool {
         for (example, count) in &self.explained {
             println!("{count:>7} differ as in: {example}");
         }
@@ -87,7 +90,38 @@ impl<'k> Report<'k> {
                 "Fix each difference or list it; `cargo xtask feel-oracle --replay CASE` runs one."
             );
         }
+        let (values, cases) = (self.agreed.get(VALUE).copied().unwrap_or(0), agreed + known);
+        if values == 0 || values * 2 < cases {
+            self.fail(format!("only {values} of {cases} cases agree on a value; half must"));
+        }
         println!("{} passed, {} failed", agreed + known, self.failures.len());
         self.failures.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn half_of_the_cases_must_compare_a_value() {
+        let known = KnownDifferences::load().unwrap();
+        let passes = |outcomes: &[&str]| {
+            let mut report = Report::new(&known);
+            for outcome in outcomes {
+                let (reference, skep) = (outcome.to_string(), outcome.to_string());
+                report.record(Comparison {
+                    case: "x".into(),
+                    normalized: "x".into(),
+                    reference,
+                    skep,
+                });
+            }
+            report.finish(1)
+        };
+        assert!(passes(&["1", FAILED]));
+        assert!(!passes(&["1", FAILED, REJECTED]));
+        assert!(!passes(&["null"]));
+        assert!(!passes(&[]));
     }
 }

@@ -12,6 +12,7 @@ mod standard;
 mod xpath;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use cost::Cost;
 use regex::{Captures, Regex, RegexBuilder};
@@ -30,6 +31,9 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("extract", &["string", "pattern"], extract),
     Overload::new("extract", &["input", "pattern"], extract),
 ];
+
+/// Bytes of a replacement that are expanded in about the time of a step.
+const EXPANDED_BYTES_A_STEP: u64 = 8;
 
 /// A compiled pattern of one of the dialects.
 #[derive(Debug)]
@@ -94,13 +98,16 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
     let regex = compiled(call, pattern, &flags)?;
     let cost = Cost::of(pattern);
     call.evaluator.steps(cost.pass(text.len()))?;
+    let names: BTreeSet<&str> = regex.capture_names().flatten().collect();
     let mut result = String::new();
     let mut end = 0;
     for captures in regex.captures_iter(text) {
         let Some(whole) = captures.get(0) else { continue };
         let before = result.len();
         result.push_str(text.get(end..whole.start()).unwrap_or(""));
-        if !expand(replacement, &regex, &captures, &mut result) {
+        // References to empty groups take time without growing the result.
+        call.evaluator.steps(replacement.len() as u64 / EXPANDED_BYTES_A_STEP)?;
+        if !expand(replacement, &names, &captures, &mut result) {
             return null(format!("Invalid replacement '{replacement}'"));
         }
         end = whole.end();
@@ -114,7 +121,12 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
 
 /// Appends a replacement as Java reads it: `$1` and `${name}` are groups, `\` quotes. False if there
 /// is no such group.
-fn expand(replacement: &str, regex: &Regex, captures: &Captures<'_>, out: &mut String) -> bool {
+fn expand(
+    replacement: &str,
+    names: &BTreeSet<&str>,
+    captures: &Captures<'_>,
+    out: &mut String,
+) -> bool {
     let mut rest = replacement;
     while let Some(at) = rest.find(['$', '\\']) {
         let (plain, special) = rest.split_at(at);
@@ -131,7 +143,7 @@ fn expand(replacement: &str, regex: &Regex, captures: &Captures<'_>, out: &mut S
             let name = name.get(..end).unwrap_or("");
             match captures.name(name) {
                 Some(found) => out.push_str(found.as_str()),
-                None if regex.capture_names().flatten().any(|known| known == name) => {}
+                None if names.contains(name) => {}
                 None => return false,
             }
             end + 2
