@@ -36,20 +36,7 @@ impl Parser<'_> {
     /// How far ahead the parenthesis is that closes the one at `ahead`.
     fn closing_parenthesis(&mut self, ahead: usize) -> Option<usize> {
         if self.closing.is_empty() {
-            self.closing = vec![None; self.tokens.len()];
-            let mut open = Vec::new();
-            for (index, token) in self.tokens.iter().enumerate() {
-                match token.kind {
-                    TokenKind::ParenOpen => open.push(index),
-                    TokenKind::ParenClose => {
-                        let closing = open.pop().and_then(|index| self.closing.get_mut(index));
-                        if let Some(closing) = closing {
-                            *closing = Some(index as u32);
-                        }
-                    }
-                    _ => {}
-                }
-            }
+            self.closing = self.paired_brackets();
         }
         let close = (*self.closing.get(self.at + ahead)?)? as usize;
         close.checked_sub(self.at)

@@ -12,6 +12,7 @@ mod standard;
 mod xpath;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use cost::Cost;
 use regex::{Captures, Regex, RegexBuilder};
@@ -28,7 +29,11 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("replace", &["input", "pattern", "replacement", "flags"], replace),
     Overload::new("split", &["string", "delimiter"], split),
     Overload::new("extract", &["string", "pattern"], extract),
+    Overload::new("extract", &["input", "pattern"], extract),
 ];
+
+/// Bytes of a replacement that are expanded in about the time of a step.
+const EXPANDED_BYTES_A_STEP: u64 = 8;
 
 /// A compiled pattern of one of the dialects.
 #[derive(Debug)]
@@ -64,16 +69,13 @@ fn compiled<'c>(
     Ok(Cow::Owned(regex))
 }
 
-/// The flags at this argument: any of `i`, `s`, `m`, `x`.
-fn flags<'c>(call: &Call<'c, '_>, index: usize) -> Result<&'c str, Failure> {
+/// The flags at this argument: any of `i`, `s`, `m`, `x`. Camunda ignores other characters.
+fn flags(call: &mut Call<'_, '_>, index: usize) -> Result<String, Failure> {
     if call.argument(index).is_null() {
-        return Ok("");
+        return Ok(String::new());
     }
-    let flags = call.text(index)?;
-    if flags.chars().all(|flag| matches!(flag, 'i' | 's' | 'm' | 'x')) {
-        return Ok(flags);
-    }
-    null(format!("Invalid flags '{flags}', expected any of 'i', 's', 'm', 'x'"))
+    let flags = call.scanned_text(index)?;
+    Ok("ismx".chars().filter(|flag| flags.contains(*flag)).collect())
 }
 
 fn matches(call: &mut Call<'_, '_>) -> Outcome {
@@ -82,7 +84,7 @@ fn matches(call: &mut Call<'_, '_>) -> Outcome {
     }
     let (text, pattern) = (call.text(0)?, call.text(1)?);
     let flags = flags(call, 2)?;
-    let regex = compiled(call, pattern, flags)?;
+    let regex = compiled(call, pattern, &flags)?;
     call.evaluator.steps(Cost::of(pattern).pass(text.len()))?;
     Ok(Value::Boolean(regex.is_match(text)))
 }
@@ -93,16 +95,19 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
     }
     let (text, pattern, replacement) = (call.text(0)?, call.text(1)?, call.text(2)?);
     let flags = flags(call, 3)?;
-    let regex = compiled(call, pattern, flags)?;
+    let regex = compiled(call, pattern, &flags)?;
     let cost = Cost::of(pattern);
     call.evaluator.steps(cost.pass(text.len()))?;
+    let names: BTreeSet<&str> = regex.capture_names().flatten().collect();
     let mut result = String::new();
     let mut end = 0;
     for captures in regex.captures_iter(text) {
         let Some(whole) = captures.get(0) else { continue };
         let before = result.len();
         result.push_str(text.get(end..whole.start()).unwrap_or(""));
-        if !expand(replacement, &captures, &mut result) {
+        // References to empty groups take time without growing the result.
+        call.evaluator.steps(replacement.len() as u64 / EXPANDED_BYTES_A_STEP)?;
+        if !expand(replacement, &names, &captures, &mut result) {
             return null(format!("Invalid replacement '{replacement}'"));
         }
         end = whole.end();
@@ -116,7 +121,12 @@ fn replace(call: &mut Call<'_, '_>) -> Outcome {
 
 /// Appends a replacement as Java reads it: `$1` and `${name}` are groups, `\` quotes. False if there
 /// is no such group.
-fn expand(replacement: &str, captures: &Captures<'_>, out: &mut String) -> bool {
+fn expand(
+    replacement: &str,
+    names: &BTreeSet<&str>,
+    captures: &Captures<'_>,
+    out: &mut String,
+) -> bool {
     let mut rest = replacement;
     while let Some(at) = rest.find(['$', '\\']) {
         let (plain, special) = rest.split_at(at);
@@ -130,9 +140,12 @@ fn expand(replacement: &str, captures: &Captures<'_>, out: &mut String) -> bool 
         let group = special.get(1..).unwrap_or("");
         let length = if let Some(name) = group.strip_prefix('{') {
             let Some(end) = name.find('}') else { return false };
-            out.push_str(
-                captures.name(name.get(..end).unwrap_or("")).map_or("", |found| found.as_str()),
-            );
+            let name = name.get(..end).unwrap_or("");
+            match captures.name(name) {
+                Some(found) => out.push_str(found.as_str()),
+                None if names.contains(name) => {}
+                None => return false,
+            }
             end + 2
         } else {
             let Some((index, length)) = group_number(group, captures.len()) else { return false };
