@@ -1,6 +1,8 @@
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use prost::Message;
+
 use super::*;
 use crate::state::Name;
 
