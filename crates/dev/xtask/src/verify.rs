@@ -50,9 +50,10 @@ const STEPS: [Step; 11] = [
 const SLOW_STEPS: [Step; 3] = [Step::Portable, Step::Doc, Step::ChaosCompat];
 
 /// The code that the default features leave out: that without a Kubernetes client, as in the demo, and the mutations.
-const OTHER_FEATURES: [&str; 5] = [
+const OTHER_FEATURES: [&str; 6] = [
     "--workspace",
-    "--bins",
+    "--bin=skep",
+    "--bin=skep-sim",
     "--no-default-features",
     "--features",
     "skep-cli/lab,skep-cli/mutation,skep-sim/mutation,skep-system-tests/unify-with-kube",
