@@ -56,7 +56,7 @@ pub(crate) trait Layer<K: TableKey, V: StoredValue>:
     }
 }
 
-/// A typed B-tree: for the indexes that every job writes. It is compiled again for each of them.
+/// One B-tree: the layer of the type-erased tables, and of the indexes that every job writes.
 pub(crate) type Tree<K, V> = BTreeMap<K, Slot<V>>;
 
 pub(super) fn is_within<K: Ord>(key: &K, upper: Bound<&K>) -> bool {

@@ -1,4 +1,4 @@
-//! What the two types of tables have in common.
+//! Value traits, row type descriptors and the read interface of typed and type-erased tables.
 
 use std::ops::ControlFlow;
 
