@@ -11,6 +11,7 @@
 
 mod by_key;
 mod by_scope;
+mod checkpoint;
 mod clear;
 mod erased;
 mod layer;
@@ -21,8 +22,7 @@ mod used;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::marker::PhantomData;
-use std::ops::{Bound, ControlFlow};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 pub(crate) use self::by_key::ByKey;
@@ -35,7 +35,7 @@ use self::rows::{RowType, StoredValue};
 pub(crate) use self::rows::{Rows, TableValue};
 use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
-use super::backing::{Backing, BackingError, CheckpointSection};
+use super::backing::{Backing, BackingError};
 use super::key::{KeyBytes, TableKey};
 use super::{RowVisitor, WrittenVisitor};
 use crate::budget::RowMeter;
@@ -507,52 +507,6 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
         self.undo.is_empty()
     }
 
-    /// Moves the recent changes into the frozen layer and hands it out for writing.
-    pub(crate) fn freeze(&mut self) -> Option<Box<dyn CheckpointSection>> {
-        // What is frozen already would be lost, and what can be undone would be written.
-        assert!(self.frozen.is_none() && self.undo.is_empty(), "a checkpoint at the wrong time");
-        self.clearing.is_frozen = std::mem::take(&mut self.clearing.is_pending);
-        if !self.recent.has_slots() && !self.clearing.is_frozen {
-            return None;
-        }
-        let frozen = Arc::new(std::mem::take(&mut self.recent));
-        self.recent_bytes = 0;
-        self.frozen = Some(Arc::clone(&frozen));
-        let section =
-            Box::new(Section::<K, V, L> { id: self.id, layer: frozen, marker: PhantomData });
-        if self.clearing.is_frozen {
-            return Some(self.clearing_section(section));
-        }
-        Some(section)
-    }
-
-    /// Nobody writes the frozen layer any more: it is part of the recent changes, as far as it was not
-    /// changed since.
-    pub(crate) fn unfreeze(&mut self) {
-        let Some(frozen) = self.frozen.take() else { return };
-        self.clearing.is_pending |= self.clearing.is_frozen;
-        let frozen = Arc::try_unwrap(frozen).unwrap_or_else(|shared| (*shared).clone());
-        let since = std::mem::replace(&mut self.recent, frozen);
-        // Whoever tried to write it may have come further than it looked.
-        self.recent.each_slot(&mut |slot| slot.fresh = false);
-        for (key, slot) in since.slots(Bound::Unbounded, Bound::Unbounded) {
-            self.recent.set_slot(key.clone(), slot.clone());
-        }
-        self.recent_bytes = 0;
-        self.recent.each_slot(&mut |slot| self.recent_bytes += slot.weight as usize);
-    }
-
-    /// The frozen layer is in the backing now.
-    pub(crate) fn thaw(&mut self) -> Result<(), BackingError> {
-        self.looked_up.get_mut().clear();
-        self.empty_ranges.get_mut().clear();
-        if self.frozen.take().is_some() {
-            let before = self.backing_last.as_ref().map(|last| last.bytes.clone());
-            self.backing_last = self.backing.last_key(self.id)?.max(before).map(LastKey::new);
-        }
-        Ok(())
-    }
-
     /// From now on the table remembers which rows are written, or whose change is undone.
     pub(crate) fn watch(&mut self) {
         self.written.get_or_insert_default();
@@ -581,20 +535,6 @@ impl<K: TableKey, V: StoredValue, L: Layer<K, V>> TypedTable<K, V, L> {
 /// Decodes a key that this table has encoded or validated.
 fn own_key<K: TableKey>(mut bytes: &[u8]) -> K {
     K::decode(&mut bytes).expect("an encoded key can be decoded")
-}
-
-struct Section<K, V, L> {
-    id: u8,
-    layer: Arc<L>,
-    marker: PhantomData<(K, V)>,
-}
-
-impl<K: TableKey, V: StoredValue, L: Layer<K, V>> CheckpointSection for Section<K, V, L> {
-    fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>)) {
-        for (key, slot) in self.layer.slots(Bound::Unbounded, Bound::Unbounded) {
-            visit(self.id, key.bytes(), slot.value.as_ref().map(V::to_bytes));
-        }
-    }
 }
 
 #[cfg(test)]
