@@ -474,6 +474,16 @@ fn a_backlog_is_reindexed_in_slices_for_a_limit_another_header_and_a_deletion() 
 }
 
 #[test]
+fn an_activation_that_overtakes_the_reindexing_gets_the_jobs_within_the_limit() {
+    let mut cluster = Cluster::new(1);
+    cluster.create(1, "a", 100);
+    cluster.send(NO_KEY, Payload::JobLimit(JobLimitIntent::Update, at_most(2)));
+    assert!(!cluster.usage(1).is_enforced);
+    assert_eq!(cluster.take_hosts(), "aa");
+    assert_eq!(cluster.take_hosts(), "");
+}
+
+#[test]
 fn a_pause_stops_one_tenant_and_leaves_its_limit() {
     let mut cluster = Cluster::new(2);
     cluster.request(NO_KEY, deployment("red", "r"));
