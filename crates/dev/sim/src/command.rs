@@ -124,11 +124,15 @@ fn mutations(arguments: &Arguments) -> ExitCode {
         eprintln!("skep-sim: build it with `--features mutation`: this build has no mutations");
         return ExitCode::FAILURE;
     }
+    let only = arguments.only.as_deref().unwrap_or_default();
+    let selected: Vec<_> = mutation::ALL.iter().filter(|it| it.name.contains(only)).collect();
+    if selected.is_empty() {
+        let names: Vec<_> = mutation::ALL.iter().map(|it| it.name).collect();
+        eprintln!("skep-sim: no mutation's name contains {only:?}; they are {}", names.join(", "));
+        return ExitCode::FAILURE;
+    }
     let mut all_found = true;
-    for mutation in mutation::ALL {
-        if arguments.only.as_ref().is_some_and(|only| !mutation.name.contains(only.as_str())) {
-            continue;
-        }
+    for mutation in selected {
         let found = mutation::hunt(*mutation, arguments.seed);
         all_found &= found.is_some();
         if arguments.json {
