@@ -325,11 +325,11 @@ fn server_binary(options: &Options, root: &Path, target: &Path) -> Result<PathBu
 pub(crate) fn build(root: &Path, target: &Path, profile: Profile) -> Result<PathBuf, String> {
     let mut command = shell::cargo(root);
     command.args(["build", "--locked"]).args(profile.arguments());
-    if profile == Profile::Debug {
-        // With the features of the whole workspace, `cargo xtask test` reuses every artifact.
-        command.args(["--workspace", "--bin", "skep"]);
-    } else {
+    if profile == Profile::Release {
         command.args(["--package", "skep-cli"]);
+    } else {
+        // With the features of the whole workspace, the tests and the simulator reuse every artifact.
+        command.args(["--workspace", "--bin", "skep"]);
     }
     shell::run(&mut command)?;
     Ok(target.join(profile.folder()).join("skep"))

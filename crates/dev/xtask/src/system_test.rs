@@ -7,6 +7,7 @@ use crate::{shell, workspace};
 /// `cargo test` of that binary. The caller adds Cargo's options, `--`, and a filter such as `crash::`.
 pub(crate) fn command() -> Command {
     let mut command = shell::cargo(&workspace::root());
-    command.args(["test", "--locked", "--package", "skep-system-tests", "--test", "system"]);
+    // With the features of the whole workspace, it reuses the artifacts of the server's build.
+    command.args(["test", "--locked", "--workspace", "--test", "system"]);
     command
 }
