@@ -41,8 +41,8 @@ pub(crate) fn build(
     shell::run_quietly(Command::new("tar").arg("xf").arg(&archive).current_dir(&source))?;
     let mut build = shell::cargo(&source);
     build.args(["build", "--locked", "--package", "skep-cli", "--target-dir", "target"]);
-    // Earlier commits do not define the quick profile.
-    for setting in ["inherits='release'", "lto=false", "codegen-units=16"] {
+    // Earlier commits lack the quick profile, or optimise every crate for speed.
+    for setting in ["inherits='release'", "opt-level=1", "lto='off'", "codegen-units=16"] {
         build.arg("--config").arg(format!("profile.quick.{setting}"));
     }
     shell::run(build.args(profile.arguments()).env("SKEP_CONSOLE", "off"))?;

@@ -7,7 +7,7 @@ use crate::{revision, system_test, workspace};
 use std::path::PathBuf;
 
 /// The commit of the previous release.
-const PREVIOUS_RELEASE: &str = "393a4a5c";
+const PREVIOUS_RELEASE: &str = "7789150c";
 
 /// Arguments of `upgrade-test`.
 #[derive(clap::Args)]

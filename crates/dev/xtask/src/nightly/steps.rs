@@ -26,6 +26,9 @@ const PIECE_MODELS: u64 = 100;
 /// Instances that are imported from Operaton and run to their end.
 const IMPORTED: u64 = 10_000;
 
+/// The releases that a rolling upgrade starts from.
+const UPGRADED_FROM: [&str; 3] = ["7789150c", "393a4a5c", "11899db"];
+
 /// Makes Cargo run a test binary under Memcheck.
 const MEMCHECK: &str = "target.\"cfg(all())\".runner=\"valgrind --error-exitcode=99 --leak-check=full \
                         --show-leak-kinds=definite --errors-for-leak-kinds=definite\"";
@@ -117,7 +120,7 @@ impl Step {
                 })
             }
             Self::Chaos => only("chaos-test", names::experiments(root)?),
-            Self::Upgrade => fixed([xtask("upgrade-test"), xtask("upgrade-test --from 11899db")]),
+            Self::Upgrade => fixed(UPGRADED_FROM.map(|it| xtask("upgrade-test --from").with(it))),
             Self::S3 => only("backup-test", crate::backup_test::parts()),
             Self::Login => fixed([xtask("login-test")]),
             Self::Operaton => Box::new(operaton),

@@ -67,8 +67,8 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
     let folder = settings.folder.join("upgrade");
     let cluster = Cluster::start_from(previous.as_ref(), settings, &folder, &options)?;
     let previous_level = Api::of(&cluster, "broker-0")?.supported_feature_level()?;
-    expect(previous_level < PRESENT_LEVEL, || {
-        format!("{previous} supports feature level {previous_level}, so it is no earlier release")
+    expect(previous_level <= PRESENT_LEVEL, || {
+        format!("{previous} supports feature level {previous_level}, so it is a later release")
     })?;
     println!("from feature level {previous_level} to {PRESENT_LEVEL}");
     let previous = previous.into();
@@ -104,7 +104,11 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
         checks::replicas_are_equal(&upgrade.cluster),
         checks::histories_and_export(&upgrade.cluster, &finished, &sink),
         checks::logs_are_clean(&upgrade.cluster),
-        upgrade.previous_release_is_refused(),
+        if previous_level == PRESENT_LEVEL {
+            upgrade.previous_release_still_starts()
+        } else {
+            upgrade.previous_release_is_refused()
+        },
     ];
     report.violations.extend(outcomes.into_iter().filter_map(Result::err));
     let gap_ms = report.longest_gap_ms();
@@ -162,6 +166,12 @@ impl Upgrade<'_> {
             _ => code == 201,
         };
         expect(is_expected, || format!("creating a group at level {level} gives {code}: {body}"))
+    }
+
+    /// Without a new feature level, a node can be rolled back at any time.
+    fn previous_release_still_starts(&mut self) -> Result<(), String> {
+        self.restart("broker-0", Release::Previous)?;
+        checks::replicas_are_equal(&self.cluster)
     }
 
     /// At the present level the previous release gets neither a data folder nor a link.
