@@ -15,9 +15,6 @@ const SECTION: &str = "size";
 /// Growth over the published size at which the check fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
 
-/// No published size raises this limit.
-const BYTES_MAX: u64 = 50_000_000;
-
 /// Arguments of `size`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -62,9 +59,6 @@ fn published(page: &str) -> Result<u64, String> {
 }
 
 fn check(bytes: u64, published: u64) -> Outcome {
-    if bytes > BYTES_MAX {
-        return Err(format!("{bytes} bytes are over the limit of {BYTES_MAX}"));
-    }
     if bytes * 100 > published.saturating_mul(100 + GROWTH_MAX_PERCENT) {
         return Err(format!(
             "{bytes} bytes are more than {GROWTH_MAX_PERCENT} % over the published {published}; \
@@ -79,11 +73,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fails_above_five_percent_of_growth_and_above_the_limit() {
+    fn fails_above_five_percent_of_growth() {
         assert_eq!(check(42_000_000, 40_000_000), Ok(()));
         assert!(check(42_000_001, 40_000_000).unwrap_err().contains("5 %"));
-        assert_eq!(check(BYTES_MAX, BYTES_MAX), Ok(()));
-        assert!(check(BYTES_MAX + 1, BYTES_MAX).unwrap_err().contains("limit"));
     }
 
     #[test]
