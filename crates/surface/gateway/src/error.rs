@@ -2,9 +2,8 @@
 
 use http::StatusCode;
 use skep_protocol::{Rejection, RejectionType};
+use skep_transcode::TranscodeError;
 use tonic::Code;
-
-use crate::transcode::TranscodeError;
 
 /// What kind of failure it is; decides gRPC code, HTTP status and title.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

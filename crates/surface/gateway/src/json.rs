@@ -9,9 +9,9 @@ mod serializer;
 use serde::ser::{Error as _, Serialize, Serializer};
 use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
+use skep_transcode::msgpack_to_json;
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::transcode::msgpack_to_json;
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
 #[derive(Default)]
@@ -43,7 +43,7 @@ impl Json {
 
 /// The error for stored variables that are not valid MessagePack.
 pub(crate) fn corrupt_document(error: skep_feel::MsgpackError) -> GatewayError {
-    corrupt(crate::transcode::corrupt(error))
+    corrupt(skep_transcode::corrupt(error))
 }
 
 fn corrupt(error: impl std::fmt::Display) -> GatewayError {
@@ -99,7 +99,7 @@ pub(crate) fn saturate(number: impl TryInto<i64>) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::transcode::value_to_msgpack;
+    use skep_transcode::value_to_msgpack;
 
     #[test]
     fn json_and_message_pack_are_embedded_unchanged() {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// Top-level modules by layer, lowest first. A module may use its own layer and those before it.
 const LAYERS: [&[&str]; 5] = [
-    &["error", "json", "limits", "transcode", "version"],
+    &["error", "json", "limits", "version"],
     &["backend"],
     &["service"],
     &["transport", "proto", "search_proto"],

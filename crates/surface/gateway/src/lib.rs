@@ -10,7 +10,7 @@
 //! | `transport/` | wire formats: `rest`, `grpc`, `console`, `management`, `login`, over the shared `http` helpers |
 //! | `service/` | authentication, access control, command routing, job activation, queries |
 //! | `backend/` | the [`Backend`] trait, and its implementation by a running node |
-//! | `error`, `json`, `limits`, `transcode`, `version` | types that all layers use |
+//! | `error`, `json`, `limits`, `version` | types that all layers use |
 //!
 //! # Access
 //!
@@ -49,7 +49,6 @@ pub mod server;
 mod service;
 #[cfg(test)]
 mod testing;
-pub mod transcode;
 mod transport;
 pub mod version;
 

@@ -126,7 +126,7 @@ pub const DRY_RUNS_MAX: usize = 1;
 pub const PASSWORD_HASHES_MAX: usize = 1;
 
 /// Largest request that a server takes, in bytes: the 4 MB that Zeebe clients and brokers agree on.
-pub const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
+pub const REQUEST_BYTES_MAX: usize = skep_transcode::limits::DOCUMENT_BYTES_MAX;
 
 /// Largest request of an import, in bytes: the JSON of the largest hierarchy that one log entry holds.
 pub const IMPORT_REQUEST_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -158,18 +158,11 @@ pub const ERROR_BYTES_ASKED_MAX: usize = 1024 * 1024;
 /// Largest answer with the jobs of several partitions, in bytes: that, less what is around them.
 pub const JOBS_ANSWER_BYTES_MAX: usize = ANSWER_BYTES_MAX - 8 * 1024;
 
-/// Deepest nesting of a variable document, in levels. Far above real documents; keeps the stack of
-/// everything that walks one small.
-pub const DOCUMENT_DEPTH_MAX: usize = 200;
-
 /// Dead letters in a list unless the request says otherwise: a few screens.
 pub const DEAD_LETTERS_LISTED: usize = 100;
 
 /// Most dead letters in one list: with their reasons about a megabyte.
 pub const DEAD_LETTERS_LISTED_MAX: usize = 1_000;
-
-/// Keys of one JSON object that are compared one by one; larger objects are sorted once instead.
-pub const KEYS_COMPARED_MAX: usize = 32;
 
 /// The longest time that a command waits without a timer of its own. Most have their response long before.
 pub const UNTIMED_WAIT_MAX: Duration = Duration::from_millis(250);

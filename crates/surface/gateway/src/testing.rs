@@ -179,7 +179,7 @@ pub(crate) fn job(number: u64) -> ActivatedJob {
             deadline_ms: 1_700_000_000_000,
             ..JobRecord::default()
         },
-        variables: crate::transcode::document_to_msgpack(r#"{"x":1,"y":[true,null]}"#)
+        variables: skep_transcode::document_to_msgpack(r#"{"x":1,"y":[true,null]}"#)
             .unwrap()
             .into(),
         user_task: None,

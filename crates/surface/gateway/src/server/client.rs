@@ -18,8 +18,9 @@ use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulConnection;
+use skep_http::tls::Stream;
 use skep_tls::ServerTls;
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
@@ -113,11 +114,7 @@ async fn handshake(
     Some((stream, is_http2))
 }
 
-/// A connection with or without TLS. As a trait object, so that hyper and h2 are compiled once for both.
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
-
+/// The stream is a trait object, so that hyper and h2 are compiled once for plaintext and TLS.
 async fn serve_http(
     stream: Box<dyn Stream>,
     is_http2: bool,

@@ -8,6 +8,7 @@ use skep_protocol::{
 };
 use skep_rest_model::cluster_variables as model;
 use skep_search::{Field, FieldKind as Kind};
+use skep_transcode::msgpack_to_json;
 use skep_view::Values;
 
 use super::Scope;
@@ -17,7 +18,6 @@ use super::query::state::{StateEntity, queried_as};
 use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{Json, non_empty};
-use crate::transcode::msgpack_to_json;
 
 const FIELDS: &[Field] = &[
     Field::new("name", Of::Name as i32, Kind::Text),

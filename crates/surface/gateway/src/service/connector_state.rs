@@ -12,6 +12,7 @@ use skep_protocol::{
     ClusterVariableIntent as Intent, ClusterVariableRecord, DEFAULT_TENANT, Payload, permission,
 };
 use skep_rest_model::connectors::WebhookPathOwner;
+use skep_transcode::value_to_msgpack;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::access::reads::forbidden;
@@ -21,7 +22,6 @@ use super::{Scope, validate};
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{Json, non_empty};
 use crate::limits::CONNECTOR_STATE_BYTES_MAX;
-use crate::transcode::value_to_msgpack;
 
 const READ: Permission = permission!(ProcessDefinition: ReadProcessDefinition);
 const CREATE: Permission = permission!(ProcessDefinition: CreateProcessInstance);

@@ -1,13 +1,13 @@
 //! Request validation that all transports share.
 
 use bytes::Bytes;
+use skep_transcode as transcode;
 
 use crate::error::GatewayError;
 use crate::limits::{
     BUSINESS_ID_CHARS_MAX, EXCERPT_CHARS_MAX, NAME_BYTES_MAX, TAG_CHARS_MAX, TAGS_MAX,
     VARIABLES_MAX,
 };
-use crate::transcode;
 
 /// The start of a rejected value, for an error message.
 pub(crate) fn excerpt(text: &str) -> String {

@@ -7,12 +7,12 @@ use skep_protocol::{
     AgentStatus, AgentUsage, Key, Payload,
 };
 use skep_rest_model::agents::{AgentCreation, AgentUpdate, CallMetrics, ContentBlock, HistoryItem};
+use skep_transcode::value_to_msgpack;
 
 use crate::error::GatewayError;
 use crate::limits::{HISTORY_ITEM_ID_CHARS_MAX, HISTORY_ITEMS_PER_REQUEST_MAX};
 use crate::service::Scope;
 use crate::service::validate::{self, excerpt};
-use crate::transcode::value_to_msgpack;
 
 /// The statuses that a worker may set.
 const REPORTED: [AgentStatus; 4] = [

@@ -5,11 +5,11 @@ use skep_protocol::{
     Command, ConditionalEvaluationIntent, ConditionalEvaluationRecord, DecisionEvaluationIntent,
     DecisionEvaluationRecord, Key, NO_KEY, Payload, StartedInstance,
 };
+use skep_transcode as transcode;
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::{Scope, validate};
-use crate::transcode;
 
 /// The key and the result of a decision evaluation.
 pub(crate) struct Evaluated {

@@ -18,11 +18,11 @@ use skep_rest_model::hierarchy::{
     HierarchyUserTask, RawList, RawObject, StepType, TaskTransition, VersionedDeployment,
     VersionedResource,
 };
+use skep_transcode::{large_document_to_msgpack, large_value_to_msgpack};
 
 use crate::error::GatewayError;
 use crate::limits::{DEPLOYMENT_RESOURCES_MAX, REQUEST_BYTES_MAX};
 use crate::service::validate::{self, excerpt};
-use crate::transcode::{large_document_to_msgpack, large_value_to_msgpack};
 
 type Decoded<T> = Result<T, GatewayError>;
 

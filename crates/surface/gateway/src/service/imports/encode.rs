@@ -17,10 +17,10 @@ use skep_rest_model::hierarchy::{
 use skep_rest_model::imports::{
     ExportedHierarchy, ImportResult, ImportStatus, ImportedDefinition, ImportedDeployment,
 };
+use skep_transcode::{EMPTY_DOCUMENT, msgpack_to_json};
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{non_empty, optional_key, time};
-use crate::transcode::{EMPTY_DOCUMENT, msgpack_to_json};
 
 /// The error says why a value has no JSON form.
 type Encoded<T> = Result<T, String>;

@@ -2,12 +2,12 @@
 
 use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology};
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
+use skep_transcode as transcode;
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::proto;
 use crate::proto::process_instance_creation_runtime_instruction::Instruction;
 use crate::service::{Address, validate};
-use crate::transcode;
 use crate::version::COMPATIBLE_VERSION;
 
 /// A key as clients see it: -1 for none.

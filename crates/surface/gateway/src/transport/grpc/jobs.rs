@@ -10,6 +10,7 @@ use skep_protocol::{
     UserTaskRecord,
 };
 use skep_rest_model::user_tasks::TaskAttributes;
+use skep_transcode as transcode;
 
 use super::convert::{key_out, tenant_out, version_out};
 use crate::backend::Delivery;
@@ -20,7 +21,6 @@ use crate::proto;
 use crate::proto::activated_job as contract;
 use crate::service::command::JobResult;
 use crate::service::{Call, validate};
-use crate::transcode;
 
 /// `None` for an empty string.
 fn some(text: &str) -> Option<String> {

@@ -11,13 +11,13 @@ use http_body_util::{BodyExt, Collected, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use skep_rest_model::Key;
+use skep_transcode::{self as transcode, EMPTY_DOCUMENT};
 
 use super::Problem;
 use super::route::JSON;
 use super::strict::Strict;
 use crate::error::GatewayError;
 use crate::limits::{IMPORT_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
-use crate::transcode::{self, EMPTY_DOCUMENT};
 
 /// A required JSON body.
 pub(crate) struct Body<T>(pub(crate) T);

@@ -10,6 +10,7 @@ use skep_protocol::{ClusterVariableIntent as Intent, ClusterVariableRecord};
 use skep_rest_model::Object;
 use skep_rest_model::cluster_variables::{Creation, Update};
 use skep_rest_model::search::Truncation;
+use skep_transcode::value_to_msgpack;
 
 use super::search::values;
 use crate::error::GatewayError;
@@ -17,7 +18,6 @@ use crate::json::Json;
 use crate::limits::CLUSTER_VARIABLE_METADATA_MAX;
 use crate::service::query::state::StateEntity;
 use crate::service::{Call, Operation, validate};
-use crate::transcode::value_to_msgpack;
 use crate::transport::http::{Body, OptionalBody, Query, json_response};
 
 /// The path parameters that a route has.

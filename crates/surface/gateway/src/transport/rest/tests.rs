@@ -229,12 +229,12 @@ async fn a_created_instance_has_every_field() {
         (sent.bpmn_process_id.as_str(), sent.version, sent.tags),
         ("order", -1, vec!["x".to_owned()])
     );
-    assert_eq!(crate::transcode::msgpack_to_json(&sent.variables).unwrap(), r#"{"b":1,"a":[2]}"#);
+    assert_eq!(skep_transcode::msgpack_to_json(&sent.variables).unwrap(), r#"{"b":1,"a":[2]}"#);
 }
 
 #[tokio::test]
 async fn an_awaited_instance_brings_its_variables() {
-    let variables = crate::transcode::document_to_msgpack(r#"{"total":7}"#).unwrap();
+    let variables = skep_transcode::document_to_msgpack(r#"{"total":7}"#).unwrap();
     let broker = Arc::new(FakeBroker::new(1, move |partition, _| {
         let result = ProcessInstanceResultRecord {
             bpmn_process_id: "order".to_owned(),

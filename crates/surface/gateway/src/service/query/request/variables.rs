@@ -2,10 +2,10 @@
 
 use serde_json::Value as Json;
 use skep_search::{Cell, Condition, Value};
+use skep_transcode::{document_to_msgpack, msgpack_to_json};
 
 use super::{Field, filter, members};
 use crate::service::validate::excerpt;
-use crate::transcode::{document_to_msgpack, msgpack_to_json};
 
 /// Appends the conditions on a list of variables, or the problems with them.
 pub(super) fn read(

@@ -159,7 +159,7 @@ async fn add_red_tenant(engine: &Engine) -> String {
     let variables = r#"{"kind": "rare", "orderId": "red-1", "amount": 50, "a": "a"}"#;
     let creation = ProcessInstanceCreationRecord {
         process_definition_key: definition.parse().unwrap(),
-        variables: crate::transcode::document_to_msgpack(variables).unwrap().into(),
+        variables: skep_transcode::document_to_msgpack(variables).unwrap().into(),
         tenant_id: "red".to_owned(),
         ..Default::default()
     };

@@ -16,6 +16,7 @@ pub fn msgpack_to_json(bytes: &[u8]) -> Result<String, TranscodeError> {
     Ok(out)
 }
 
-pub(crate) fn corrupt(error: skep_feel::MsgpackError) -> TranscodeError {
+/// The error for stored bytes that are not valid MessagePack.
+pub fn corrupt(error: skep_feel::MsgpackError) -> TranscodeError {
     TranscodeError(format!("the stored document is corrupt: {error}"))
 }

@@ -3,12 +3,10 @@
 use std::ops::Range;
 
 use skep_feel::msgpack;
+use skep_protocol::limits::{NAME_BYTES_MAX, VARIABLES_MAX};
 
-use crate::limits::{
-    DOCUMENT_DEPTH_MAX, KEYS_COMPARED_MAX, NAME_BYTES_MAX, REQUEST_BYTES_MAX, VARIABLES_MAX,
-};
-
-use super::{EMPTY_DOCUMENT, TranscodeError};
+use crate::limits::{DOCUMENT_BYTES_MAX, DOCUMENT_DEPTH_MAX, KEYS_COMPARED_MAX};
+use crate::{EMPTY_DOCUMENT, TranscodeError};
 
 /// A string of up to this length is copied as a whole block, which needs no call of `memcpy`.
 const BLOCK_BYTES: usize = 32;
@@ -26,9 +24,9 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 /// is larger than a request may be.
 pub fn document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-    if text.len() > REQUEST_BYTES_MAX {
+    if text.len() > DOCUMENT_BYTES_MAX {
         return Err(TranscodeError(format!(
-            "the document has {} bytes, more than the {REQUEST_BYTES_MAX} allowed; store it elsewhere and pass a reference",
+            "the document has {} bytes, more than the {DOCUMENT_BYTES_MAX} allowed; store it elsewhere and pass a reference",
             text.len()
         )));
     }
@@ -36,7 +34,10 @@ pub fn document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
 }
 
 /// Like [`document_to_msgpack`], for a text from an import, whose requests have their own limit.
-pub(crate) fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
+///
+/// # Errors
+/// When the text is not one JSON object, is nested too deeply, or names a key twice in one object.
+pub fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
     let mut reader = Reader::new(text);
     reader.skip_space();
     if reader.peek() != Some(b'{') {
@@ -53,7 +54,7 @@ pub(crate) fn large_document_to_msgpack(text: &str) -> Result<Vec<u8>, Transcode
 
 /// Transcodes the first member `name` of a JSON object like [`document_to_msgpack`], and returns its place in the text.
 /// What follows it is not read. `None` if there is none, or anything up to its end is invalid.
-pub(crate) fn member_to_msgpack(text: &str, name: &str) -> Option<(Range<usize>, Vec<u8>)> {
+pub fn member_to_msgpack(text: &str, name: &str) -> Option<(Range<usize>, Vec<u8>)> {
     if text.len() < name.len() {
         return None;
     }
@@ -122,7 +123,7 @@ impl<'a> Reader<'a> {
         if self.text.len() - length > length.max(1024) {
             self.out.shrink_to_fit();
         }
-        (length <= REQUEST_BYTES_MAX).then_some((start..self.at, self.out))
+        (length <= DOCUMENT_BYTES_MAX).then_some((start..self.at, self.out))
     }
 
     /// Moves over this byte and the space around it.

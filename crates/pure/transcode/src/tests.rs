@@ -174,7 +174,7 @@ fn nesting_is_limited_both_ways() {
 
 #[test]
 fn documents_beyond_the_limit_are_refused_with_advice() {
-    let text = format!("{{\"a\":\"{}\"}}", "x".repeat(crate::limits::REQUEST_BYTES_MAX));
+    let text = format!("{{\"a\":\"{}\"}}", "x".repeat(crate::limits::DOCUMENT_BYTES_MAX));
     assert!(document_to_msgpack(&text).unwrap_err().to_string().contains("pass a reference"));
 }
 

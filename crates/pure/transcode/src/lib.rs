@@ -4,27 +4,37 @@
 //! stay exact, and depth and size are limited. Input that would not round-trip is rejected: a
 //! number with more digits than a double holds, or a duplicate key. `serde_json` with
 //! `serde-transcode` accepts both silently, which is why this parser is our own.
+//!
+//! It is a crate so that it is optimised for speed, while the gateway is optimised for size (ADR 68).
 
 use skep_feel::msgpack::plain_length;
 
+pub mod limits;
 mod read;
 mod write;
 
-pub use read::{document_to_msgpack, document_to_msgpack_or_empty, headers_to_json};
-pub(crate) use read::{large_document_to_msgpack, member_to_msgpack};
-pub(crate) use write::corrupt;
-pub use write::{append_json_string, msgpack_to_json};
+pub use read::{
+    document_to_msgpack, document_to_msgpack_or_empty, headers_to_json, large_document_to_msgpack,
+    member_to_msgpack,
+};
+pub use write::{append_json_string, corrupt, msgpack_to_json};
 
 /// An empty MessagePack map.
 pub const EMPTY_DOCUMENT: &[u8] = skep_feel::msgpack::EMPTY_MAP;
 
 /// Transcodes one valid JSON value, with the limits of a variable.
-pub(crate) fn value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
+///
+/// # Errors
+/// As [`document_to_msgpack`].
+pub fn value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
     only_value(document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?)
 }
 
 /// Like [`value_to_msgpack`], for a value from an import.
-pub(crate) fn large_value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
+///
+/// # Errors
+/// As [`large_document_to_msgpack`].
+pub fn large_value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
     only_value(large_document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?)
 }
 
