@@ -163,7 +163,7 @@ fn containers_of_every_size_class_come_back() {
 
 #[test]
 fn nesting_is_limited_both_ways() {
-    use crate::limits::DOCUMENT_DEPTH_MAX;
+    use limits::DOCUMENT_DEPTH_MAX;
     let nested = |levels: usize| format!("{{\"a\":{}{}}}", "[".repeat(levels), "]".repeat(levels));
     assert_eq!(there_and_back(&nested(DOCUMENT_DEPTH_MAX - 1)), nested(DOCUMENT_DEPTH_MAX - 1));
     assert!(document_to_msgpack(&nested(DOCUMENT_DEPTH_MAX)).is_err());
@@ -174,7 +174,7 @@ fn nesting_is_limited_both_ways() {
 
 #[test]
 fn documents_beyond_the_limit_are_refused_with_advice() {
-    let text = format!("{{\"a\":\"{}\"}}", "x".repeat(crate::limits::DOCUMENT_BYTES_MAX));
+    let text = format!("{{\"a\":\"{}\"}}", "x".repeat(limits::DOCUMENT_BYTES_MAX));
     assert!(document_to_msgpack(&text).unwrap_err().to_string().contains("pass a reference"));
 }
 
