@@ -37,7 +37,7 @@ jobs:
           # The upgrade test builds earlier releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - if: matrix.step == 'login' || matrix.step == 'size'
+      - if: matrix.step == 'login' || matrix.step == 'size' || matrix.step == 'counts'
         uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
           node-version: 22

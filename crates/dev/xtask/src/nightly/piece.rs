@@ -34,6 +34,8 @@ pub(super) struct Task {
     pub(super) evidence: Vec<Evidence>,
     /// Skipped checks are named in its result. Otherwise they mean that it cannot run.
     pub(super) may_skip: bool,
+    /// Its build fails without the console.
+    pub(super) needs_console: bool,
 }
 
 /// Required output, because a filter that matches nothing exits with 0.
@@ -104,6 +106,7 @@ impl Task {
     pub(super) fn run(&self, mut cargo: Command, log: &Path) -> Result<Report, String> {
         // With CI=true a missing program fails a test.
         cargo.args(&self.arguments).env("CI", "true");
+        cargo.envs(self.needs_console.then_some(("SKEP_CONSOLE", "required")));
         let (status, output) = run_logged(cargo, log)
             .map_err(|error| format!("cannot run it with the log {}: {error}", log.display()))?;
         if status.signal().is_some_and(|signal| INTERRUPTS.contains(&signal)) {

@@ -110,7 +110,10 @@ impl Step {
                 xtask("sim --mutations --only").with(&name).requiring(Evidence::Text(name))
             })),
             Self::Size => fixed([xtask("size")]),
-            Self::Counts => fixed([xtask("bench --counts --check")]),
+            // It measures the binary of `size`: another setting would repeat the link-time optimisation.
+            Self::Counts => {
+                fixed([Task { needs_console: true, ..xtask("bench --counts --check") }])
+            }
             Self::Crash => seeded("crash-test --rounds 50"),
             Self::Cluster => {
                 let names = names::cluster_scenarios(root)?;
@@ -176,7 +179,8 @@ impl Step {
                     "the advisory database cannot be fetched",
                 )],
             },
-            Self::Valgrind | Self::Counts => programs(&["valgrind"]),
+            Self::Valgrind => programs(&["valgrind"]),
+            Self::Counts => programs(&["node", "npm", "valgrind"]),
             Self::Size => programs(&["node", "npm", "strip"]),
             Self::Upgrade => Needs {
                 programs: &[],
