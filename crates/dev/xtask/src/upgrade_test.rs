@@ -6,14 +6,14 @@ use crate::shell::{self, Outcome};
 use crate::{revision, system_test, workspace};
 use std::path::PathBuf;
 
-/// The commit of the previous release.
-const PREVIOUS_RELEASE: &str = "7789150c";
+/// The releases that a rolling upgrade starts from, newest first.
+pub(crate) const RELEASES: [&str; 3] = ["7789150c", "393a4a5c", "11899db"];
 
 /// Arguments of `upgrade-test`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// The release to upgrade from, such as 11899db; it is built from the git history, and cached
-    #[arg(long, value_name = "COMMIT", default_value = PREVIOUS_RELEASE)]
+    #[arg(long, value_name = "COMMIT", default_value = RELEASES[0])]
     from: String,
     /// The binary to upgrade from instead
     #[arg(long, value_name = "FILE", conflicts_with = "from")]

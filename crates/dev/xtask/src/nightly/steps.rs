@@ -9,6 +9,7 @@ use super::names;
 use super::piece::{Evidence, Piece, Task};
 use super::scope::{self, Scope};
 use crate::package::files;
+use crate::upgrade_test::RELEASES;
 use crate::workspace::{self, Package};
 
 /// Seeds of a sweep: as many as the simulator needs to reach every pair of operations and faults.
@@ -25,9 +26,6 @@ const PIECE_MODELS: u64 = 100;
 
 /// Instances that are imported from Operaton and run to their end.
 const IMPORTED: u64 = 10_000;
-
-/// The releases that a rolling upgrade starts from.
-const UPGRADED_FROM: [&str; 3] = ["7789150c", "393a4a5c", "11899db"];
 
 /// Makes Cargo run a test binary under Memcheck.
 const MEMCHECK: &str = "target.\"cfg(all())\".runner=\"valgrind --error-exitcode=99 --leak-check=full \
@@ -123,7 +121,7 @@ impl Step {
                 })
             }
             Self::Chaos => only("chaos-test", names::experiments(root)?),
-            Self::Upgrade => fixed(UPGRADED_FROM.map(|it| xtask("upgrade-test --from").with(it))),
+            Self::Upgrade => fixed(RELEASES.map(|it| xtask("upgrade-test --from").with(it))),
             Self::S3 => only("backup-test", crate::backup_test::parts()),
             Self::Login => fixed([xtask("login-test")]),
             Self::Operaton => Box::new(operaton),
