@@ -99,7 +99,8 @@ fn build() -> Result<PathBuf, String> {
     files::canonical(&folder()?.with_file_name("release").join("skep"))
 }
 
-fn release_build() -> Command {
+/// Builds the release binary with the console.
+pub(crate) fn release_build() -> Command {
     let mut cargo = shell::cargo(&workspace::root());
     cargo.args(["build", "--locked", "--release", "--package", "skep-cli"]);
     cargo.env("SKEP_CONSOLE", "required");

@@ -1,11 +1,10 @@
 //! `cargo xtask size`: the size of the stripped release binary with the console, against the published one.
 
-use std::path::Path;
 use std::process::Command;
 
 use crate::package::files;
 use crate::shell::{self, Outcome};
-use crate::{section, workspace};
+use crate::{dist, section, workspace};
 
 /// The page with the published size.
 pub(crate) const PAGE: &str = "docs/benchmarks.md";
@@ -26,7 +25,7 @@ pub(crate) struct Options {
 /// Builds, measures and checks.
 pub(crate) fn run(options: &Options) -> Outcome {
     let root = workspace::root();
-    let bytes = measure(&root)?;
+    let bytes = measure()?;
     println!("the stripped binary has {bytes} bytes");
     let path = root.join(PAGE);
     if options.publish {
@@ -35,11 +34,9 @@ pub(crate) fn run(options: &Options) -> Outcome {
     check(bytes, published(&files::read(&path)?)?)
 }
 
-fn measure(root: &Path) -> Result<u64, String> {
+fn measure() -> Result<u64, String> {
     let target = workspace::metadata(false)?.target_directory;
-    let mut build = shell::cargo(root);
-    build.args(["build", "--locked", "--release", "--package", "skep-cli"]);
-    shell::run(build.env("SKEP_CONSOLE", "required"))?;
+    shell::run(&mut dist::release_build())?;
     let (binary, stripped) = (target.join("release/skep"), target.join("release/skep-stripped"));
     shell::run(Command::new("strip").arg("-o").arg(&stripped).arg(binary))?;
     files::size(&stripped)
