@@ -153,10 +153,15 @@ impl Step {
                 Tests("skep-random"),
                 Crate("skep-dmn"),
                 Path("crates/dev/random/examples"),
-                Path("tests/compat"),
+                Path("tests/compat/feel-scala"),
                 Path("docs/feel-dialects.md"),
             ],
-            Self::Placement => &[Server, Path("tests/compat")],
+            Self::Placement => &[
+                Server,
+                Path("tests/compat/placement"),
+                Path("tests/compat/contract"),
+                Path("tests/compat/camunda8"),
+            ],
             Self::Kubernetes => {
                 &[Server, SystemTest("kube"), Path("deploy/helm"), Path("docs/chaos/kubernetes.md")]
             }
@@ -406,6 +411,8 @@ mod tests {
             ("crates/dev/sim/src/new.rs", &[Verify, Sim, Mutations]),
             ("crates/dev/xtask/src/sim.rs", &[Verify, Sim, Mutations]),
             ("crates/dev/system-tests/tests/system/cluster/load.rs", &[Verify, Cluster, Upgrade]),
+            ("tests/compat/feel-scala/known-differences.txt", &[Verify, FeelOracle]),
+            ("tests/compat/placement/main.py", &[Verify, Placement]),
             ("deploy/helm/skep/values.yaml", &[Verify, Kubernetes]),
             ("fuzz/fuzz_targets/new.rs", &[Verify, Fuzz]),
         ] {
