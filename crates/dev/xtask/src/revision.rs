@@ -6,6 +6,10 @@ use std::process::Command;
 use crate::profile::Profile;
 use crate::shell;
 
+/// Settings in which the commits differ, so that their dependencies would be built again.
+const DEV_PROFILE: [&str; 3] =
+    ["debug=false", "incremental=false", "package.'*'.debug-assertions=false"];
+
 /// The abbreviated hash of a commit, branch or tag. Builds are cached by it, because a branch moves.
 pub(crate) fn resolve(root: &Path, revision: &str) -> Result<String, String> {
     let mut parse = Command::new("git");
@@ -38,15 +42,17 @@ pub(crate) fn build(
     export.current_dir(root).args(["archive", "--output"]).arg(&archive).arg(commit);
     shell::run_quietly(&mut export)
         .map_err(|error| format!("{error}\nFetch the history with `git fetch --unshallow`."))?;
-    shell::run_quietly(Command::new("tar").arg("xf").arg(&archive).current_dir(&source))?;
+    // All commits share one target directory, for their dependencies. With the time of the commit on its files
+    // instead of the present (`m`), Cargo would take the crates of the previous build for fresh.
+    shell::run_quietly(Command::new("tar").arg("xmf").arg(&archive).current_dir(&source))?;
+    let artifacts = cache.join("target");
     let mut build = shell::cargo(&source);
-    build.args(["build", "--locked", "--package", "skep-cli", "--target-dir", "target"]);
-    // Earlier commits lack the quick profile, or optimise every crate for speed.
-    for setting in ["inherits='release'", "opt-level=1", "lto='off'", "codegen-units=16"] {
-        build.arg("--config").arg(format!("profile.quick.{setting}"));
+    build.args(["build", "--locked", "--package", "skep-cli", "--target-dir"]).arg(&artifacts);
+    for setting in DEV_PROFILE {
+        build.arg("--config").arg(format!("profile.dev.{setting}"));
     }
     shell::run(build.args(profile.arguments()).env("SKEP_CONSOLE", "off"))?;
-    std::fs::rename(source.join("target").join(folder).join("skep"), &binary).map_err(failed)?;
+    std::fs::rename(artifacts.join(folder).join("skep"), &binary).map_err(failed)?;
     std::fs::remove_dir_all(&source).map_err(failed)?;
     Ok(binary)
 }

@@ -21,7 +21,7 @@ pub(crate) struct Options {
     /// The binary to upgrade to [default: built from this source]
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Build both binaries without optimisation
+    /// Build the new binary without optimisation, like the old one
     #[arg(long)]
     debug: bool,
     /// Process instances created per second
@@ -42,16 +42,16 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let find = |binary: &PathBuf| {
         binary.canonicalize().map_err(|error| format!("cannot find {}: {error}", binary.display()))
     };
-    let profile = Profile::of_test(options.debug);
     let from_binary = match &options.from_binary {
         Some(binary) => find(binary)?,
         None => {
-            revision::build(&root, &target, &revision::resolve(&root, &options.from)?, profile)?
+            let commit = revision::resolve(&root, &options.from)?;
+            revision::build(&root, &target, &commit, Profile::Debug)?
         }
     };
     let binary = match &options.binary {
         Some(binary) => find(binary)?,
-        None => compat::build(&root, &target, profile)?,
+        None => compat::build(&root, &target, Profile::of_test(options.debug))?,
     };
     let mut command = system_test::command();
     command
