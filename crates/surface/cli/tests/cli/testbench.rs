@@ -106,4 +106,21 @@ fn what_cannot_be_tested_ends_in_a_report_that_says_why() {
     assert_eq!(report["result"], "FAILED");
     let reason = report["failures"][0].as_str().expect("a reason");
     assert!(reason.contains("no skep that runs here: bad build"), "{reason}");
+
+    fs::write(&image, "#!/bin/sh\necho 'worse build' >&2\nexit 1\n").expect("written");
+    let output = testbench(&bench, &["--image", &image]).output().expect("ended");
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let reason = report["failures"][0].as_str().expect("a reason");
+    assert!(reason.contains("worse build"), "the first run's report: {reason}");
+    assert_eq!(fs::read_dir(bench.join("runs")).expect("there").count(), 2);
+}
+
+#[test]
+fn a_pattern_that_selects_no_experiment_is_rejected() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let patterns = ["--only", "*/leader-*", "--only", "*/laeder-*"];
+    let output = testbench(folder.path(), &patterns).output().expect("ended");
+    let message = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{message}");
+    assert!(message.contains("no experiment of production-s matches '*/laeder-*'"), "{message}");
 }

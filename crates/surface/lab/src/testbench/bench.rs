@@ -21,22 +21,24 @@ pub(super) struct Bench {
     pub(super) folder: PathBuf,
     /// The engine that runs the processes.
     pub(super) client: Client,
-    pub(super) ledger: Ledger,
     /// Experiments under way, by the id of their cluster.
     pub(super) courses: Mutex<BTreeMap<String, Course>>,
     settings: Settings,
 }
 
 impl Bench {
-    pub(super) fn new(folder: &Path, client: Client, settings: &Settings) -> Result<Self, Failure> {
-        let ledger = Ledger::new(&folder.join("steps"))?;
-        Ok(Self {
+    pub(super) fn new(folder: &Path, client: Client, settings: &Settings) -> Self {
+        Self {
             folder: folder.to_owned(),
             client,
-            ledger,
             courses: Mutex::default(),
             settings: settings.clone(),
-        })
+        }
+    }
+
+    /// The steps of a run. They are known by their job keys, which another engine issues again.
+    pub(super) fn ledger(&self, run: &str) -> Result<Ledger, Failure> {
+        Ledger::new(&self.folder.join("steps").join(run))
     }
 
     /// Only the cluster of this command line gets its credentials: anybody who starts a test can name addresses.

@@ -27,7 +27,8 @@ pub(super) type Environment = Vec<(&'static str, OsString)>;
 pub(super) struct Place {
     /// The id of its cluster.
     pub(super) cluster: String,
-    run: String,
+    /// The id of its run.
+    pub(super) run: String,
     plan: String,
 }
 

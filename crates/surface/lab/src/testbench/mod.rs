@@ -22,9 +22,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use skep_protocol::COMPATIBLE_VERSION;
 use skep_terminal::connection::ConnectionArgs;
+use skep_terminal::failure::Failure;
 
-use crate::automation::documents::RELEASE_VARIABLE;
+use crate::automation::documents::{self, RELEASE_VARIABLE, Wanted};
 use crate::kubernetes::Release;
 pub use history::{Run, runs, under_way};
 pub use run::Tested;
@@ -78,11 +80,35 @@ impl Settings {
         })
     }
 
+    /// Rejects a pattern that selects no experiment: the run would pass without it.
+    fn check_selection(&self) -> Result<(), Failure> {
+        for pattern in &self.only {
+            let selects = |plan: &String| {
+                let wanted = Wanted {
+                    plan,
+                    version: COMPATIBLE_VERSION,
+                    only: std::slice::from_ref(pattern),
+                    settle_seconds: self.settle,
+                    step_seconds_max: None,
+                    by_address: false,
+                };
+                !documents::of_plan(&wanted).is_empty()
+            };
+            if !self.plans.iter().any(selects) {
+                return Err(Failure::Usage(format!(
+                    "no experiment of {} matches '{pattern}'; `skep chaos suite --list` shows them",
+                    self.plans.join(" or ")
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// Tests once, and tells what came of it.
     ///
     /// # Errors
     /// When it cannot be run. A build that fails is in the answer.
-    pub async fn once(&self) -> Result<Tested, skep_terminal::failure::Failure> {
+    pub async fn once(&self) -> Result<Tested, Failure> {
         run::once(self).await
     }
 
@@ -90,7 +116,7 @@ impl Settings {
     ///
     /// # Errors
     /// When it cannot begin.
-    pub async fn every(&self, time: Duration) -> Result<(), skep_terminal::failure::Failure> {
+    pub async fn every(&self, time: Duration) -> Result<(), Failure> {
         run::every(self, Some(time)).await
     }
 
@@ -98,7 +124,7 @@ impl Settings {
     ///
     /// # Errors
     /// When it cannot begin.
-    pub async fn work(&self) -> Result<(), skep_terminal::failure::Failure> {
+    pub async fn work(&self) -> Result<(), Failure> {
         run::every(self, None).await
     }
 }

@@ -75,7 +75,12 @@ pub(super) fn finish(folder: &Path, results: &[Value]) -> Result<&'static str, F
     let mut report = read(folder)?;
     let experiments = experiments(folder);
     let is_broken = experiments.iter().any(|one| one["passed"] == false);
-    let result = if is_broken { "FAILED" } else { together(results) };
+    let result = match together(results) {
+        _ if is_broken => "FAILED",
+        // Only the smoke test has run.
+        "PASSED" if experiments.is_empty() => "SKIPPED",
+        result => result,
+    };
     let messages: Vec<&Value> =
         results.iter().filter_map(|one| one["failureMessages"].as_array()).flatten().collect();
     report["result"] = json!(result);
@@ -150,6 +155,8 @@ mod tests {
         let build = Build { binary: "skep".into(), version: "skep 1".to_owned() };
         begin(folder.path(), &build, "/x").expect("begun");
         let passed = [json!({"testResult": "PASSED", "failureMessages": []})];
+        assert_eq!(finish(folder.path(), &passed).expect("written"), "SKIPPED");
+        fs::write(folder.path().join(EXPERIMENTS), "{\"passed\": true}\n").expect("written");
         assert_eq!(finish(folder.path(), &passed).expect("written"), "PASSED");
         let line = json!({
             "plan": "production-s", "title": "a|b <c>", "verdict": "promises broken: lost", "passed": false,

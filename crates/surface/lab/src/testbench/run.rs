@@ -16,6 +16,7 @@ use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
 
 use super::bench::Bench;
+use super::history::UsedIds;
 use super::orchestrator::Orchestrator;
 use super::report::REPORT;
 use super::{Settings, builds, cluster, models, report, work};
@@ -53,6 +54,7 @@ struct Stage {
 
 impl Stage {
     async fn set(settings: &Settings, schedule: Option<Duration>) -> Result<Self, Failure> {
+        settings.check_selection()?;
         let folder = &settings.folder;
         std::fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
         let folder = crate::cluster::admin::full_path(folder)?;
@@ -71,7 +73,7 @@ impl Stage {
         let client = connect(&connection.to(&address)).await?;
         let variables = settings.variables();
         models::deploy(&client, schedule.map(|time| (time, &variables))).await?;
-        let bench = Arc::new(Bench::new(&folder, client, settings)?);
+        let bench = Arc::new(Bench::new(&folder, client, settings));
         let workers = work::start(&bench);
         match &own {
             Some(own) => {
@@ -156,8 +158,10 @@ pub(super) async fn once(settings: &Settings) -> Result<Tested, Failure> {
 async fn test(bench: &Bench, settings: &Settings) -> Result<Tested, Failure> {
     let request = CreateProcessInstanceRequest::latest(models::TESTBENCH)
         .with_variables(settings.variables());
+    // Read before the run can have results, so that its worker chooses the same id.
+    let used = UsedIds::read(&bench.folder)?;
     let key = bench.client.create_process_instance(request).await?.process_instance_key;
-    let folder = bench.run(&key.to_string());
+    let folder = bench.run(&used.new_id(key));
     let mut told = BTreeSet::new();
     loop {
         if folder.join(REPORT).exists() {

@@ -12,6 +12,7 @@ use skep_terminal::print::note;
 
 use super::bench::{Bench, Given};
 use super::course::{self, Experiment, Place};
+use super::history::UsedIds;
 use super::sequential::{self, Demand};
 use super::subject::{self, Subject};
 use super::{builds, cluster, models, report};
@@ -133,9 +134,8 @@ fn existing_name(bench: &Bench, given: &Given) -> Result<Option<String>, Trouble
     Ok(existing.map(|existing| existing.addresses.join(", ")))
 }
 
-/// A run is known by the key of its instance: a job that is done twice has the same.
 async fn begin(bench: &Bench, job: &ActivatedJob, given: &Given) -> Result<Value, Trouble> {
-    let run = job.process_instance_key.to_string();
+    let run = UsedIds::read(&bench.folder)?.new_id(job.process_instance_key);
     if let Some(name) = existing_name(bench, given)? {
         let scene = Subject::of(bench, given).map_err(Trouble::Stuck)?.scene().await?;
         let build = builds::Build { binary: PathBuf::new(), version: scene.version().await? };
@@ -204,11 +204,15 @@ async fn step(bench: &Bench, job: &ActivatedJob, given: &Given) -> JobOutcome {
             return outcome(job, Err(Trouble::Stuck(reason)));
         }
     };
+    let ledger = match bench.ledger(&place.run) {
+        Ok(ledger) => ledger,
+        Err(failure) => return outcome(job, Err(failure.into())),
+    };
     let environment = match course::enter(bench, &place, &subject, Experiment::of(given)).await {
         Ok(environment) => environment,
         Err(failure) => return outcome(job, Err(failure.into())),
     };
-    let ground = Ground { ledger: &bench.ledger, environment };
+    let ground = Ground { ledger: &ledger, environment };
     let done = step::run(job, &ground).await;
     let failure = match &done {
         JobOutcome::Fail { message, .. } => Some(message.as_str()),
