@@ -31,7 +31,7 @@ pub(super) fn kubernetes_scenarios(root: &Path) -> Names {
 
 /// The paths of the experiments of the plan Production-S.
 pub(super) fn experiments(root: &Path) -> Names {
-    read(root, EXPERIMENTS, |manifest| {
+    filters(root, EXPERIMENTS, |manifest| {
         let entries = manifest.split("- path:").skip(1).map(str::split_whitespace);
         let planned = entries.filter(|words| words.clone().any(|word| word == "production-s"));
         planned.map(|mut words| words.next().map(str::to_owned)).collect()
