@@ -42,6 +42,8 @@ pub(crate) struct Sources {
     pub(crate) at_gap: Option<Vec<u32>>,
     pub(crate) is_first_view: bool,
     pub(crate) needs_space: bool,
+    /// The highest position that the view of a donor has reported.
+    pub(crate) donor_position: u64,
 }
 
 impl Sources {
@@ -79,7 +81,8 @@ impl View {
         if !is_rebuilding && coverage.gaps.is_empty() {
             return Completeness::Complete;
         }
-        let Sources { lacking, at_gap, is_first_view, needs_space } = partition.sources().clone();
+        let Sources { lacking, at_gap, is_first_view, needs_space, .. } =
+            partition.sources().clone();
         let is_given_up = |node: &u32| !others.contains(node) && !lacking.contains(node);
         let is_new = at_gap.is_some_and(|nodes| !nodes.iter().any(is_given_up));
         let sources = others.into_iter().filter(|node| !lacking.contains(node)).collect();

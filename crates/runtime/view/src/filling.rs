@@ -51,6 +51,8 @@ pub(crate) struct Filling<'a> {
     is_deferred: bool,
     /// When the log heard last what it may forget, and of which place.
     acknowledged: (Instant, Place),
+    /// While the log is retained on a nearly full disk: the place to acknowledge once a donor has passed it.
+    awaits_donor: Option<Place>,
     chores: Chores,
     lag: Lag,
     /// As of the last maintenance; see [`SPACE_TIGHT_BYTES`].
@@ -98,6 +100,7 @@ impl<'a> Filling<'a> {
             since: None,
             is_deferred: false,
             acknowledged: (Instant::now(), Place::default()),
+            awaits_donor: None,
             chores,
             lag,
             is_space_tight: false,
@@ -402,25 +405,39 @@ impl<'a> Filling<'a> {
     /// Whether an unreachable replica may be the only one with the history of a new gap. It has to catch up from the log:
     /// a snapshot would give it a gap too, and then no view would be complete.
     fn retains_log_for_peer(&self) -> bool {
-        let is_new = |gap: &Gap| self.feed.acknowledged().position < gap.last;
-        // With a reachable source, the room for its database matters more.
-        let needs_room =
-            || self.partition.is_outdone() && self.view.free_bytes() < SPACE_TIGHT_BYTES;
+        let is_new =
+            |gap: &Gap| self.awaits_donor.is_some() || self.feed.acknowledged().position < gap.last;
         self.partition.coverage().gaps.last().is_some_and(is_new)
             && !self.partition.are_gaps_confirmed()
             && self.view.has_others(self.partition.number())
-            && !needs_room()
+    }
+
+    /// The place up to which the log is not needed, if there is a new one.
+    fn releasable(&mut self) -> Option<Place> {
+        if !self.retains_log_for_peer() {
+            self.awaits_donor = None;
+            return Some(self.place);
+        }
+        if self.view.free_bytes() >= SPACE_TIGHT_BYTES {
+            return None;
+        }
+        // The donor's database needs room. It may still go down, so only the log that it has read is released.
+        let donor_position = self.partition.sources().donor_position;
+        let awaited = *self.awaits_donor.get_or_insert(self.place);
+        let read = [self.place, awaited].into_iter().find(|it| it.position <= donor_position)?;
+        self.awaits_donor = Some(self.place);
+        Some(read)
     }
 
     /// Tells the log what it may forget: what is in the database for good.
     fn acknowledge(&mut self) -> Result<(), ViewError> {
         self.write()?;
         if self.upgrade.is_none()
-            && !self.retains_log_for_peer()
+            && let Some(place) = self.releasable()
             && self.partition.database().settle()?
         {
-            self.feed.acknowledge(self.place);
-            self.acknowledged = (Instant::now(), self.place);
+            self.feed.acknowledge(place);
+            self.acknowledged = (Instant::now(), place);
         } else {
             self.acknowledged.0 = Instant::now();
         }

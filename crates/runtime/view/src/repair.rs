@@ -116,6 +116,8 @@ impl Repair {
             {
                 donors.push((Donor { node, by_audit }, bytes));
                 self.without_more.remove(&node);
+                let mut sources = self.partition.sources();
+                sources.donor_position = sources.donor_position.max(answer.position);
             } else {
                 self.without_more.insert(node);
             }

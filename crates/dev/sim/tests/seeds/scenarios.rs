@@ -179,6 +179,11 @@ fn the_only_complete_view_is_down_while_the_others_rebuild() {
 }
 
 #[test]
+fn the_donor_is_down_while_a_view_on_a_full_disk_waits() {
+    holds("the-donor-is-down-while-a-view-on-a-full-disk-waits");
+}
+
+#[test]
 fn a_learner_with_the_newest_log_does_not_block_an_election() {
     holds("a-learner-has-the-newest-log");
 }
