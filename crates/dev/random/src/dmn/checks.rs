@@ -42,7 +42,8 @@ struct AnyVariables<'a> {
 
 impl Variables for AnyVariables<'_> {
     fn get(&self, name: &str) -> Option<Value> {
-        let at = name.bytes().fold(0, |sum, byte| sum * 7 + usize::from(byte));
+        let at =
+            name.bytes().fold(0, |sum: usize, byte| sum.wrapping_mul(7).wrapping_add(byte.into()));
         let at = at % (self.bytes.len() + 1);
         let (before, behind) = self.bytes.split_at(at);
         let bytes = [behind, before].concat();
