@@ -5,8 +5,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Large enough for the log and the state of a run, small enough to be filled at once. It is memory.
-const SIZE: &str = "size=512m";
+/// Holds the large instances of a run twice, in the log and in the history, and the broker's reserve. It is memory.
+const SIZE: &str = "size=1g";
 
 /// Bytes that are written at a time while filling.
 const CHUNK_BYTES: usize = 64 * 1024;
