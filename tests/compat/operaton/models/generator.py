@@ -39,11 +39,13 @@ class Context:
     is_concurrent: bool = False
     # In this scope, a join waits for the block's token.
     is_forked: bool = False
+    # That join, or a later one, is inclusive.
+    is_inclusive: bool = False
     # In this scope, a sequence flow leads back to the block.
     is_in_loop: bool = False
 
     def inside(self, scope: Scope) -> "Context":
-        return replace(self, scope=scope, is_forked=False, is_in_loop=False)
+        return replace(self, scope=scope, is_forked=False, is_inclusive=False, is_in_loop=False)
 
 
 class Generator:
@@ -134,6 +136,9 @@ class Generator:
         return task, timer
 
     def throw(self, context: Context) -> Block:
+        # A token that leaves for an error end event lets the join fire, but not in Operaton.
+        if context.is_inclusive and context.errors:
+            return self.sub_process(context, self.throw)
         scope = context.scope
         code = self.random.choice(context.errors + context.escalations)
         task, _ = self.task(context)
@@ -229,7 +234,7 @@ class Generator:
     def inclusive(self, context: Context) -> Block:
         if context.is_in_loop and context.is_forked:
             return self.sub_process(context, self.inclusive)
-        return self.branches(replace(context, is_forked=True), "inclusive")
+        return self.branches(replace(context, is_forked=True, is_inclusive=True), "inclusive")
 
     def branches(self, context: Context, kind: str) -> Block:
         split, join = self.gateway(context, kind), self.gateway(context, kind)
@@ -291,7 +296,7 @@ class Generator:
     def inclusive_graph(self, context: Context) -> Block:
         if context.is_in_loop:
             return self.sub_process(context, self.inclusive_graph)
-        return self.graph(context, "inclusive")
+        return self.graph(replace(context, is_inclusive=True), "inclusive")
 
     def graph(self, context: Context, kind: str) -> Block:
         """An acyclic graph whose forks and joins do not nest. Only its first fork has conditions."""
