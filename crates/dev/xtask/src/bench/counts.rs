@@ -30,8 +30,12 @@ const FLOOR: &str = "one task on a no-op server";
 /// Few enough that a server which runs fifty times slower rejects nothing.
 const IN_FLIGHT: u32 = 16;
 
-/// A task that runs every second. It is not counted, because its share would grow with the machine's slowness.
-const PERIODIC: &str = "skep_server::node::metrics_upkeep::{{closure}}";
+/// The upkeep of metrics, and their rendering for the load generator. They run by the clock, so their share would grow
+/// with the machine's slowness, and they are not counted.
+const PERIODIC: [&str; 2] = [
+    "skep_server::node::metrics_upkeep::{{closure}}",
+    "metrics_exporter_prometheus::recorder::PrometheusHandle::render",
+];
 
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
@@ -178,9 +182,12 @@ fn callgrind(folder: &Path) -> Result<Command, String> {
         "--fair-sched=yes",
         "--compress-strings=no",
         "--separate-threads=yes",
+        // A call count includes the calls that are not collected, unless they have a context of their own.
+        "--separate-callers12=mi_*alloc*",
     ]);
-    // In this order: the first flag alone would count nothing else.
-    valgrind.args([&format!("--toggle-collect={PERIODIC}"), "--collect-atstart=yes"]);
+    // In this order: the first flags alone would count nothing else.
+    valgrind.args(PERIODIC.map(|function| format!("--toggle-collect={function}")));
+    valgrind.arg("--collect-atstart=yes");
     valgrind.arg(format!("--callgrind-out-file={}", folder.join("thread").display()));
     Ok(valgrind)
 }
@@ -234,8 +241,8 @@ fn parse(profile: &str) -> Option<Counts> {
     let (mut instructions, mut allocations) = (None, 0);
     for line in profile.lines() {
         match line.split_once(['=', ':']) {
-            Some(("fn", name)) => caller = name,
-            Some(("cfn", name)) => callee = name,
+            Some(("fn", name)) => caller = without_callers(name),
+            Some(("cfn", name)) => callee = without_callers(name),
             Some(("calls", calls)) if allocates(callee) && !is_allocator(caller) => {
                 allocations += calls.split(' ').next()?.parse::<u64>().ok()?;
             }
@@ -244,6 +251,11 @@ fn parse(profile: &str) -> Option<Counts> {
         }
     }
     Some(Counts { instructions: instructions?, allocations })
+}
+
+/// Callgrind appends the callers of a function to its name, each after an apostrophe.
+fn without_callers(name: &str) -> &str {
+    name.split_once('\'').map_or(name, |(function, _)| function)
 }
 
 /// Rust allocates from mimalloc, and SQLite from the C library.
@@ -291,7 +303,7 @@ mod tests {
     #[test]
     fn calls_within_an_allocator_and_frees_are_no_allocations() {
         let profile = "fn=skep::run\n0 5\ncfn=mi_malloc_aligned\ncalls=7 0\n0 70\n\
-                       cfn=mi_free\ncalls=7 0\n0 30\ncfn=malloc\ncalls=2 0\n0 9\n\
+                       cfn=mi_free\ncalls=7 0\n0 30\ncfn=malloc'skep::run\ncalls=2 0\n0 9\n\
                        fn=mi_malloc_aligned\ncfn=_mi_malloc_generic\ncalls=1 0\n0 40\n\
                        totals: 114\n";
         assert_eq!(parse(profile), Some(Counts { instructions: 114, allocations: 9 }));
