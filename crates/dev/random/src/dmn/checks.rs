@@ -128,7 +128,7 @@ pub fn file(
     }
     for (decision, (found, sound)) in model.decisions().iter().zip(&all) {
         traced(xml, &models, &decision.id, found, *sound, counts);
-        // What was compiled before costs less now, so that one that ran out of steps may end.
+        // A cached regular expression costs fewer steps, so an evaluation that ran out of them may now succeed.
         if found.output.is_err() {
             continue;
         }
@@ -138,9 +138,10 @@ pub fn file(
             let warm = model.evaluate(&decision.id, &variables(), &environment).unwrap();
             let large = Environment { budget: LARGE, ..environment.clone() };
             let large = model.evaluate(&decision.id, &variables(), &large).unwrap();
-            let (found, warm, large) = (shown(found), shown(&warm), shown(&large));
-            assert_eq!(found, warm, "{xml}: evaluated again, another outcome");
-            assert_eq!(found, large, "{xml}: a larger budget, another outcome");
+            assert_eq!(shown(&warm), shown(&large), "{xml}: a larger budget, another outcome");
+            assert!(warm.steps_spent <= found.steps_spent, "{xml}: evaluated again, more steps");
+            let warm = DecisionEvaluation { steps_spent: found.steps_spent, ..warm };
+            assert_eq!(shown(found), shown(&warm), "{xml}: evaluated again, another outcome");
         }
     }
     for name in FUNCTIONS {
