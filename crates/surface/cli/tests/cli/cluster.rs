@@ -175,6 +175,49 @@ fn a_broker_is_restarted_while_others_are_down() {
     assert_eq!(cluster.json(&["status"])["partitionsLed"], 3);
 }
 
+#[test]
+fn a_broker_is_removed_only_if_it_is_known_to_have_no_replicas() {
+    let cluster = Cluster::new();
+    cluster.json(&["start", "--plan", "production-s"]);
+    cluster.json(&["add"]);
+    cluster.json(&["scale", "--brokers", "4"]);
+    let refused = |code, words| {
+        let (found, said) = cluster.refused(&["remove", "broker-3"]);
+        assert!(found == code && said.contains(words), "{found}: {said}");
+        assert!(cluster.path().join("broker-3").is_dir());
+    };
+    refused(5, "still has replicas");
+    cluster.json(&["kill", "broker-3"]);
+    refused(5, "still has replicas");
+    cluster.json(&["stop"]);
+    refused(7, "no node is running");
+    cluster.json(&["start"]);
+    cluster.json(&["scale", "--brokers", "3"]);
+    cluster.json(&["remove", "broker-3"]);
+    assert!(!cluster.path().join("broker-3").exists());
+}
+
+#[test]
+fn removing_a_broker_of_a_protected_cluster_needs_credentials() {
+    const PASSWORD: &str = "a long password";
+    let cluster = Cluster::new();
+    let with_password = |variable, arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_skep"));
+        command.arg("cluster").args(arguments).env("SKEP_CLUSTER_DIR", cluster.path());
+        let output = command.env(variable, PASSWORD).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    };
+    with_password(
+        "SKEP_ADMIN_PASSWORD",
+        &["start", "--plan", "production-s", "--", "--auth=basic"],
+    );
+    cluster.json(&["add"]);
+    let said = cluster.refused(&["remove", "broker-3"]).1;
+    assert!(said.contains("credentials"), "{said}");
+    with_password("SKEP_PASSWORD", &["remove", "broker-3", "--username", "admin"]);
+    assert!(!cluster.path().join("broker-3").exists());
+}
+
 /// Brokers write these responses, and `skep_rest_model` reads a field that it does not find as its default.
 #[test]
 fn the_tables_of_changes_show_what_brokers_report() {

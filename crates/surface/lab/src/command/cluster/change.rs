@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_client::AccessProblem;
 use skep_rest_model::management::cluster::{
     AbandonedData, ChangeStatus, Cluster, ClusterChange, LeaderTransfer, Operation, PlannedChange,
     Rebalance,
@@ -18,8 +19,8 @@ use skep_terminal::print::{note, print_line};
 use skep_terminal::server::Server;
 
 use super::FolderArgs;
+use crate::cluster::admin;
 use crate::cluster::state::{ClusterState, NodeState};
-use crate::cluster::{admin, state};
 use crate::response::typed;
 
 /// How long a node may take to answer: it may have to ask the coordinator, which may have to wait
@@ -50,14 +51,7 @@ impl TargetArgs {
             return self.connection.management(text);
         }
         let folder = admin::full_path(&self.folder.dir)?;
-        let cluster: ClusterState = admin::existing(&folder)?;
-        let running = |node: &&state::Node| node.state() == NodeState::Running;
-        Ok(cluster
-            .nodes
-            .iter()
-            .filter(running)
-            .map(|node| node.addresses.management.into())
-            .collect())
+        Ok(running_nodes(&admin::existing(&folder)?))
     }
 
     fn ask(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
@@ -66,6 +60,30 @@ impl TargetArgs {
 
     fn cluster(&self) -> Result<Value, Failure> {
         self.ask("GET", "/actuator/cluster", None)
+    }
+}
+
+/// The management ports of a local cluster's running nodes.
+fn running_nodes(cluster: &ClusterState) -> Vec<Server> {
+    let running = cluster.nodes.iter().filter(|node| node.state() == NodeState::Running);
+    running.map(|node| node.addresses.management.into()).collect()
+}
+
+/// The configuration of a local cluster, from its coordinator. Credentials may be meant for another cluster, so they are
+/// sent only if this one requires some.
+pub(super) fn configuration(
+    cluster: &ClusterState,
+    connection: &GlobalConnection,
+) -> Result<Value, Failure> {
+    let ask =
+        |nodes: &[Server]| http::ask(nodes, ("GET", "/actuator/cluster"), None, PATIENCE, advice);
+    let nodes = running_nodes(cluster);
+    match ask(&nodes) {
+        Err(failure) if failure.is(AccessProblem::Unauthenticated) => {
+            let with_credentials = |node| connection.http(&format!("http://{node}"));
+            ask(&nodes.iter().map(with_credentials).collect::<Result<Vec<_>, _>>()?)
+        }
+        response => response,
     }
 }
 

@@ -3,15 +3,21 @@
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::json;
+use skep_rest_model::management::cluster::{Cluster, Operation};
+use skep_terminal::connection::GlobalConnection;
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 
-use super::FolderArgs;
+use super::{FolderArgs, change};
 use crate::cluster::admin::Admin;
 use crate::cluster::health::{self, Health};
 use crate::cluster::layout::NodeKind;
+use crate::cluster::state::{ClusterState, Node, NodeState};
+use crate::response::typed;
 
 /// How long a new node may take until it answers.
 const ANSWER_MAX: Duration = Duration::from_secs(30);
@@ -98,6 +104,9 @@ pub(crate) struct RemoveArgs {
     /// Time for a graceful shutdown, after which the node is killed
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     grace: Duration,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 impl RemoveArgs {
@@ -113,19 +122,52 @@ impl RemoveArgs {
                      the whole cluster.",
                 ));
             }
-            let topology = health::any_topology(&admin.state).unwrap_or_default();
-            if topology.has_replicas(u64::from(node.id)) {
-                return Err(Failure::guided(
-                    5,
-                    format!("{} still has replicas", node.name),
-                    &format!(
-                        "Move them to the other brokers first: `skep cluster scale --brokers {}`.",
-                        admin.state.of_kind(NodeKind::Broker).count().saturating_sub(1)
-                    ),
-                ));
-            }
+            check_has_no_replicas(&admin.state, node, &self.connection)?;
         }
         admin.remove_node(&self.node, self.grace)?;
         format.done(&format!("Removed {}.", self.node), &json!({"node": self.node}))
     }
+}
+
+/// What `GET /actuator/cluster` assigns to the brokers. No field has a default: a missing one must not read as "no replicas".
+#[derive(Deserialize)]
+struct Assignment {
+    brokers: Vec<AssignedBroker>,
+}
+
+#[derive(Deserialize)]
+struct AssignedBroker {
+    id: u32,
+    partitions: Vec<IgnoredAny>,
+}
+
+/// Asks the coordinator. A node's topology would not do: it lags behind a change, and omits brokers that are down.
+fn check_has_no_replicas(
+    cluster: &ClusterState,
+    node: &Node,
+    connection: &GlobalConnection,
+) -> Result<(), Failure> {
+    let (name, id) = (&node.name, u32::from(node.id));
+    if cluster.nodes.iter().all(|it| it.state() != NodeState::Running) {
+        let cause = format!("no node is running, so {name} may still have replicas");
+        return Err(Failure::guided(7, cause, "Run `skep cluster start` first."));
+    }
+    let configuration = change::configuration(cluster, connection)?;
+    let involves_it = |it: &Operation| it.broker_id == Some(id);
+    if let Some(change) = typed::<Cluster>(&configuration)?.pending_change
+        && change.remaining().iter().any(involves_it)
+    {
+        let cause = format!("{name} is part of cluster change {}, which is in progress", change.id);
+        let remedy = "Wait for it, or cancel it with `skep cluster changes --cancel`.";
+        return Err(Failure::guided(5, cause, remedy));
+    }
+    let Assignment { brokers } = typed(&configuration)?;
+    if brokers.iter().any(|it| it.id == id && !it.partitions.is_empty()) {
+        let others = cluster.of_kind(NodeKind::Broker).count().saturating_sub(1);
+        let remedy = format!(
+            "Move them to the other brokers first: `skep cluster scale --brokers {others}`."
+        );
+        return Err(Failure::guided(5, format!("{name} still has replicas"), &remedy));
+    }
+    Ok(())
 }
