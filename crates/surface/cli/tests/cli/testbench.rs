@@ -116,11 +116,17 @@ fn what_cannot_be_tested_ends_in_a_report_that_says_why() {
 }
 
 #[test]
-fn a_pattern_that_selects_no_experiment_is_rejected() {
+fn an_empty_selection_is_rejected_and_an_unused_pattern_is_reported() {
     let folder = tempfile::tempdir().expect("a folder");
-    let patterns = ["--only", "*/leader-*", "--only", "*/laeder-*"];
-    let output = testbench(folder.path(), &patterns).output().expect("ended");
-    let message = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{message}");
-    assert!(message.contains("no experiment of production-s matches '*/laeder-*'"), "{message}");
+    let unused = ["--only", "*/laeder-*", "--image", "/bin/false"];
+    // Exit code 8: the run has begun, and the image has failed it.
+    for (others, code) in [(&[][..], 2), (&["--only", "*/leader-*"], 8)] {
+        let output = testbench(folder.path(), &unused).args(others).output().expect("ended");
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{message}");
+        assert!(
+            message.contains("no experiment of production-s matches '*/laeder-*'"),
+            "{message}"
+        );
+    }
 }

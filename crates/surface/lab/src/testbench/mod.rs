@@ -25,6 +25,7 @@ use serde_json::{Value, json};
 use skep_protocol::COMPATIBLE_VERSION;
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
+use skep_terminal::print::note;
 
 use crate::automation::documents::{self, RELEASE_VARIABLE, Wanted};
 use crate::kubernetes::Release;
@@ -80,28 +81,37 @@ impl Settings {
         })
     }
 
-    /// Rejects a pattern that selects no experiment: the run would pass without it.
+    /// Rejects an empty selection, and warns about a pattern that adds nothing to it.
     fn check_selection(&self) -> Result<(), Failure> {
-        for pattern in &self.only {
-            let selects = |plan: &String| {
-                let wanted = Wanted {
-                    plan,
-                    version: COMPATIBLE_VERSION,
-                    only: std::slice::from_ref(pattern),
-                    settle_seconds: self.settle,
-                    step_seconds_max: None,
-                    by_address: false,
-                };
-                !documents::of_plan(&wanted).is_empty()
-            };
-            if !self.plans.iter().any(selects) {
-                return Err(Failure::Usage(format!(
-                    "no experiment of {} matches '{pattern}'; `skep chaos suite --list` shows them",
-                    self.plans.join(" or ")
-                )));
-            }
+        let unmatched: Vec<_> = self.only.iter().filter(|it| !self.is_matched(it)).collect();
+        if unmatched.is_empty() {
+            return Ok(());
         }
+        let patterns: Vec<_> = unmatched.iter().map(|pattern| format!("'{pattern}'")).collect();
+        let message = format!(
+            "no experiment of {} matches {}; `skep chaos suite --list` shows them",
+            self.plans.join(" or "),
+            patterns.join(" or ")
+        );
+        if unmatched.len() == self.only.len() {
+            return Err(Failure::Usage(message));
+        }
+        note!("warning: {message}");
         Ok(())
+    }
+
+    fn is_matched(&self, pattern: &String) -> bool {
+        self.plans.iter().any(|plan| {
+            let wanted = Wanted {
+                plan,
+                version: COMPATIBLE_VERSION,
+                only: std::slice::from_ref(pattern),
+                settle_seconds: self.settle,
+                step_seconds_max: None,
+                by_address: false,
+            };
+            !documents::of_plan(&wanted).is_empty()
+        })
     }
 
     /// Tests once, and tells what came of it.
