@@ -65,13 +65,10 @@ fn long_tests_in(source: &str) -> Option<Vec<String>> {
     (0..lines.len()).filter(|at| lines[*at].starts_with(LONG)).map(name).collect()
 }
 
-fn read(root: &Path, path: &str, parse: fn(&str) -> Option<Vec<String>>) -> Names {
-    let names = parse(&files::read(&root.join(path))?).filter(|names| !names.is_empty());
-    names.ok_or_else(|| format!("cannot read the names in {path}; adapt {}", file!()))
-}
-
 fn filters(root: &Path, path: &str, parse: fn(&str) -> Option<Vec<String>>) -> Names {
-    read(root, path, parse).map(without_supersets)
+    let names = parse(&files::read(&root.join(path))?).filter(|names| !names.is_empty());
+    let names = names.map(without_supersets);
+    names.ok_or_else(|| format!("cannot read the names in {path}; adapt {}", file!()))
 }
 
 /// `--only` matches substrings, so the piece `scaling` already runs `scaling-kills`.
