@@ -30,9 +30,9 @@ const FLOOR: &str = "one task on a no-op server";
 /// Few enough that a server which runs fifty times slower rejects nothing.
 const IN_FLIGHT: u32 = 16;
 
-/// The upkeep of metrics, and their rendering for the load generator. They run by the clock, so their share would grow
-/// with the machine's slowness, and they are not counted.
-const PERIODIC: [&str; 2] = [
+/// Not counted: the upkeep of metrics, which runs on a timer, so that its share would grow with the machine's slowness;
+/// and their rendering, which the load generator requests before and after a run.
+const UNCOUNTED: [&str; 2] = [
     "skep_server::node::metrics_upkeep::{{closure}}",
     "metrics_exporter_prometheus::recorder::PrometheusHandle::render",
 ];
@@ -186,7 +186,7 @@ fn callgrind(folder: &Path) -> Result<Command, String> {
         "--separate-callers12=mi_*alloc*",
     ]);
     // In this order: the first flags alone would count nothing else.
-    valgrind.args(PERIODIC.map(|function| format!("--toggle-collect={function}")));
+    valgrind.args(UNCOUNTED.map(|function| format!("--toggle-collect={function}")));
     valgrind.arg("--collect-atstart=yes");
     valgrind.arg(format!("--callgrind-out-file={}", folder.join("thread").display()));
     Ok(valgrind)
