@@ -76,16 +76,14 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let now = UNIX_EPOCH.elapsed().map_err(|error| format!("the clock is wrong: {error}"))?;
     // Runs that start in different seconds share no seed.
     let new_seed = now.as_secs() * steps::SWEEP_SEEDS;
-    if options.list {
-        return list(&root, &steps, options.seed.unwrap_or(new_seed));
-    }
     if options.status {
         let results = summarise(&root, &steps, &Store::Tracked(root.clone()))?;
-        return conclude(&results, |state| matches!(state, State::Passed | State::CannotRun));
+        let is_accepted = |state| matches!(state, State::Passed | State::CannotRun);
+        return conclude(&results, is_accepted)
+            .map_err(|error| format!("{error}\nRun them with `cargo xtask nightly --only STEP`."));
     }
 
     let logs = workspace::metadata(false)?.target_directory.join("nightly");
-    let _lock = lock(&logs)?;
     let store = if options.no_record { Store::in_memory() } else { Store::Tracked(root.clone()) };
     let settings = Settings {
         budget: options.minutes.map(|minutes| Duration::from_secs(u64::from(minutes) * 60)),
@@ -95,6 +93,10 @@ pub(crate) fn run(options: &Options) -> Outcome {
     };
     let cargo = || shell::cargo(&root);
     let mut runner = Runner::new(&root, &logs, &store, settings, &cargo);
+    if options.list {
+        return list(&root, &steps, &runner);
+    }
+    let _lock = lock(&logs)?;
     let problems = runner.run(&steps, |step| step.job(&root))?;
     println!("\nnightly");
     let results = summarise(&root, &steps, &store)?;
@@ -103,10 +105,10 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if problems.is_empty() { Ok(()) } else { Err("not every piece ran; see above".to_owned()) }
 }
 
-fn list(root: &Path, steps: &[Step], seed: u64) -> Outcome {
+fn list(root: &Path, steps: &[Step], runner: &Runner<'_>) -> Outcome {
     for step in steps {
         let job = step.job(root)?;
-        (job.pieces)(seed).iter().for_each(|it| println!("{:<12}{}", job.name, it.label()));
+        runner.plan(&job)?.iter().for_each(|it| println!("{:<12}{}", job.name, it.label()));
     }
     Ok(())
 }

@@ -54,8 +54,13 @@ pub(super) fn parse(text: &str) -> Result<Vec<Entry>, String> {
             entry.commit.len() >= 7 && entry.commit.chars().all(|it| it.is_ascii_hexdigit());
         if is_hash { Ok(entry) } else { Err(format!("`{}` is no commit hash", entry.commit)) }
     };
-    let lines = text.lines().zip(1..).filter(|(line, _)| !line.is_empty());
-    lines.map(|(line, at)| entry(line).map_err(|error| format!("{PATH}:{at}: {error}"))).collect()
+    let remedy =
+        "After a merge, keep one side's lines of each step, and run `cargo xtask docs --fix`.";
+    let lines = text.trim_start_matches('\u{feff}').lines().zip(1..);
+    let entries = lines
+        .filter(|(line, _)| !line.is_empty())
+        .map(|(line, at)| entry(line).map_err(|error| format!("{PATH}:{at}: {error}\n{remedy}")));
+    entries.collect()
 }
 
 /// Where the results are kept.

@@ -96,6 +96,12 @@ impl<'a> Runner<'a> {
         Ok(problems)
     }
 
+    /// The pieces of a step, with the seed that a run would use.
+    pub(super) fn plan(&self, job: &Job) -> Result<Vec<Piece>, String> {
+        let seed = self.seed(job, &Results::load(self.root, job, self.store)?)?;
+        Ok((job.pieces)(seed.unwrap_or_default()))
+    }
+
     fn advance(&mut self, job: &Job, pass: Pass) -> Outcome {
         let before = Results::load(self.root, job, self.store)?;
         let seed = self.seed(job, &before)?;

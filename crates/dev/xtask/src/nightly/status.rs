@@ -100,6 +100,7 @@ pub(super) fn of(root: &Path, job: &Job, store: &Store) -> Result<Status, String
         State::Passed
     };
     details.extend(changes);
-    details.extend(last.seed.filter(|_| state == State::Failed).map(|it| format!("--seed {it}")));
+    let pinned = last.seed.filter(|_| state == State::Failed);
+    details.extend(pinned.map(|it| format!("it keeps --seed {it} until it passes")));
     Ok(Status { state, headline, details })
 }

@@ -175,6 +175,9 @@ fn a_failure_stays_until_it_passes_with_its_seed() {
     assert_eq!((fixture.calls(1), fixture.state()), ("a1 b1 c1".to_owned(), State::Failed));
     assert!(fixture.page().contains("FAILED (2 of 3 pieces passed)"));
     assert!(fixture.page().contains("cargo b 1 (exit status: 3)"));
+    let (store, cargo) = (fixture.store(), || fixture.command(CARGO));
+    let runner = Runner::new(&fixture.root, fixture.folder.path(), &store, seed(2), &cargo);
+    assert_eq!(runner.plan(&(fixture.job)()).unwrap()[1].label(), "cargo b 1");
     assert_eq!(fixture.calls(2), "b1");
     assert_eq!(fixture.run(Settings { again: true, ..seed(2) }).0, "a1 c1 b1");
     let (calls, problems) = fixture.run(Settings { seed: Some(5), ..seed(2) });
