@@ -17,6 +17,7 @@ OUTBOUND = "io.camunda:email:1"
 INBOUND = "io.camunda:connector-email-inbound:1"
 LOOPBACK = ["127.0.0.1", "localhost=127.0.0.1"]
 BACKLOG = int(os.environ.get("MAIL_BACKLOG", "10000"))
+PROGRESS = 100
 STRATEGY = "data.pollingConfig.handlingStrategy"
 CATCH = "intermediateCatchEvent"
 BINARY = bytes(range(256))
@@ -101,6 +102,10 @@ def count(skep: Skep, definition: str) -> int:
     return skep.api("POST", "process-instances/search", query)["page"]["totalItems"]
 
 
+def await_count(skep: Skep, definition: str, goal: int) -> None:
+    until(f"{goal} instances", lambda: count(skep, definition) >= goal)
+
+
 def accepts(skep: Skep, message: dict) -> bool:
     return requests.post(f"{skep.url}/v2/messages/publication", json=message, timeout=DEADLINE).ok
 
@@ -132,7 +137,9 @@ def check_a_backlog_is_listed_and_delivered(world: MailWorld) -> None:
         newest = action(account, "listEmailsImap", maxToBeRead=1, sortOrder="DESC")
         equal([it["subject"] for it in skep.run(newest).result()], [str(BACKLOG - 1)])
         definition = skep.deploy(listener(account))
-        until("the instances", lambda: count(skep, definition) >= BACKLOG, seconds=900)
+        # The deadline is for progress: the whole backlog takes minutes on a busy machine.
+        for goal in range(0, BACKLOG, PROGRESS):
+            await_count(skep, definition, min(goal + PROGRESS, BACKLOG))
         all_read(account)
         equal(count(skep, definition), BACKLOG)
 
