@@ -16,8 +16,9 @@ from support.skep import Instance, Skep, command
 OUTBOUND = "io.camunda:email:1"
 INBOUND = "io.camunda:connector-email-inbound:1"
 LOOPBACK = ["127.0.0.1", "localhost=127.0.0.1"]
-BACKLOG = int(os.environ.get("MAIL_BACKLOG", "10000"))
-PROGRESS = 100
+# Each FETCH takes GreenMail time quadratic in the size of the folder, so it cannot serve thousands.
+BACKLOG = int(os.environ.get("MAIL_BACKLOG", "300"))
+PROGRESS = 10
 STRATEGY = "data.pollingConfig.handlingStrategy"
 CATCH = "intermediateCatchEvent"
 BINARY = bytes(range(256))
@@ -137,7 +138,7 @@ def check_a_backlog_is_listed_and_delivered(world: MailWorld) -> None:
         newest = action(account, "listEmailsImap", maxToBeRead=1, sortOrder="DESC")
         equal([it["subject"] for it in skep.run(newest).result()], [str(BACKLOG - 1)])
         definition = skep.deploy(listener(account))
-        # The deadline is for progress: the whole backlog takes minutes on a busy machine.
+        # The deadline is for progress, so that it does not depend on the size.
         for goal in range(0, BACKLOG, PROGRESS):
             await_count(skep, definition, min(goal + PROGRESS, BACKLOG))
         all_read(account)
