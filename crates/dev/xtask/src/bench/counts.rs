@@ -40,6 +40,9 @@ const UNCOUNTED: [&str; 2] = [
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
 
+/// The same for allocations, which differ by up to 7 % between runs on an idle machine.
+const ALLOCATIONS_GROWTH_MAX_PERCENT: u64 = 10;
+
 /// The same for the counts of [`WIDE`] that include the view.
 const WIDE_GROWTH_MAX_PERCENT: u64 = 30;
 
@@ -122,9 +125,10 @@ pub(super) fn check(measured: &str, published: &str) -> Outcome {
             continue;
         };
         let total_max = if workload == WIDE { WIDE_GROWTH_MAX_PERCENT } else { GROWTH_MAX_PERCENT };
+        let allocations_max = total_max.max(ALLOCATIONS_GROWTH_MAX_PERCENT);
         for (what, now, before, max) in [
             ("instructions", now.instructions, before.instructions, total_max),
-            ("allocations", now.allocations, before.allocations, total_max),
+            ("allocations", now.allocations, before.allocations, allocations_max),
             (
                 "instructions outside the view",
                 now.without_view,
@@ -285,12 +289,12 @@ mod tests {
 "
         .to_owned();
         let published = header + &row("one", 1000, 18, 0) + &row(WIDE, 1000, 100, 500);
-        for measured in [row("one", 1050, 19, 0), row(WIDE, 1200, 120, 700)] {
+        for measured in [row("one", 1050, 20, 0), row(WIDE, 1200, 120, 700)] {
             assert_eq!(check(&measured, &published), Ok(()));
         }
         for (measured, problem) in [
             (row("one", 1052, 18, 52), "1052 instructions instead of 1000"),
-            (row("one", 900, 20, 0), "20 allocations instead of 18"),
+            (row("one", 900, 21, 0), "21 allocations instead of 18"),
             (row(WIDE, 1030, 100, 500), "530 instructions outside the view instead of 500"),
             (row(WIDE, 1400, 100, 900), "1400 instructions instead of 1000"),
             (row("ten", 1, 1, 0), "nothing is published"),
