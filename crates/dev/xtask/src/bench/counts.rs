@@ -40,7 +40,7 @@ const UNCOUNTED: [&str; 2] = [
 /// Growth of a count at which `--check` fails, in percent.
 const GROWTH_MAX_PERCENT: u64 = 5;
 
-/// The same for allocations, which differ by up to 7 % between runs on an idle machine.
+/// The same for allocations, which differ by about 8 % between runs on an idle machine.
 const ALLOCATIONS_GROWTH_MAX_PERCENT: u64 = 10;
 
 /// The same for the counts of [`WIDE`] that include the view.
