@@ -79,7 +79,7 @@ fn sublist(call: &mut Call<'_, '_>) -> Outcome {
     };
     call.in_domain((0..list.len() as i64).contains(&start), "The start position")?;
     if call.arguments.len() > 2 {
-        let longest = list.len() as i64 - start;
+        let longest = (list.len() as i64).saturating_sub(start);
         call.in_domain((1..=longest).contains(&length), "The length")?;
     }
     let end = start.saturating_add(length).clamp(0, list.len() as i64);
