@@ -88,3 +88,6 @@ pub(crate) const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 
 /// How much of a snapshot is imported in one commit, in bytes: bounds the memory of an import.
 pub(crate) const SNAPSHOT_COMMIT_BYTES: usize = 16 * 1024 * 1024;
+
+/// Bytes of quiet streams that are copied into a new journal segment: appends wait for that write, some ten milliseconds.
+pub(crate) const RELOCATION_BYTES_MAX: u64 = 8 * 1024 * 1024;

@@ -60,6 +60,8 @@
 //! - *state*: the first frame of every segment: for `count` streams the stream (4 bytes), 4 zero
 //!   bytes, the index where it starts and the index after its last (8 bytes each).
 //!
+//! A segment may continue with copies of small streams, so that older segments can be freed (`writer::relocation`).
+//!
 //! Every write is followed by a frame header of zeros, which the next write overwrites.
 //!
 //! The chain of header crcs makes leftovers of an abandoned write invalid after anything else was
@@ -240,6 +242,12 @@ impl Shared {
         queue.bytes = 0;
         self.room.notify_all();
         std::mem::take(&mut queue.operations).into()
+    }
+
+    /// Bytes that are relocated into one segment. The largest entry still fits behind them, and a recovery finds the
+    /// next write that proves them durable.
+    fn relocation_bytes_max(&self) -> u64 {
+        u64::from(self.options.segment_bytes / 4).min(limits::RELOCATION_BYTES_MAX)
     }
 
     /// Largest entry, in bytes: at most half a segment, so that a segment is never wasted for one.

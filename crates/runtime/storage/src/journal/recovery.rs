@@ -132,7 +132,7 @@ fn start_first_segment(
     reserves: &mut Reserves,
 ) -> Result<ActiveSegment, JournalError> {
     let header = SegmentHeader { number: 1, segment_bytes: 0, previous_end: 0, previous_chain: 0 };
-    let started = reserves.start_segment(disk, header, &[]).and_then(|active| {
+    let started = reserves.start_segment(disk, header, |it| _ = it.state(&[])).and_then(|active| {
         disk.sync_dir(folder)?;
         Ok(active)
     });

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use skep_env::{Disk, DiskFile, OpenMode};
 
 use super::error::is_full;
-use super::format::{FrameEncoder, SEGMENT_HEADER_BYTES, SegmentHeader, StreamBounds};
+use super::format::{FrameEncoder, SEGMENT_HEADER_BYTES, SegmentHeader};
 use crate::limits::SPARE_SEGMENTS_MAX;
 
 const SEGMENT_PREFIX: &str = "segment-";
@@ -176,14 +176,14 @@ impl Reserves {
         Ok(())
     }
 
-    /// Makes a spare the segment `header.number`, with its header and state frame. The folder must be
+    /// Makes a spare the segment `header.number`, with its header and the frames that `encode` writes. The folder must be
     /// synced before anything is written to it. After a failure nothing has happened: it may succeed
     /// later.
     pub(super) fn start_segment(
         &mut self,
         disk: &dyn Disk,
         header: SegmentHeader,
-        streams: &[StreamBounds],
+        encode: impl FnOnce(&mut FrameEncoder<'_>),
     ) -> io::Result<ActiveSegment> {
         let header = SegmentHeader { segment_bytes: self.segment_bytes, ..header };
         self.take_spare(disk)?;
@@ -191,9 +191,9 @@ impl Reserves {
             return Err(io::ErrorKind::StorageFull.into());
         };
         let path = spare_path(&self.folder, spare.number);
-        let (mut buffer, chain) = first_bytes(header, streams);
+        let (mut buffer, chain) = first_bytes(header, encode);
         let end = buffer.len() as u32;
-        // The place after the state frame must not hold a frame of an earlier life.
+        // The place after these frames must not hold a frame of an earlier life.
         buffer.resize(buffer.len() + super::format::FRAME_HEADER_BYTES, 0);
         let written = spare.file.write_at(0, &buffer).and_then(|()| spare.file.sync_data());
         if let Err(error) = written {
@@ -219,8 +219,11 @@ impl Reserves {
     }
 }
 
-/// The first bytes of a segment, and the chain value of its first frame.
-pub(super) fn first_bytes(header: SegmentHeader, streams: &[StreamBounds]) -> (Vec<u8>, u32) {
+/// The first bytes of a segment, and the chain value of its last frame.
+pub(super) fn first_bytes(
+    header: SegmentHeader,
+    encode: impl FnOnce(&mut FrameEncoder<'_>),
+) -> (Vec<u8>, u32) {
     let (bytes, chain) = header.encode();
     let mut frames = Vec::new();
     let mut encoder = FrameEncoder {
@@ -229,7 +232,7 @@ pub(super) fn first_bytes(header: SegmentHeader, streams: &[StreamBounds]) -> (V
         group_start: SEGMENT_HEADER_BYTES as u32,
         chain,
     };
-    encoder.state(streams);
+    encode(&mut encoder);
     let chain = encoder.chain;
     let mut buffer = bytes.to_vec();
     buffer.extend_from_slice(&frames);

@@ -183,6 +183,12 @@ impl StreamState {
         self.evict(cache_bytes_max);
     }
 
+    /// Whether the entries of a frame are purged, or relocated to a later segment.
+    fn has_left(&self, place: &FramePlace) -> bool {
+        self.first >= place.end()
+            || self.frames.front().is_some_and(|it| it.segment > place.segment)
+    }
+
     fn clear_cache(&mut self) {
         self.cache.clear();
         self.cache_bytes = 0;
@@ -480,8 +486,11 @@ impl StreamHandle {
         Ok(Found::Frames(frames))
     }
 
-    /// Reads and checks a frame; None when it was purged meanwhile.
-    fn read_frame(&self, place: &FramePlace) -> Result<Option<Vec<Bytes>>, JournalError> {
+    /// Reads and checks a frame; None when it was purged or relocated meanwhile.
+    pub(super) fn read_frame(
+        &self,
+        place: &FramePlace,
+    ) -> Result<Option<Vec<Bytes>>, JournalError> {
         let file = self.shared.files.lock().get(&place.segment).cloned();
         let result = match file {
             None => Err(self.corrupt(place, "its segment is missing")),
@@ -495,8 +504,8 @@ impl StreamHandle {
         };
         match result {
             Ok(entries) => Ok(Some(entries)),
-            // Purged (and its segment written anew) between finding and reading it.
-            Err(_) if self.stream.state.lock().first >= place.end() => Ok(None),
+            // Its segment was freed between finding and reading it.
+            Err(_) if self.stream.state.lock().has_left(place) => Ok(None),
             Err(error) => Err(error),
         }
     }
@@ -567,6 +576,31 @@ impl StreamHandle {
         } else {
             state.frames.range(at..).map(bytes).sum()
         }
+    }
+
+    /// Bytes of the full segments that cannot be freed while this entry is needed, whichever streams have filled them.
+    pub fn pinned_bytes(&self, index: u64) -> u64 {
+        let state = self.stream.state.lock();
+        let at = state.frames.partition_point(|frame| frame.end() <= index);
+        let Some(segment) = state.frames.get(at).map(|frame| frame.segment) else { return 0 };
+        drop(state);
+        let active = self.shared.files.lock().keys().next_back().copied().unwrap_or(segment);
+        active.saturating_sub(segment) * u64::from(self.shared.options.segment_bytes)
+    }
+
+    /// The disk space that the entries from this index on cost: their own size, and the purged entries of other streams
+    /// in the segments that they pin. A stream that is small enough to be relocated pins none for long.
+    pub fn retained_bytes(&self, index: u64) -> u64 {
+        let own = self.bytes_from(index);
+        if own <= self.shared.relocation_bytes_max() {
+            return own;
+        }
+        let streams: Vec<_> = self.shared.streams.lock().values().cloned().collect();
+        let others = streams.iter().filter(|it| it.id != self.stream.id);
+        let live: u64 = others.map(|it| it.state.lock().frames_bytes).sum();
+        // The first segment may be nearly all from before the entry.
+        let slack = live + u64::from(self.shared.options.segment_bytes);
+        own.max(self.pinned_bytes(index).saturating_sub(slack))
     }
 
     /// Replaces the hard state of the stream: a small value that is durable on its own when `done`

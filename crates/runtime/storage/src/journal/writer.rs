@@ -1,6 +1,7 @@
 //! Writes the journal: on its own thread, or on that of a caller who has nothing else to do.
 
 mod hard_states;
+mod relocation;
 mod space;
 
 use std::collections::VecDeque;
@@ -399,7 +400,11 @@ impl Writer {
             previous_chain: self.active.chain,
         };
         skep_env::crash_point!("journal.before-segment");
-        let started = self.reserves.start_segment(self.shared.disk.as_ref(), header, &bounds);
+        let mut relocations = self.relocations(&streams);
+        let started = self.reserves.start_segment(self.shared.disk.as_ref(), header, |encoder| {
+            encoder.state(&bounds);
+            relocations.iter_mut().for_each(|it| it.encode(encoder));
+        });
         self.active = started.map_err(|error| WriteError::Passing(not_opened(error)))?;
         // The descriptor of the old one is free for the new one.
         self.direct = None;
@@ -407,7 +412,8 @@ impl Writer {
         self.folder_is_behind = true;
         self.shared.files.lock().insert(self.active.number, self.active.file.clone());
         self.shared.stats.roll();
-        self.segment_is_fresh = true;
+        self.segment_is_fresh = relocations.is_empty();
+        relocations.into_iter().for_each(|it| it.complete(self.active.number));
         Ok(())
     }
 

@@ -30,6 +30,12 @@ impl MemoryStore {
         Self::default()
     }
 
+    /// An independent copy.
+    #[must_use]
+    pub fn fork(&self) -> Self {
+        Self { content: RwLock::new(self.content.read().clone()), committing: Mutex::default() }
+    }
+
     fn change(&self, change: impl FnOnce(&mut Content)) {
         let _one_at_a_time = self.committing.lock();
         // Copied only while somebody holds a view or scans.

@@ -3,6 +3,7 @@ mod damage;
 mod format;
 mod inline;
 mod mark;
+mod relocation;
 mod space;
 mod streams;
 

@@ -71,6 +71,8 @@ impl Writer {
         if oldest_number.is_none_or(|it| it >= self.active.number) {
             return Ok(());
         }
+        // A relocation counts only once the name of its segment is durable.
+        self.flush_folder()?;
         let streams = self.shared.streams.lock().values().cloned().collect::<Vec<_>>();
         let needed = streams
             .iter()
