@@ -171,7 +171,7 @@ impl Chores {
         }
         self.is_indexed = match database.change(|it| indexes::add_next(it)) {
             Ok(is_added) => !is_added,
-            Err(error) if error.is_damage() => return Err(error),
+            Err(error) if error.is_suspect() => return Err(error),
             Err(error) => {
                 tracing::warn!(
                     %error,

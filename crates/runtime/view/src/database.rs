@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard, RwLock};
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags, Transaction};
 use skep_protocol::FeatureLevel;
@@ -30,13 +30,18 @@ use crate::{
 pub(crate) struct Database {
     /// Closed first: who writes moves the write-ahead log into the database when nobody else has it open.
     readers: Mutex<Vec<Connection>>,
-    writer: Mutex<Connection>,
+    /// `None` after [`Self::close`].
+    writer: Mutex<Option<Connection>>,
+    /// Shared by the searches that have a connection, so that [`Self::close`] can wait for them.
+    searching: RwLock<()>,
+    /// Interrupts those searches.
+    is_closed: Arc<AtomicBool>,
     /// None: in memory, where only one connection sees the database.
     path: Option<PathBuf>,
     has_checksums: bool,
     /// See [`rollback`]. Changed only while `writer` is locked.
     allows_rollback: AtomicBool,
-    /// A search or a snapshot found damage.
+    /// A search or a snapshot has met a page that is damaged or unreadable.
     is_damaged: Arc<AtomicBool>,
     /// See [`Self::take_swept`].
     swept: AtomicUsize,
@@ -103,10 +108,12 @@ impl Database {
     }
 
     fn of(writer: Connection) -> Self {
-        let (readers, is_damaged, swept, catalog) = Default::default();
+        let (readers, searching, is_closed, is_damaged, swept, catalog) = Default::default();
         Self {
             readers,
-            writer: Mutex::new(writer),
+            writer: Mutex::new(Some(writer)),
+            searching,
+            is_closed,
             path: None,
             has_checksums: false,
             allows_rollback: AtomicBool::new(false),
@@ -138,6 +145,21 @@ impl Database {
         Ok(Self::of(connection))
     }
 
+    fn writer(&self) -> Result<MappedMutexGuard<'_, Connection>, ViewError> {
+        MutexGuard::try_map(self.writer.lock(), Option::as_mut).map_err(|_| ViewError::Closed)
+    }
+
+    /// Ends the searches and closes the file, so that it can be replaced. SQLite deletes the WAL by its name when the
+    /// writer closes, so a later close could delete that of the next database.
+    pub(crate) fn close(&self) {
+        if self.path.is_some() {
+            self.is_closed.store(true, Ordering::SeqCst);
+            let _exclusive = self.searching.write();
+            self.readers.lock().clear();
+            *self.writer.lock() = None;
+        }
+    }
+
     pub(crate) fn has_checksums(&self) -> bool {
         self.has_checksums
     }
@@ -149,7 +171,7 @@ impl Database {
 
     /// From now on they refuse it.
     pub(crate) fn end_rollback(&self) -> Result<(), ViewError> {
-        let mut connection = self.writer.lock();
+        let mut connection = self.writer()?;
         rollback::close(&mut connection)?;
         self.allows_rollback.store(false, Ordering::Relaxed);
         Ok(())
@@ -162,12 +184,12 @@ impl Database {
 
     /// What it lacks.
     pub(crate) fn coverage(&self) -> Result<Coverage, ViewError> {
-        Ok(Coverage::load(&self.writer.lock())?)
+        Ok(Coverage::load(&*self.writer()?)?)
     }
 
     /// How far the log is in it.
     pub(crate) fn written(&self) -> Result<Written, ViewError> {
-        let connection = self.writer.lock();
+        let connection = self.writer()?;
         let written = "SELECT next_entry, position, is_seeding FROM place";
         let written = connection.query_row(written, [], |row| {
             Ok(Written { next_entry: row.get(0)?, position: row.get(1)?, is_seeding: row.get(2)? })
@@ -177,12 +199,12 @@ impl Database {
 
     /// The position before the entry that is written only in part.
     pub(crate) fn entry_after(&self) -> Result<Option<u64>, ViewError> {
-        Ok(self.writer.lock().query_row("SELECT entry_after FROM place", [], |row| row.get(0))?)
+        Ok(self.writer()?.query_row("SELECT entry_after FROM place", [], |row| row.get(0))?)
     }
 
     /// What ended before this time is not in there, or not all of it; epoch milliseconds.
     pub(crate) fn since(&self) -> Result<Option<i64>, ViewError> {
-        Ok(self.writer.lock().query_row("SELECT since FROM place", [], |row| row.get(0))?)
+        Ok(self.writer()?.query_row("SELECT since FROM place", [], |row| row.get(0))?)
     }
 
     /// Bytes of its files; 0 in memory.
@@ -235,7 +257,7 @@ impl Database {
         &self,
         change: impl FnOnce(&Transaction<'_>) -> rusqlite::Result<T>,
     ) -> Result<T, ViewError> {
-        let mut connection = self.writer.lock();
+        let mut connection = self.writer()?;
         let transaction = connection.transaction()?;
         let done = change(&transaction)?;
         rollups::subtract_deleted(&transaction)?;
@@ -245,7 +267,7 @@ impl Database {
 
     /// Returns some free pages to the disk; false when there were none.
     pub(crate) fn give_back(&self) -> Result<bool, ViewError> {
-        let connection = self.writer.lock();
+        let connection = self.writer()?;
         let free =
             || connection.pragma_query_value(None, "freelist_count", |row| row.get::<_, u64>(0));
         let before = free()?;
@@ -263,7 +285,7 @@ impl Database {
 
     /// What it has now, however it goes on.
     pub(crate) fn snapshot(&self) -> Result<Snapshot, ViewError> {
-        let writer = self.writer.lock();
+        let writer = self.writer()?;
         let Some(path) = &self.path else { return Snapshot::of_memory(&writer) };
         let reader = open_reader(path)?;
         reader.execute_batch("BEGIN")?;
@@ -280,7 +302,7 @@ impl Database {
 
     /// Makes durable what was written; false when readers hold some of it up.
     pub(crate) fn settle(&self) -> Result<bool, ViewError> {
-        Ok(self.path.is_none() || truncate_wal(&self.writer.lock())?)
+        Ok(self.path.is_none() || truncate_wal(&*self.writer()?)?)
     }
 
     #[cfg(test)]
@@ -299,15 +321,19 @@ impl Database {
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
         let Some(path) = &self.path else {
-            return in_time(&self.writer.lock(), time_limit, steps, search);
+            return in_time(&*self.writer()?, time_limit, &self.is_closed, steps, search);
         };
+        let _searching = self.searching.read();
+        if self.is_closed.load(Ordering::SeqCst) {
+            return Err(ViewError::Closed);
+        }
         let kept = self.readers.lock().pop();
         let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
-            let found = in_time(&connection, time_limit, steps, search);
+            let found = in_time(&connection, time_limit, &self.is_closed, steps, search);
             self.readers.lock().push(connection);
             found
         });
-        if found.as_ref().is_err_and(ViewError::is_damage) {
+        if found.as_ref().is_err_and(ViewError::is_suspect) {
             self.is_damaged.store(true, Ordering::Relaxed);
         }
         found
@@ -408,11 +434,12 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection, ViewError> {
 fn in_time<T>(
     connection: &Connection,
     time_limit: Duration,
+    is_closed: &Arc<AtomicBool>,
     steps: Option<Arc<AtomicU64>>,
     search: impl FnOnce(&Connection) -> Result<T, ViewError>,
 ) -> Result<T, ViewError> {
-    let started = Instant::now();
-    let is_late = move || started.elapsed() > time_limit;
+    let (started, is_closed) = (Instant::now(), is_closed.clone());
+    let is_late = move || started.elapsed() > time_limit || is_closed.load(Ordering::Relaxed);
     match steps {
         None => connection.progress_handler(STEPS_BETWEEN_LOOKS, Some(is_late)),
         // Without a time limit, so that the count does not depend on the machine.

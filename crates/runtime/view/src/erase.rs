@@ -248,6 +248,21 @@ pub(crate) fn doom_open(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     )
 }
 
+/// Dooms the instances that have lost their own row, because retention would never find their other rows.
+pub(crate) fn doom_orphans(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    for (table, column) in OF_INSTANCES.iter().chain(&[("variable_row", "key - distance")]) {
+        transaction.execute_batch(&format!(
+            "INSERT OR IGNORE INTO doomed SELECT {column} FROM {table}
+             WHERE {column} != 0 AND {column} NOT IN (SELECT key FROM process_instance)"
+        ))?;
+    }
+    // Retention starts at the roots.
+    transaction.execute_batch(
+        "UPDATE process_instance SET parent = 0, parent_element = 0
+         WHERE parent != 0 AND ended IS NOT NULL AND parent NOT IN (SELECT key FROM process_instance)",
+    )
+}
+
 /// Gives space that rows left back to the disk, some pages at a time.
 pub(crate) fn give_back(connection: &Connection, pages: usize) -> rusqlite::Result<()> {
     let mut vacuum = connection.prepare(&format!("PRAGMA incremental_vacuum({pages})"))?;

@@ -20,8 +20,10 @@ pub enum ViewError {
         /// What it says itself.
         expected: u64,
     },
-    /// A reader met bytes that nobody wrote.
-    #[error("a search, a backup or a transfer found a damaged page")]
+    /// A reader has met a page that is damaged or unreadable.
+    #[error(
+        "a search, a backup or a transfer found a damaged or unreadable page; the database is being verified"
+    )]
     Found,
     /// A page is not what was written.
     #[error("the view's database is damaged: page checksum mismatch")]
@@ -29,6 +31,21 @@ pub enum ViewError {
     /// The content is inconsistent.
     #[error("the view's database is damaged: {0}")]
     Corrupt(String),
+    /// The operating system has failed a read. The file may be intact.
+    #[error("a read of the view's database failed; check the disk")]
+    Unreadable,
+    /// A damaged database may be the only copy of the history, and nothing can replace it.
+    #[error(
+        "{path} may be the only copy of the history, and cannot be recovered ({cause}). It stays in place, and recovery \
+         is retried. Repair the disk, start another replica or restore a backup; or move the file away to continue \
+         without the ended instances"
+    )]
+    Unrecoverable {
+        /// The file.
+        path: String,
+        /// Why the last step of the recovery failed.
+        cause: String,
+    },
     /// The view cannot write.
     #[error("the disk is full; free some space, and the view catches up from the log by itself")]
     NoSpace,
@@ -167,6 +184,7 @@ impl From<rusqlite::Error> for ViewError {
         };
         match error.sqlite_error().map(|it| it.extended_code) {
             Some(ffi::SQLITE_IOERR_DATA) => Self::Checksum,
+            Some(ffi::SQLITE_IOERR_READ) => Self::Unreadable,
             Some(ffi::SQLITE_FULL | ffi::SQLITE_IOERR_SHMSIZE) => Self::NoSpace,
             _ => Self::Database(error),
         }
@@ -185,6 +203,11 @@ impl ViewError {
         use rusqlite::ErrorCode::{DatabaseCorrupt, NotADatabase};
         matches!(self.sqlite_code(), Some(DatabaseCorrupt | NotADatabase))
             || matches!(self, Self::Torn { .. } | Self::Found | Self::Checksum | Self::Corrupt(_))
+    }
+
+    /// The database has to be verified before it is used again.
+    pub(crate) fn is_suspect(&self) -> bool {
+        self.is_damage() || matches!(self, Self::Unreadable)
     }
 
     /// The disk has no room for it.

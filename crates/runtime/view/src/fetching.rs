@@ -6,11 +6,13 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use skep_env::knob;
 use skep_protocol::PartitionId;
 use tokio::time::{Instant, sleep};
 
 use crate::audit;
+use crate::completeness::Sources;
 use crate::coverage::Coverage;
 use crate::database::Database;
 use crate::error::ViewError;
@@ -19,7 +21,7 @@ use crate::limits::{
     COPY_ANSWER_TIMEOUT, COPY_MADE_MAX, COPY_PATIENCE, COPY_PAUSE, SPACE_LOW_BYTES,
 };
 use crate::others::Others;
-use crate::partition::Partition;
+
 use crate::question::{Copied, Copying, ProblemKind, ViewQuery, ViewRequest, ViewResponse};
 use crate::snapshot::Checksums;
 use crate::view::View;
@@ -34,8 +36,8 @@ pub(crate) struct Fetching<'a> {
     pub(crate) view: &'a View,
     pub(crate) others: Arc<dyn Others>,
     pub(crate) partition: PartitionId,
-    /// The view that is to be replaced.
-    pub(crate) local: &'a Partition,
+    /// Records which replicas can supply the history.
+    pub(crate) sources: &'a Mutex<Sources>,
     /// The copy has to reach it: the log of this replica continues there.
     pub(crate) position: u64,
     /// The copy has to include it, or replacing the local database would lose history.
@@ -108,13 +110,13 @@ impl Fetching<'_> {
         // An earlier release has no inventory.
         if let Some(inventory) = answer.inventory {
             let includes = inventory.coverage.includes(&self.coverage);
-            self.local.sources().responded(node, includes && !inventory.is_rebuilding);
+            self.sources.lock().responded(node, includes && !inventory.is_rebuilding);
             if !includes {
                 return Err(FetchError::Lacking);
             }
             self.check_room(inventory.bytes)?;
         } else if answer.problem.is_some_and(|it| it.kind() == ProblemKind::Off) {
-            self.local.sources().responded(node, false);
+            self.sources.lock().responded(node, false);
         }
         let mut download = Download::new(self.view.path(self.partition));
         let (mut heard, mut previous_pass) = (Instant::now(), None);
@@ -165,7 +167,7 @@ impl Fetching<'_> {
 
     fn check_room(&self, bytes: u64) -> Result<(), FetchError> {
         let free = self.view.free_bytes();
-        self.local.sources().needs_space = !has_room(free, bytes);
+        self.sources.lock().needs_space = !has_room(free, bytes);
         if has_room(free, bytes) {
             return Ok(());
         }

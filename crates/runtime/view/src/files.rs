@@ -20,8 +20,14 @@ pub(crate) const FETCHED: &str = ".fetched";
 /// Suffix of a database that is being rewritten with checksums.
 pub(crate) const UPGRADED: &str = ".upgraded";
 
+/// Suffix of the new database for the readable rows of a damaged one.
+pub(crate) const SALVAGED: &str = ".salvaged";
+
+/// Suffix of a damaged database that was replaced without loss.
+pub(crate) const DAMAGED: &str = ".damaged";
+
 /// Suffixes of all temporary copies, with those of earlier releases.
-const TEMPORARY: [&str; 4] = [FETCHED, UPGRADED, ".copy", ".sent"];
+const TEMPORARY: [&str; 5] = [FETCHED, UPGRADED, SALVAGED, ".copy", ".sent"];
 
 /// What the database of a partition is called.
 #[must_use]
@@ -92,9 +98,9 @@ pub(crate) fn set_aside(database: &Path, suffix: &str) -> Result<PathBuf, ViewEr
 }
 
 /// Renames a database to a name that is never listed, replaced or removed.
-pub(crate) fn keep_removed(database: &Path) -> Result<PathBuf, ViewError> {
+pub(crate) fn keep(database: &Path, prefix: &str) -> Result<PathBuf, ViewError> {
     let name = database.file_name().unwrap_or_default().to_string_lossy();
-    let mut paths = (1_u32..).map(|n| database.with_file_name(format!("removed-{n}-{name}")));
+    let mut paths = (1_u32..).map(|n| database.with_file_name(format!("{prefix}-{n}-{name}")));
     let kept = paths.find(|path| !path.exists()).unwrap_or_default();
     // The database last: after a crash in between, the next start finds it and the same free name.
     for suffix in SIDECARS.iter().chain(&[""]) {
@@ -103,6 +109,16 @@ pub(crate) fn keep_removed(database: &Path) -> Result<PathBuf, ViewError> {
     }
     sync_folder(database)?;
     Ok(kept)
+}
+
+/// Completes a [`StagedFile::install_keeping`] that a crash has interrupted after it moved the damaged database away.
+pub(crate) fn finish_salvage(database: &Path) -> Result<(), ViewError> {
+    let salvaged = with_suffix(database, SALVAGED);
+    if database.exists() || !salvaged.exists() {
+        Ok(())
+    } else {
+        StagedFile(salvaged).install(database)
+    }
 }
 
 fn sync_folder(file: &Path) -> Result<(), ViewError> {
@@ -128,10 +144,25 @@ impl StagedFile {
         &self.0
     }
 
-    /// Durably replaces a database that is not written any more.
-    pub(crate) fn install(self, database: &Path) -> Result<(), ViewError> {
+    fn sync(&self) -> Result<(), ViewError> {
         let synced = std::fs::File::open(&self.0).and_then(|file| file.sync_all());
-        synced.map_err(ViewError::disk(&self.0))?;
+        synced.map_err(ViewError::disk(&self.0))
+    }
+
+    /// Like [`Self::install`], after `keep` has moved the old database to the path that is returned.
+    pub(crate) fn install_keeping(
+        self,
+        database: &Path,
+        keep: impl FnOnce(&Path) -> Result<PathBuf, ViewError>,
+    ) -> Result<PathBuf, ViewError> {
+        self.sync()?;
+        let kept = keep(database)?;
+        self.install(database).map(|()| kept)
+    }
+
+    /// Durably replaces a database that is closed.
+    pub(crate) fn install(self, database: &Path) -> Result<(), ViewError> {
+        self.sync()?;
         remove_sidecars(database)?;
         std::fs::rename(&self.0, database).map_err(ViewError::disk(database))?;
         sync_folder(database)

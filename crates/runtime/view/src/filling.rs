@@ -25,7 +25,7 @@ use crate::lag::Lag;
 use crate::limits::{
     ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, LINGER_DEFERRED,
     RECORD_BYTES_MIN, ROWS_DEFERRED_MAX, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES,
-    WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
+    STALL_TIMEOUT, WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
@@ -45,6 +45,8 @@ pub(crate) struct Filling<'a> {
     place: Place,
     /// The place is in the middle of the entry that follows this position. The feed only knows whole entries.
     entry_after: Option<u64>,
+    /// The database has to be seeded from the state before it can apply the log.
+    is_seeding: bool,
     /// When the first entry came that is not written.
     since: Option<Instant>,
     /// The batch is old or large enough to be written, and waits because nobody searches.
@@ -61,6 +63,8 @@ pub(crate) struct Filling<'a> {
     linger_until: Option<Instant>,
     /// Bytes and records that were read lately; their ratio estimates the size of the backlog.
     sample: (u64, u64),
+    /// When the last entries were read and applied.
+    read_at: Instant,
     repair: Task<(Repair, Donor)>,
     /// The database has no checksums, and no attempt to add them was made yet.
     needs_upgrade: bool,
@@ -83,7 +87,7 @@ impl<'a> Filling<'a> {
         view: &'a View,
         feed: &'a mut dyn Feed,
     ) -> Result<Self, ViewError> {
-        let Written { next_entry, position, .. } = partition.database().written()?;
+        let Written { next_entry, position, is_seeding } = partition.database().written()?;
         let place = Place { next: next_entry, position };
         let lag = Lag::new(partition.clone(), feed.partition());
         let chores = Chores::new(partition.clone(), feed.partition(), view)?;
@@ -97,6 +101,7 @@ impl<'a> Filling<'a> {
             feed,
             batch: Batch::default(),
             place,
+            is_seeding,
             since: None,
             is_deferred: false,
             acknowledged: (Instant::now(), Place::default()),
@@ -106,6 +111,7 @@ impl<'a> Filling<'a> {
             is_space_tight: false,
             linger_until: None,
             sample: (0, 0),
+            read_at: Instant::now(),
             view,
         })
     }
@@ -167,8 +173,13 @@ impl<'a> Filling<'a> {
         self.lag.look(committed, self.place.position);
         let (bytes, records) = self.sample;
         let unwritten = committed.saturating_sub(self.partition.position());
-        let backlog = unwritten.saturating_mul((bytes / records.max(1)).max(RECORD_BYTES_MIN));
-        self.partition.backlog_bytes.store(backlog, Ordering::Relaxed);
+        let record_bytes = (bytes / records.max(1)).max(RECORD_BYTES_MIN);
+        self.partition
+            .backlog_bytes
+            .store(unwritten.saturating_mul(record_bytes), Ordering::Relaxed);
+        let is_stalled = committed > self.place.position && self.read_at.elapsed() > STALL_TIMEOUT;
+        *self.partition.reading.lock() =
+            (!is_stalled).then_some((self.place.position, record_bytes));
         if records > ROWS_WAITING_MAX as u64 {
             self.sample = (bytes / 2, records / 2);
         }
@@ -215,6 +226,7 @@ impl<'a> Filling<'a> {
     async fn take_news(&mut self, news: News) -> Result<Option<End>, ViewError> {
         // A broker with a new disk may create its database before it learns that the cluster is at level 1.
         if self.place.position == 0
+            && !self.is_seeding
             && self.view.feature_level() == FeatureLevel::V1
             && !self.partition.database().allows_rollback()
             && self.partition.database().since()?.is_none()
@@ -224,6 +236,10 @@ impl<'a> Filling<'a> {
             return Ok(Some(End::Replaced(Replacement::File(empty))));
         }
         match news {
+            // A salvaged database lacks rows, although the log may have no gap.
+            News::Entries(_) if self.is_seeding => {
+                return self.begin_anew(self.feed.acknowledged()).await;
+            }
             News::Entries(entries) => {
                 let mut slot = Slot::default();
                 for entry in &entries {
@@ -233,13 +249,14 @@ impl<'a> Filling<'a> {
                         self.write()?;
                     }
                 }
+                self.read_at = Instant::now();
                 let bytes: usize = entries.iter().map(|entry| entry.batch.len()).sum();
                 let is_current = bytes < LINGER_BYTES_MAX && self.feed.committed() <= self.place;
                 let linger = if self.is_deferred { LINGER_DEFERRED } else { LINGER };
                 self.linger_until = is_current.then(|| Instant::now() + linger);
             }
             // Entries without records are gone, and nobody lacks them.
-            News::Gap(place) if place.position <= self.place.position => {
+            News::Gap(place) if place.position <= self.place.position && !self.is_seeding => {
                 (self.place.next, self.entry_after) = (place.next, None);
                 self.since.get_or_insert_with(Instant::now);
             }
@@ -325,9 +342,9 @@ impl<'a> Filling<'a> {
                 coverage.evicted_ms = Some(i64::MAX);
             }
             let (view, partition, position) = (self.view, self.partition.number(), place.position);
-            let local = &*self.partition;
+            let sources = &self.partition.sources;
             let fetching =
-                Fetching { view, others, partition, local, position, coverage, audited: None };
+                Fetching { view, others, partition, sources, position, coverage, audited: None };
             let end = tokio::select! {
                 biased;
                 () = self.feed.ended() => Some(End::Feed),
@@ -339,7 +356,7 @@ impl<'a> Filling<'a> {
         }
         match seeding::run(&self.partition, self.feed).await? {
             Some(place) => {
-                (self.place, self.entry_after) = (place, None);
+                (self.place, self.entry_after, self.is_seeding) = (place, None, false);
                 self.recorder = load_recorder(self.view, &self.partition)?;
                 self.view.doubt(&self.partition);
                 self.repair = start_repair(self.view, &self.partition)?;
@@ -363,7 +380,7 @@ impl<'a> Filling<'a> {
             view: self.view,
             others: self.view.others().ok_or(ViewError::NoHistory)?,
             partition,
-            local: &self.partition,
+            sources: &self.partition.sources,
             position: self.place.position,
             coverage: self.partition.coverage(),
             audited: donor.by_audit.then(|| self.partition.database()),
@@ -446,7 +463,7 @@ impl<'a> Filling<'a> {
 }
 
 fn load_recorder(view: &View, partition: &Partition) -> Result<Recorder, ViewError> {
-    Recorder::load(partition.database(), Some(&view.kept().variable_history))
+    Recorder::load(partition.database(), &view.kept().variable_history)
 }
 
 fn start_repair(

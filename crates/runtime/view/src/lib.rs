@@ -15,14 +15,15 @@
 //! | `steps` | variable history: the steps of instances, for the processes that have it on |
 //! | `access`, `catalog` | restrict a query to the rows that its caller may read |
 //! | `checksum` | page checksums |
+//! | `damage`, `salvage` | recovers a damaged database |
 //! | `coverage` | records which history a database lacks |
 //! | `repair` | anti-entropy: finds a replica that has more history |
 //! | `fetching`, `sending` | snapshot transfer between replicas |
 //!
-//! History is primary data, not a cache, because the log is compacted (ADR 23). The last four rows
+//! History is primary data, not a cache, because the log is compacted (ADR 23). The last five rows
 //! protect it. `docs/operating/history.md` has the operator's side; the ADRs are in `docs/adr/`.
 //!
-//! This crate never makes the engine wait, never puts a user's text into SQL other than as a bound
+//! This crate never blocks the engine, although its backlog causes backpressure. It never puts a user's text into SQL other than as a bound
 //! parameter, and never acknowledges a log position that it has not written. The broker runs the
 //! view; the view depends on neither the broker nor the engine.
 
@@ -45,6 +46,7 @@ mod clock;
 mod completeness;
 mod count;
 mod coverage;
+mod damage;
 mod database;
 mod deleted_definitions;
 pub mod entity;
@@ -74,6 +76,7 @@ mod retention;
 mod rollback;
 mod row;
 mod row_map;
+mod salvage;
 mod schema;
 mod search;
 mod seeding;

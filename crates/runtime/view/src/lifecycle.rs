@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use metrics::counter;
 use skep_env::{Disk, OpenMode, OsDisk};
 use skep_protocol::PartitionId;
 
@@ -23,22 +22,14 @@ impl View {
     }
 
     fn open_database(&self, number: PartitionId) -> Result<Database, ViewError> {
-        Ok(match self.path(number) {
-            None => Database::in_memory()?,
-            Some(path) => match self.open_file(&path) {
-                Err(damage) if damage.is_damage() => {
-                    self.set_aside_damaged(number, &damage)?;
-                    self.open_file(&path)?
-                }
-                opened => opened?,
-            },
-        })
+        self.path(number).map_or_else(Database::in_memory, |path| self.open_file(&path))
     }
 
     fn open_file(&self, path: &Path) -> Result<Database, ViewError> {
         if let Some(folder) = self.folder() {
             OsDisk.create_dir(folder).map_err(ViewError::disk(folder))?;
         }
+        files::finish_salvage(path)?;
         // SQLite would create it readable by all. An open database must not be opened here: closing drops its locks.
         if !path.exists() {
             OsDisk.open(path, OpenMode::Create).map_err(ViewError::disk(path))?;
@@ -106,25 +97,6 @@ impl View {
         }
     }
 
-    /// Keeps a damaged database for inspection.
-    pub(crate) fn set_aside_damaged(
-        &self,
-        partition: PartitionId,
-        damage: &ViewError,
-    ) -> Result<(), ViewError> {
-        let Some(path) = self.path(partition) else { return Ok(()) };
-        let aside = files::set_aside(&path, ".damaged")?;
-        counter!("skep_view_damaged_total", "partition" => partition.to_string()).increment(1);
-        tracing::error!(
-            partition,
-            reason = %damage,
-            moved_to = %aside.display(),
-            "the view's database is damaged and was moved aside. It is fetched from another replica; without one it is \
-             rebuilt from the partition's state, and ended instances are only in that file and in backups"
-        );
-        Ok(())
-    }
-
     /// Renames the database of a diverged replica to `partition-N.sqlite.diverged`. Call it while the replica is stopped:
     /// its next start finds no database, and fetches the history from another replica.
     ///
@@ -144,7 +116,7 @@ impl View {
         self.set_seat(partition, None);
         self.path(partition)
             .filter(|path| path.exists())
-            .map(|it| files::keep_removed(&it))
+            .map(|it| files::keep(&it, "removed"))
             .transpose()
     }
 

@@ -126,6 +126,12 @@ pub(crate) const PAGES_GIVEN_BACK: usize = 256;
 /// Time before a view goes on that stopped for a reason which nobody knows: each attempt is an error in the log.
 pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(60);
 
+/// Pause between a failed read and the verification of the database, in which a network volume may come back.
+pub(crate) const REVERIFY_PAUSE: Duration = Duration::from_millis(200);
+
+/// Time between two attempts to recover a damaged database. Each reads it up to the damage, and is an error in the log.
+pub(crate) const RECOVERY_RETRY_PAUSE: Duration = Duration::from_secs(10);
+
 /// Time between two attempts to write to a full disk: each reads a batch from the log again.
 pub(crate) const NO_SPACE_PAUSE: Duration = Duration::from_secs(1);
 
@@ -278,3 +284,14 @@ pub const ANALYTICS_BUCKETS_MAX: u64 = 1_000;
 
 /// Range of an analytics query in milliseconds, ten years: it merges one histogram for each day and element.
 pub const ANALYTICS_RANGE_MAX_MS: i64 = 3_660 * 24 * 60 * 60 * 1000;
+
+/// Estimated bytes of committed log that the views of a node may have yet to read, before new work is rejected: about
+/// the three seconds that a search waits.
+pub(crate) const BACKLOG_BYTES_MAX: u64 = 48 * 1024 * 1024;
+
+/// The least share of that for one view: a few of the largest commands.
+pub(crate) const BACKLOG_SHARE_BYTES_MIN: u64 = 8 * 1024 * 1024;
+
+/// Time in which a view that is behind has read nothing, after which it counts as stalled and causes no backpressure:
+/// rejecting work would not help it.
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(3);

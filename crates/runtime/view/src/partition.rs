@@ -33,7 +33,7 @@ pub(crate) struct Partition {
     written: watch::Sender<Option<u64>>,
     /// The entry that follows what is written.
     next_entry: AtomicU64,
-    sources: Mutex<Sources>,
+    pub(crate) sources: Mutex<Sources>,
     /// What was committed when the first search came.
     first_seen: OnceLock<u64>,
     last_search: Mutex<Option<Instant>>,
@@ -51,6 +51,8 @@ pub(crate) struct Partition {
     is_closed: AtomicBool,
     /// Estimated size of the log that is committed and not written here.
     pub(crate) backlog_bytes: AtomicU64,
+    /// The position that is read, and the estimated bytes of a record; `None` while reading is stalled.
+    pub(crate) reading: Mutex<Option<(u64, u64)>>,
     /// For a backup.
     held: Mutex<Option<Held>>,
     /// For operators.
@@ -91,6 +93,7 @@ impl Partition {
             is_blocked: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
             backlog_bytes: AtomicU64::new(0),
+            reading: Mutex::default(),
             held: Mutex::default(),
             progress: Mutex::default(),
             wanted: watch::Sender::new(0),
@@ -195,6 +198,13 @@ impl Partition {
         gaps.is_empty() || gaps == *self.shared_gaps.lock()
     }
 
+    /// The estimated size of the log up to this position that is not read yet; `None` unless the view is reading it.
+    pub(crate) fn unread_bytes(&self, committed: u64) -> Option<u64> {
+        let is_reading = !self.is_blocked() && !self.has_gap() && !self.is_outdone();
+        let (position, record_bytes) = self.reading.lock().filter(|_| is_reading)?;
+        Some(committed.saturating_sub(position).saturating_mul(record_bytes))
+    }
+
     pub(crate) fn is_blocked(&self) -> bool {
         self.is_blocked.load(Ordering::Relaxed)
     }
@@ -218,6 +228,7 @@ impl Partition {
         self.is_closed.store(true, Ordering::SeqCst);
         self.note_gap(true);
         *self.held.lock() = None;
+        self.database.close();
     }
 
     /// Something of it is known anew.
@@ -393,7 +404,12 @@ impl Partition {
         if self.is_outdone() && asked.question.as_ref().is_some_and(ViewQuery::is_search) {
             return Err(ViewError::Incomplete(self.number));
         }
-        answer.map(|answer| ViewResponse { position: position.max(answer.position), ..answer })
+        let is_incomplete = !self.coverage.lock().is_complete();
+        answer.map(|answer| ViewResponse {
+            position: position.max(answer.position),
+            is_incomplete,
+            ..answer
+        })
     }
 
     fn run(

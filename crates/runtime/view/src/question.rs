@@ -243,6 +243,12 @@ pub struct ViewResponse {
     /// The problem is overload: repeating the search at once makes it worse.
     #[prost(bool, tag = "22")]
     pub is_overloaded: bool,
+    /// To a search: the database has a gap or has evicted instances, so ended instances may be missing.
+    #[prost(bool, tag = "23")]
+    pub is_incomplete: bool,
+    /// To a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
+    #[prost(bool, tag = "24")]
+    pub is_stale: bool,
     /// To a query for analytics; none if the definition is unknown, or not readable for the caller.
     #[prost(message, optional, boxed, tag = "14")]
     pub analytics: Option<Box<Analytics>>,
@@ -318,6 +324,8 @@ impl ViewResponse {
             | ViewError::Overloaded
             | ViewError::Backfilling
             | ViewError::NoSpace
+            | ViewError::Unreadable
+            | ViewError::Unrecoverable { .. }
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,
             ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,
             ViewError::TooComplex | ViewError::Restricted(_) => ProblemKind::Invalid,

@@ -9,9 +9,10 @@ use std::time::Duration;
 use skep_feed::{Feed, Place, Reader, Reading, RunsOn};
 use tokio::time::sleep;
 
+use crate::damage;
 use crate::error::ViewError;
 use crate::filling::{End, Filling};
-use crate::limits::{NO_SPACE_PAUSE, RETRY_PAUSE};
+use crate::limits::{NO_SPACE_PAUSE, RECOVERY_RETRY_PAUSE, RETRY_PAUSE};
 use crate::partition::Partition;
 use crate::view::{Seat, View};
 
@@ -32,7 +33,7 @@ impl Reader for View {
             }
             let mut open = None;
             while let Err(error) = fill(&view, &mut open, &mut *feed).await {
-                let pause = recover(&view, &mut open, &*feed, error);
+                let pause = recover(&view, &mut open, &mut *feed, error).await;
                 if wait(&mut *feed, pause).await.is_break() {
                     break;
                 }
@@ -68,10 +69,10 @@ async fn fill(
 }
 
 /// Does what helps against an error. Returns the pause before the next attempt.
-fn recover(
+async fn recover(
     view: &View,
     open: &mut Option<Arc<Partition>>,
-    feed: &dyn Feed,
+    feed: &mut dyn Feed,
     mut error: ViewError,
 ) -> Duration {
     let partition = feed.partition();
@@ -90,17 +91,18 @@ fn recover(
         }
         return NO_SPACE_PAUSE;
     }
-    *open = None;
+    let coverage = open.take().map(|it| it.coverage()).unwrap_or_default();
     stop(error.to_string());
-    if error.is_damage() {
-        match view.set_aside_damaged(partition, &error) {
-            Ok(()) => return Duration::ZERO,
-            Err(other) => error = other,
+    let mut pause = RETRY_PAUSE;
+    if error.is_suspect() {
+        match damage::recover(view, feed, coverage).await {
+            Ok(()) | Err(ViewError::Closed) => return Duration::ZERO,
+            Err(other) => (error, pause) = (other, RECOVERY_RETRY_PAUSE),
         }
     }
     tracing::error!(partition, reason = %error, "the view has stopped; the engine keeps processing");
     stop(error.to_string());
-    RETRY_PAUSE
+    pause
 }
 
 /// Waits for a time. Breaks when the feed has ended.

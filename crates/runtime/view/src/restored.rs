@@ -13,7 +13,7 @@ use crate::error::ViewError;
 use crate::fold::{fold, is_told};
 use crate::limits::{BYTES_WAITING_MAX, ROWS_WAITING_MAX};
 use crate::snapshot::Snapshot;
-use crate::steps::Recorder;
+use crate::steps::{Recorder, VariableHistory};
 
 /// What a restored database holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,14 +61,14 @@ pub struct HistoryReplay {
 }
 
 impl HistoryReplay {
-    /// Opens the database, to bring it to the position `cut`.
+    /// Opens the database, to bring it to the position `cut`. `setting` is that of the server which wrote the log.
     ///
     /// # Errors
     /// When it is damaged, or of a newer schema.
-    pub fn open(path: &Path, cut: u64) -> Result<Self, ViewError> {
+    pub fn open(path: &Path, cut: u64, setting: VariableHistory) -> Result<Self, ViewError> {
         let database = Database::open(path)?;
         let position = database.written()?.position;
-        let recorder = Recorder::load(&database, None)?;
+        let recorder = Recorder::resume(&database, setting)?;
         Ok(Self { database, batch: Batch::default(), recorder, position, cut })
     }
 

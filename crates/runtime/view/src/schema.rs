@@ -69,3 +69,8 @@ pub(crate) fn migrate(
     }
     Ok(())
 }
+
+/// Whether a database of this version needs no migration step.
+pub(crate) fn is_latest(version: i64) -> bool {
+    usize::try_from(version) == Ok(STEPS.len())
+}

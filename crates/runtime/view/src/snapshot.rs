@@ -174,10 +174,11 @@ impl Snapshot {
             Source::File { connection, wal } => {
                 match wal.as_ref().and_then(|wal| Some((wal, *wal.pages.get(&offset)?))) {
                     Some((wal, at)) => wal.read(at, page)?,
-                    None => return Ok(checksum::read_page(connection, offset, page)?),
+                    None => checksum::read_page(connection, offset, page)?,
                 }
             }
         }
+        // Also for a page of the database file, which may have only its WAL seal.
         if self.has_checksums {
             checksum::seal(page, offset);
         }
@@ -185,7 +186,7 @@ impl Snapshot {
     }
 
     fn noted(&self, error: ViewError) -> ViewError {
-        self.is_damaged.fetch_or(error.is_damage(), Ordering::Relaxed);
+        self.is_damaged.fetch_or(error.is_suspect(), Ordering::Relaxed);
         error
     }
 }

@@ -17,7 +17,9 @@ use crate::blocking::{self, SearchSlots};
 use crate::clock::RetentionTime;
 use crate::error::ViewError;
 use crate::files::{self, database_name};
-use crate::limits::{SNAPSHOT_POLL_PAUSE, SPACE_LOW_BYTES};
+use crate::limits::{
+    BACKLOG_BYTES_MAX, BACKLOG_SHARE_BYTES_MIN, SNAPSHOT_POLL_PAUSE, SPACE_LOW_BYTES,
+};
 use crate::others::Others;
 use crate::partition::Partition;
 use crate::question::{ViewQuery, ViewRequest, ViewResponse};
@@ -165,6 +167,12 @@ impl View {
         &self.0.keeping
     }
 
+    /// The processes that the server's setting selects for variable history.
+    #[must_use]
+    pub fn variable_history(&self) -> &VariableHistory {
+        &self.0.keeping.variable_history
+    }
+
     pub(crate) fn folder(&self) -> Option<&Path> {
         match &self.0.place {
             Place::Folder(folder) => Some(folder),
@@ -214,6 +222,16 @@ impl View {
         };
         let backlog_bytes = self.0.partitions.lock().values().map(backlog).sum();
         Some(SpaceDemand { backlog_bytes, ballast_bytes })
+    }
+
+    /// Whether the view of a partition reads its log more slowly than that grows, and is too far behind this position.
+    /// The caller measures it, because a view that is starved of CPU time would notice late.
+    #[must_use]
+    pub fn is_overloaded(&self, number: PartitionId, committed: u64) -> bool {
+        let partitions = self.0.partitions.lock();
+        let Some(Seat::Open(partition)) = partitions.get(&number) else { return false };
+        let share = (BACKLOG_BYTES_MAX / partitions.len() as u64).max(BACKLOG_SHARE_BYTES_MIN);
+        partition.unread_bytes(committed).is_some_and(|bytes| bytes > share)
     }
 
     pub(crate) fn replenish_ballast(&self) {

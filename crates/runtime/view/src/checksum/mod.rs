@@ -3,6 +3,9 @@
 //! Every page ends with reserved bytes that hold a CRC-32C of its content and its offset. A VFS shim writes and verifies
 //! them. Other SQLite tools ignore reserved bytes, so they can read the file. Pages in the WAL are verified with the
 //! checksum of their frame, which SQLite itself uses only for recovery.
+//!
+//! Such a tool may move the WAL into the database, without the shim. So a page gets a second kind of seal when it enters
+//! the WAL ([`seal_for_wal`]), and the database accepts either.
 
 mod buffers;
 mod vfs;
@@ -33,8 +36,29 @@ pub(crate) fn seal(page: &mut [u8], offset: u64) {
     }
 }
 
+/// Seals a page that SQLite has already included in the checksum of a WAL frame, and keeps that checksum valid.
+///
+/// The seal takes the first of the three reserved words. The frame checksum is linear: it adds each word to one of two
+/// sums, and each sum to the other. Subtracting the first word's change from the other two words cancels it in both.
+pub(crate) fn seal_for_wal(page: &mut [u8], offset: u64) {
+    let Some((content, reserved)) = page.split_last_chunk_mut::<{ RESERVED_BYTES as usize }>()
+    else {
+        return;
+    };
+    let ([seal, rest @ ..], _) = reserved.as_chunks_mut() else { return };
+    let before = std::mem::replace(seal, page_sum(content, offset));
+    let change = u32::from_ne_bytes(*seal).wrapping_sub(u32::from_ne_bytes(before));
+    for word in rest {
+        *word = u32::from_ne_bytes(*word).wrapping_sub(change).to_ne_bytes();
+    }
+}
+
 fn is_sealed(page: &[u8], offset: u64) -> bool {
-    page.split_last_chunk().is_some_and(|(content, stored)| *stored == page_sum(content, offset))
+    let has_seal_at = |from_end: usize| {
+        let (content, stored) = page.split_at(page.len() - from_end);
+        stored.starts_with(&page_sum(content, offset))
+    };
+    has_seal_at(size_of::<u32>()) || has_seal_at(RESERVED_BYTES.into())
 }
 
 fn page_sum(content: &[u8], offset: u64) -> [u8; 4] {

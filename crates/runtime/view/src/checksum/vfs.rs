@@ -25,7 +25,9 @@ use rusqlite::{Connection, OpenFlags};
 use skep_env::IncrementalSync;
 
 use super::buffers::{FrameHeaders, IoResult, WriteBuffer};
-use super::{FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal};
+use super::{
+    FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal, seal_for_wal,
+};
 
 const NAME: &CStr = c"skep-checksums";
 
@@ -275,6 +277,10 @@ unsafe extern "C" fn read(
         }
         call!(file.xRead(buffer, length, offset)).unwrap_or(ffi::SQLITE_IOERR)
     };
+    if code == ffi::SQLITE_IOERR_CORRUPTFS {
+        // This is EIO, which SQLite would report as a corrupt database.
+        return ffi::SQLITE_IOERR_READ;
+    }
     if code != SQLITE_OK && code != ffi::SQLITE_IOERR_SHORT_READ {
         return code;
     }
@@ -302,6 +308,7 @@ unsafe extern "C" fn read(
         // SAFETY: the inner file is open.
         let stored = |at: u64, to: &mut [u8]| match unsafe { read_from(inner(file), at, to) } {
             SQLITE_OK | ffi::SQLITE_IOERR_SHORT_READ => Ok(()),
+            ffi::SQLITE_IOERR_CORRUPTFS => Err(ffi::SQLITE_IOERR_READ),
             code => Err(code),
         };
         let recorded = |at: u64, to: &mut [u8]| match state.headers.get(at, to.len()) {
@@ -339,21 +346,25 @@ unsafe extern "C" fn write(
         // Without reserved bytes a checksum would overwrite data.
         return ffi::SQLITE_IOERR_WRITE;
     }
-    let needs_seal = !state.is_wal && state.has_checksums && is_page(bytes);
     let is_buffered =
         if state.is_wal { state.note_wal_write(at, bytes) } else { state.is_checkpointing };
+    // SAFETY: the database file of a WAL is another, open file.
+    let has_checksums =
+        if state.is_wal { unsafe { (*state.database).has_checksums } } else { state.has_checksums };
+    let page_offset = state.page_offset(at, bytes).filter(|_| has_checksums);
+    let seal = if state.is_wal { seal_for_wal } else { seal };
     // SAFETY: the file is open, and `write_through` does not use the buffer.
     let written = unsafe {
         if is_buffered {
             let copy = (*write_buffer(file)).push(at, bytes, |at, it| write_through(file, at, it));
             copy.map(|copy| {
-                if needs_seal {
-                    seal(copy, at);
+                if let Some(offset) = page_offset {
+                    seal(copy, offset);
                 }
             })
-        } else if needs_seal {
+        } else if let Some(offset) = page_offset {
             let mut sealed = bytes.to_vec();
-            seal(&mut sealed, at);
+            seal(&mut sealed, offset);
             flush(file).and_then(|()| write_through(file, at, &sealed))
         } else {
             flush(file).and_then(|()| write_through(file, at, bytes))
@@ -363,6 +374,17 @@ unsafe extern "C" fn write(
 }
 
 impl File {
+    /// If the bytes that are written at this offset are a page: its offset in the database file.
+    fn page_offset(&self, at: u64, bytes: &[u8]) -> Option<u64> {
+        if !self.is_wal || !is_page(bytes) {
+            return is_page(bytes).then_some(at);
+        }
+        let number =
+            self.headers.get(at.checked_sub(FRAME_HEADER_BYTES as u64)?, size_of::<u32>())?;
+        let number = u32::from_be_bytes(number.try_into().ok()?);
+        Some(u64::from(number).checked_sub(1)? * bytes.len() as u64)
+    }
+
     /// Follows the frames of the WAL. Returns whether these bytes are part of one that precedes a commit frame.
     fn note_wal_write(&mut self, at: u64, bytes: &[u8]) -> bool {
         if let Ok(header) = <[u8; FRAME_HEADER_BYTES]>::try_from(bytes) {

@@ -1,9 +1,10 @@
 //! Selects the process definitions whose steps are recorded: by a property of the model, or by the server's setting.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::str::FromStr;
 
-use rusqlite::Connection;
+use rusqlite::{Connection, Row};
 use skep_protocol::{Key, tenant_or_default};
 
 use crate::tenant::tenant_of;
@@ -49,7 +50,35 @@ impl FromStr for VariableHistory {
     }
 }
 
+impl fmt::Display for VariableHistory {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = |it: &Selector| {
+            let process = it.process.as_deref().unwrap_or("*");
+            it.tenant
+                .as_ref()
+                .map_or_else(|| process.to_owned(), |tenant| format!("{process}@{tenant}"))
+        };
+        f.write_str(&self.0.iter().map(text).collect::<Vec<_>>().join(","))
+    }
+}
+
 impl VariableHistory {
+    /// Adds the processes that a setting had selected in this database. Backups of earlier releases, and those of
+    /// stopped folders, do not name the setting.
+    pub(super) fn with_recorded(mut self, connection: &Connection) -> rusqlite::Result<Self> {
+        let mut recorded = connection.prepare(concat!(
+            "SELECT DISTINCT d.id, ",
+            tenant_of!("d.key"),
+            " FROM recorded_definition r JOIN process_definition d ON d.key = r.definition
+             WHERE NOT r.by_model AND d.id IS NOT NULL"
+        ))?;
+        let selector = |row: &Row<'_>| Ok(Selector { process: row.get(0)?, tenant: row.get(1)? });
+        for selector in recorded.query_map([], selector)? {
+            self.0.push(selector?);
+        }
+        Ok(self)
+    }
+
     pub(super) fn selects(&self, process: &str, tenant: &str) -> bool {
         self.0.iter().any(|it| {
             it.process.as_ref().is_none_or(|it| it == process)

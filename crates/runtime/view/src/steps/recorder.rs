@@ -41,14 +41,19 @@ macro_rules! owner {
 }
 
 impl Recorder {
-    /// A recorder for the log after the database's position. Without a setting, the database's definitions stay recorded.
-    pub(crate) fn load(
-        database: &Database,
-        setting: Option<&VariableHistory>,
-    ) -> Result<Self, ViewError> {
-        let definitions = database.change(|it| definitions::load(it, setting))?;
-        let setting = setting.cloned().unwrap_or_default();
-        Ok(Self { setting, definitions, command: None, attribution: Attribution::default() })
+    /// A recorder for the log after the database's position.
+    pub(crate) fn load(database: &Database, setting: &VariableHistory) -> Result<Self, ViewError> {
+        Ok(Self::new(setting.clone(), database.change(|it| definitions::load(it, Some(setting)))?))
+    }
+
+    /// The same for a restore: the database's definitions stay recorded, and `setting` selects among the later ones.
+    pub(crate) fn resume(database: &Database, setting: VariableHistory) -> Result<Self, ViewError> {
+        database
+            .change(|it| Ok(Self::new(setting.with_recorded(it)?, definitions::load(it, None)?)))
+    }
+
+    fn new(setting: VariableHistory, definitions: BTreeSet<Key>) -> Self {
+        Self { setting, definitions, command: None, attribution: Attribution::default() }
     }
 
     /// Whether it needs a record that the fold skips.

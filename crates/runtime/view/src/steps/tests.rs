@@ -36,7 +36,7 @@ impl Log {
 
     fn restart(&mut self, setting: Option<&str>) {
         let setting = setting.map(|it| it.parse::<VariableHistory>().unwrap());
-        self.recorder = setting.map(|it| Recorder::load(&self.database, Some(&it)).unwrap());
+        self.recorder = setting.map(|it| Recorder::load(&self.database, &it).unwrap());
     }
 
     /// Writes the events of one command as a batch.

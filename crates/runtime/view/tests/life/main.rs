@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "the helpers of a test may fail as it may")]
 
 mod analytics;
+mod damage;
 mod log;
 mod purge;
 mod replicas;
@@ -210,28 +211,6 @@ async fn known(folder: &Path) -> (Log, u64) {
     work.end().await;
     log.purge(1, begun(100, 0));
     (log.clone(), log.commit(1, begun(200, 0)))
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_damaged_database_is_moved_aside_and_made_anew() {
-    for damage in [
-        // Torn, overwritten, and no database at all.
-        |bytes: &mut Vec<u8>| bytes.truncate(bytes.len() / 2),
-        |bytes: &mut Vec<u8>| bytes[100..8_000].fill(0xa5),
-        |bytes: &mut Vec<u8>| bytes[..100].fill(0),
-    ] {
-        let folder = tempfile::tempdir().unwrap();
-        let (log, position) = known(folder.path()).await;
-        let path = folder.path().join("partition-1.sqlite");
-        let mut bytes = std::fs::read(&path).unwrap();
-        damage(&mut bytes);
-        std::fs::write(&path, &bytes).unwrap();
-        let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
-        assert_eq!(work.keys("process-instances", position).await, [100, 200]);
-        let aside = folder.path().join("partition-1.sqlite.damaged");
-        assert!(std::fs::read(aside).unwrap() == bytes, "it is kept as it was");
-        work.end().await;
-    }
 }
 
 #[tokio::test(start_paused = true)]
