@@ -478,3 +478,6 @@ pub const IMPORTED_VERSION_MAX: u32 = 1_000_000;
 
 /// Rows after which a page of an export ends even if it is empty, so that it comes well within a request's timeout.
 pub(crate) const EXPORT_SCANNED_MAX: usize = 100_000;
+
+/// The newest definitions that partitions compare after a forced reconfiguration: their keys fill a quarter of a batch.
+pub const INVENTORY_DEFINITIONS_MAX: usize = 100_000;

@@ -77,7 +77,7 @@ fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
     }
 }
 
-fn delete_resource(context: &mut Context<'_>, key: Key) {
+pub(super) fn delete_resource(context: &mut Context<'_>, key: Key) {
     delete_definition(context, key);
     delete_decision_requirements(context, key);
     if let Some(form) = context.state.forms.get(&key) {

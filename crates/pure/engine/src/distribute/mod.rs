@@ -25,3 +25,4 @@ pub(crate) use receivers::Receivers;
 pub use report::PendingDistributions;
 pub(crate) use report::{count, pending};
 pub(crate) use response::{DistributionWaiter, hold_response};
+pub(crate) use topics::of as topics_of;

@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 /// `None`: this type of command is not distributed, or must never be skipped.
-pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
+pub(crate) fn of(payload: &Payload) -> Option<Vec<String>> {
     Some(match payload {
         Payload::Deployment(DeploymentIntent::Distribute, it) => of_deployment(it),
         Payload::ResourceDeletion(_, it) => keys([

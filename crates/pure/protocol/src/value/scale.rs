@@ -26,6 +26,23 @@ pub struct ScaleRecord {
     /// BOOTSTRAPPING: that were all; later deployments are distributed to it as to any partition.
     #[prost(bool, tag = "7")]
     pub complete: bool,
+    /// SCALE_UP after a forced reconfiguration: the receiver deletes what this lacks. Earlier releases ignore it.
+    #[prost(message, optional, boxed, tag = "8")]
+    pub inventory: Option<Box<DistributedInventory>>,
+}
+
+/// The distributed state that the deployment partition has.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct DistributedInventory {
+    /// The keys of its processes, decision requirements, forms and resources, ascending.
+    #[prost(uint64, repeated, tag = "1")]
+    pub definition_keys: Vec<Key>,
+    /// Those with a lower key are not listed.
+    #[prost(uint64, tag = "2")]
+    pub definitions_from: Key,
+    /// The distribution topics of its cluster variables and global listeners, ascending.
+    #[prost(string, repeated, tag = "3")]
+    pub topics: Vec<String>,
 }
 
 crate::fields::fields! {
@@ -37,5 +54,6 @@ crate::fields::fields! {
         definitions_up_to "definitionsUpTo",
         last_distribution_key "lastDistributionKey",
         complete "complete",
+        inventory "inventory": Apart,
     }
 }

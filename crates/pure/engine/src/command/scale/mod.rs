@@ -6,6 +6,7 @@
 //! stays that of the partitions which the cluster began with.
 
 mod bootstrap;
+mod inventory;
 
 pub(crate) use bootstrap::next_deployment;
 
@@ -33,8 +34,11 @@ pub(super) fn process(
     match intent {
         ScaleIntent::ScaleUp if is_distributed => {
             distribute::receive(context, command, |context| {
-                let payload = Payload::Scale(ScaleIntent::ScaledUp, value.clone());
-                context.event(command.key, payload);
+                let record = ScaleRecord { inventory: None, ..value.clone() };
+                context.event(command.key, Payload::Scale(ScaleIntent::ScaledUp, record));
+                if let Some(inventory) = &value.inventory {
+                    inventory::apply(context, command, inventory);
+                }
             });
         }
         ScaleIntent::ScaleUp => scale_up(context, command, value),
@@ -82,17 +86,20 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
 }
 
 /// Sends the partition count, the job limits and the definitions to all other partitions again. After a forced
-/// reconfiguration they may lack what they have acknowledged, and this one may not know of them.
+/// reconfiguration they may lack what they have acknowledged, and this one may lack what they have, or not know of them.
 fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
-    let count = context.partition_count();
-    if value.desired_partition_count > count {
+    if value.desired_partition_count > context.partition_count() {
         scale_up(context, command, value);
     } else {
-        let record = ScaleRecord { desired_partition_count: count, ..ScaleRecord::default() };
-        let (key, others) = (context.next_key(), context.others());
-        distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
         index::restart_backfill(context);
     }
+    let record = ScaleRecord {
+        desired_partition_count: context.partition_count(),
+        inventory: Some(Box::new(inventory::of(&context.state))),
+        ..ScaleRecord::default()
+    };
+    let (key, others) = (context.next_key(), context.others());
+    distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
     job_limit::resynchronize(context);
     bootstrap::restart(context);
 }
