@@ -153,6 +153,16 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// The brokers that this one cannot reach, although another can.
+    fn broken_links(&self) -> Vec<u32> {
+        Vec::new()
+    }
+
+    /// What this broker has verified of the backups; `None` unless it coordinates them.
+    fn restorability(&self) -> Option<crate::Restorability> {
+        None
+    }
+
     /// A failure of this node that requires a restart.
     fn fatal_error(&self) -> Option<String> {
         None

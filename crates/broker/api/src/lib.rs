@@ -43,7 +43,8 @@ pub use backend::{Backend, ClockControl};
 pub use backup::{
     ARCHIVE, ArchiveStore, Archiving, BackupError, BackupId, BackupState, BackupStatus,
     BackupStore, DOCUMENTS, Increment, Lineage, Listing, MANIFEST, NewFile, Part, PartStatus,
-    Period, REQUEST, RemoteError, RestoreRange, Retention, SUCCESSOR, Schedule, StoredFile, id_of,
+    Period, REQUEST, RemoteError, Restorability, RestoreRange, Retention, SUCCESSOR, Schedule,
+    StoredFile, id_of,
 };
 pub use clock_offset::ClockOffset;
 pub use cluster_config::{
@@ -59,7 +60,7 @@ pub use exporting::{
 pub use folder::{
     CLUSTER_CONFIG_FILE, CLUSTER_FOLDER, INCOMING_FOLDER, Identity, IdentityError, PARTITIONS_NAME,
     RESTORE_FOLDER, StoredNodeIdentity, decode_config, keep_history_by_default,
-    keeps_history_by_default, read_partitions, stored_config, write_partitions,
+    keeps_history_by_default, owning_folder, read_partitions, stored_config, write_partitions,
 };
 pub use inspection::{Inspection, StateSummary};
 pub use invariant::{InvariantMonitor, InvariantViolation, check_invariants};

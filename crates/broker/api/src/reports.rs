@@ -124,6 +124,8 @@ pub struct BrokerReport {
     pub health: Option<BrokerHealth>,
     /// Its mode, and its progress in a restore.
     pub recovery: Option<RecoveryReport>,
+    /// What it has verified of the backups, if it leads partition 1.
+    pub restorability: Option<crate::Restorability>,
 }
 
 /// The conditions of a broker that only it knows.

@@ -42,7 +42,7 @@ mod stopped;
 pub use archive::{PointQuery, Shipper, find_restore_point};
 pub use coordinator::{
     Backups, Driver, DriverRequest, DriverSettings, LocalState, PartFailures, ReadLocal, Recorder,
-    Scheduler, Submit, Summary, TakeRequest, record_starts,
+    Scheduler, Submit, Summary, TakeRequest, Verifier, record_starts,
 };
 pub use folder_store::FolderStore;
 pub use format::{Manifest, read_manifest};
@@ -52,7 +52,7 @@ pub use owner::{ClusterFacts, ClusterSource, Owner};
 pub use part::PartSettings;
 pub use restore::{
     DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, Restored, restore,
-    restore_manifest, select_source, stage, verify, verify_files,
+    restore_documents, restore_manifest, select_source, stage, verify, verify_files,
 };
 pub use settings::BackupSettings;
 pub use stopped::{StoppedSettings, back_up_stopped};

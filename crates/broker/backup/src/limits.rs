@@ -115,3 +115,24 @@ pub(crate) const BACKUP_WRITE_BYTES: usize = 256 * 1024;
 /// How long after its completion the request for a backup's other half may join it, in milliseconds: a script needs
 /// seconds between the two, and a later request must not mistake old data for a new backup.
 pub(crate) const BACKUP_JOIN_WINDOW_MS: u64 = 15 * 60_000;
+
+/// Documents in the listings of the restore points that wait for the store: 32 MB. Beyond it they are thinned out.
+pub const ARCHIVE_PENDING_DOCUMENTS_MAX: usize = 2_000_000;
+
+/// Wait of a restore point for a partition's log before a warning: longer than a leader change and an upload.
+pub const ARCHIVE_LAG_WARNING: std::time::Duration = std::time::Duration::from_secs(15);
+
+/// Pause between two verifications of the newest restore point or backup: half the default interval of restore points.
+pub const VERIFY_INTERVAL: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// How often a broker checks whether it has to verify. It reads only memory.
+pub const VERIFY_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Rate at which a verification reads, in bytes per second: a tenth of a gigabit link.
+pub const VERIFY_BYTES_PER_SECOND: u64 = 10_000_000;
+
+/// Time after which a verified file is read again: it bounds both the traffic and the time that damage goes unnoticed.
+pub const VERIFY_AGAIN: std::time::Duration = std::time::Duration::from_secs(24 * 3_600);
+
+/// Backups that one verification tries, newest first: enough to get past a damaged one and its increments' newest.
+pub const VERIFY_BACKUPS_MAX: usize = 4;

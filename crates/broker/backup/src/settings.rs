@@ -13,6 +13,8 @@ pub struct BackupSettings {
     pub store: Option<Arc<dyn BackupStore>>,
     /// The documents that backups include.
     pub documents: Option<skep_documents::Documents>,
+    /// The folder of documents that only this broker can read.
+    pub local_documents: Option<std::path::PathBuf>,
     /// When backups are taken automatically.
     pub schedule: Option<Schedule>,
     /// Which backups are kept; all by default.

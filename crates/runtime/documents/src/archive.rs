@@ -1,6 +1,7 @@
 //! All documents as one stream: their stored forms, concatenated.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 
 use crate::documents::{CONTENT, Documents, is_name, key_of};
@@ -24,6 +25,38 @@ impl Upload {
     fn of(header: &Header, version: Option<String>) -> Self {
         Self { link_key: header.link_key.clone(), version }
     }
+}
+
+/// The documents that a store had at one time: the hashes of each name and version, ascending.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Snapshot(Vec<(u64, u64)>);
+
+fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+impl Snapshot {
+    /// The number of documents.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// The hash of a document's version.
+    fn version(&self, name: &str) -> Option<u64> {
+        self.0.binary_search_by_key(&hash(name), |it| it.0).ok().map(|at| self.0[at].1)
+    }
+}
+
+/// The result of [`Documents::export_changes`].
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Changes {
+    /// The names of the known documents that the snapshot does not have.
+    pub removed: Vec<String>,
+    /// The number of its documents that were deleted before they could be exported.
+    pub missed: usize,
 }
 
 impl Inventory {
@@ -58,31 +91,55 @@ impl Inventory {
 }
 
 impl Documents {
-    /// Writes the documents that `known` lacks, updates it, and returns the names of those that are gone. It reads only
-    /// the objects whose version is new.
+    /// Lists the documents.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn snapshot(&self) -> io::Result<Snapshot> {
+        let mut all = Vec::new();
+        self.visit(&mut |name, version| {
+            all.push((hash(name), hash(version)));
+            Ok(())
+        })?;
+        all.sort_unstable();
+        all.dedup_by_key(|it| it.0);
+        Ok(Snapshot(all))
+    }
+
+    /// Brings `known` to a snapshot, and writes the documents that it lacked. It reads only the objects whose version is
+    /// new.
     ///
     /// # Errors
     /// As [`Documents::export`]; `known` is then useless.
     pub fn export_changes(
         &self,
         known: &mut Inventory,
+        wanted: &Snapshot,
         archive: &mut dyn Write,
-    ) -> io::Result<Vec<String>> {
-        let mut gone: BTreeSet<String> = known.0.keys().cloned().collect();
+    ) -> io::Result<Changes> {
         self.visit(&mut |name, version| {
-            if version.is_none() || known.0.get(name).is_none_or(|it| it.version != version) {
-                let Some(mut stored) = self.read(name)? else { return Ok(()) };
-                if !known.has(name, &stored.header) {
-                    archive.write_all(&stored.header.line()?)?;
-                    io::copy(&mut stored, archive)?;
-                }
-                known.0.insert(name.to_owned(), Upload::of(&stored.header, version));
+            let is_new =
+                version.is_none() || known.0.get(name).is_none_or(|it| it.version != version);
+            if !is_new || wanted.version(name) != Some(hash(&version)) {
+                return Ok(());
             }
-            gone.remove(name);
+            let Some(mut stored) = self.read(name)? else { return Ok(()) };
+            if !known.has(name, &stored.header) {
+                archive.write_all(&stored.header.line()?)?;
+                io::copy(&mut stored, archive)?;
+            }
+            known.0.insert(name.to_owned(), Upload::of(&stored.header, version));
             Ok(())
         })?;
-        gone.iter().for_each(|name| known.remove(name));
-        Ok(gone.into_iter().collect())
+        // An archive does not record versions.
+        let is_wanted = |name: &str, it: &Upload| {
+            wanted
+                .version(name)
+                .is_some_and(|version| it.version.is_none() || version == hash(&it.version))
+        };
+        let removed = known.0.extract_if(.., |name, it| !is_wanted(name, it));
+        let removed = removed.map(|(name, _)| name).collect();
+        Ok(Changes { removed, missed: wanted.count().saturating_sub(known.0.len()) })
     }
 
     /// Writes every document that exists during the whole call, and returns their number.
@@ -112,12 +169,24 @@ impl Documents {
         })
     }
 
+    /// Fails if [`Documents::import_listed`] would, or [`Documents::import`] without an inventory. It changes nothing.
+    ///
+    /// # Errors
+    /// As [`Documents::import`].
+    pub fn check_import(
+        &self,
+        archive: &mut dyn Read,
+        only: Option<&Inventory>,
+    ) -> io::Result<u64> {
+        self.import_some(archive, only, true)
+    }
+
     /// Adds the documents that this store lacks, and returns the number in the archive. Several processes may do so at once.
     ///
     /// # Errors
     /// When the archive is damaged, an id belongs to other content, or the store fails.
     pub fn import(&self, archive: &mut dyn Read) -> io::Result<u64> {
-        self.import_some(archive, None)
+        self.import_some(archive, None, false)
     }
 
     /// The same for those documents of the archive that are in an inventory.
@@ -125,10 +194,15 @@ impl Documents {
     /// # Errors
     /// As [`Documents::import`].
     pub fn import_listed(&self, archive: &mut dyn Read, listed: &Inventory) -> io::Result<u64> {
-        self.import_some(archive, Some(listed))
+        self.import_some(archive, Some(listed), false)
     }
 
-    fn import_some(&self, archive: &mut dyn Read, only: Option<&Inventory>) -> io::Result<u64> {
+    fn import_some(
+        &self,
+        archive: &mut dyn Read,
+        only: Option<&Inventory>,
+        is_dry_run: bool,
+    ) -> io::Result<u64> {
         let (mut archive, mut count) = (BufReader::with_capacity(CHUNK_BYTES, archive), 0);
         while !archive.fill_buf()?.is_empty() {
             let mut stored = Stored::new(&mut archive)?;
@@ -137,7 +211,8 @@ impl Documents {
                 io::copy(&mut stored, &mut io::sink())?;
                 continue;
             }
-            let is_written = self.read(&name)?.is_none() && self.write(&header, &mut stored)?;
+            let is_written =
+                self.read(&name)?.is_none() && (is_dry_run || self.write(&header, &mut stored)?);
             // Where only one has tenants, an earlier release has stored the other.
             let is_same = |it: &Header| {
                 it.content_hash == header.content_hash

@@ -26,7 +26,7 @@ mod tenants;
 #[cfg(test)]
 mod tests;
 
-pub use archive::Inventory;
+pub use archive::{Changes, Inventory, Snapshot};
 pub use documents::{Documents, Error, check_id};
 pub use format::{Header, Metadata, Stored};
 pub use objects::{Folder, Memory, Objects, VersionVisitor, Visitor};

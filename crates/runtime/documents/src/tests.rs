@@ -119,8 +119,9 @@ fn the_changes_include_a_new_upload_under_a_known_id() {
         let (id, mut known) = ("8f14e45f-ceea-467f-a0e6-1d3b2c4a5e6f", Inventory::default());
         let mut changes = || {
             let mut archive = Vec::new();
-            let removed = documents.export_changes(&mut known, &mut archive).unwrap();
-            (archive, removed.len())
+            let now = documents.snapshot().unwrap();
+            let changes = documents.export_changes(&mut known, &now, &mut archive).unwrap();
+            (archive, changes.removed.len())
         };
         put(&documents, id, b"first", None, 0).unwrap();
         assert!(changes().0.ends_with(b"first"));
@@ -130,6 +131,47 @@ fn the_changes_include_a_new_upload_under_a_known_id() {
         assert!(changes().0.ends_with(b"second"));
         documents.delete(id, 0).unwrap();
         assert_eq!(changes(), (Vec::new(), 1));
+    });
+}
+
+#[test]
+fn the_changes_are_those_of_the_snapshot_and_not_of_their_export() {
+    with_each_store(|documents| {
+        let mut known = Inventory::default();
+        put(&documents, "kept", b"kept", None, 0).unwrap();
+        documents
+            .export_changes(&mut known, &documents.snapshot().unwrap(), &mut Vec::new())
+            .unwrap();
+        put(&documents, "brief", b"brief", None, 0).unwrap();
+        let snapshot = documents.snapshot().unwrap();
+        documents.delete("kept", 0).unwrap();
+        documents.delete("brief", 0).unwrap();
+        put(&documents, "later", b"later", None, 0).unwrap();
+
+        let mut archive = Vec::new();
+        let changes = documents.export_changes(&mut known, &snapshot, &mut archive).unwrap();
+        assert_eq!(
+            (changes.removed.len(), changes.missed, known.count(), archive.len()),
+            (0, 1, 1, 0)
+        );
+    });
+}
+
+#[test]
+fn a_check_finds_a_conflict_and_imports_nothing() {
+    with_each_store(|documents| {
+        let mut archive = Vec::new();
+        for id in ["erased", "contract"] {
+            put(&documents, id, b"first", None, 0).unwrap();
+        }
+        documents.export(&mut archive).unwrap();
+        for id in ["erased", "contract"] {
+            documents.delete(id, 0).unwrap();
+        }
+        assert_eq!(documents.check_import(&mut &archive[..], None).unwrap(), 2);
+        put(&documents, "contract", b"second", None, 0).unwrap();
+        documents.check_import(&mut &archive[..], None).unwrap_err();
+        assert_eq!(documents.snapshot().unwrap().count(), 1);
     });
 }
 

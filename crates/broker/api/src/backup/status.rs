@@ -140,3 +140,13 @@ pub struct Lineage {
     /// The start of its latest incarnation, epoch milliseconds. A forced reconfiguration raises it.
     pub started_ms: i64,
 }
+
+/// The result of the periodic verification of a cluster's backups.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Restorability {
+    /// The newest time whose files have all been read and have matched their checksums, in epoch milliseconds.
+    pub verified_ms: Option<i64>,
+    /// Why a newer backup or restore point is not known to be restorable.
+    pub problem: Option<String>,
+}

@@ -45,6 +45,18 @@ pub const RESTORE_FOLDER: &str = "restore";
 /// The folder inside that one whose entries are being moved into the data folder.
 pub const INCOMING_FOLDER: &str = "incoming";
 
+/// The folder that has the documents of a data folder. An online restore leaves them in place when it moves the rest to
+/// `restore/previous-N`.
+#[must_use]
+pub fn owning_folder(data: &Path) -> std::path::PathBuf {
+    let resolved = if data.is_absolute() { None } else { data.canonicalize().ok() };
+    let path = resolved.as_deref().unwrap_or(data);
+    let is_previous =
+        path.file_name().is_some_and(|it| it.to_string_lossy().starts_with("previous-"));
+    let restore = path.parent().filter(|it| is_previous && it.ends_with(RESTORE_FOLDER));
+    restore.and_then(Path::parent).unwrap_or(data).to_owned()
+}
+
 /// The file with a data folder's partition count.
 pub const PARTITIONS_NAME: &str = "partitions";
 

@@ -6,7 +6,7 @@ use std::io::{BufWriter, Read, Write};
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{BackupStore, NewFile};
 use skep_documents::limits::CHUNK_BYTES;
-use skep_documents::{Documents, Inventory};
+use skep_documents::{Documents, Inventory, Snapshot};
 
 use crate::archive::{Archive, broken};
 use crate::format::{Manifest, checksum_text};
@@ -30,10 +30,40 @@ pub(crate) struct DocumentChain {
     inventory: Inventory,
     /// The last change set.
     pub(crate) head: Option<String>,
+    /// The documents that the last change set lacks, because they were deleted before it was stored.
+    pub(crate) missed: usize,
 }
 
 fn suffix(bytes: &[u8]) -> String {
     format!("-{}.json", checksum_text(crc32c::crc32c(bytes)))
+}
+
+impl Archive<'_> {
+    /// The change set with this name.
+    fn changes(&self, name: &str) -> io::Result<Changes> {
+        let bytes = self.get(FOLDER, name)?;
+        let changes = serde_json::from_slice::<Changes>(&bytes).ok();
+        changes.filter(|_| name.ends_with(&suffix(&bytes))).ok_or_else(|| damaged(self, name))
+    }
+
+    /// Verifies the archive of a change set, and adds its documents to an inventory.
+    fn add_documents(
+        &self,
+        (name, bytes): &(String, u64),
+        inventory: &mut Inventory,
+    ) -> io::Result<()> {
+        // Each document has its own hash, so only a truncation could pass unnoticed.
+        let mut file = self.open(FOLDER, name)?.take(*bytes);
+        inventory.add_archive(&mut file)?;
+        if file.limit() > 0 { Err(damaged(self, name)) } else { Ok(()) }
+    }
+
+    /// Verifies one change set. Returns the name of its predecessor, and the bytes of its documents.
+    pub(crate) fn verify_changes(&self, name: &str) -> io::Result<(Option<String>, u64)> {
+        let Changes { previous, added, .. } = self.changes(name)?;
+        added.iter().try_for_each(|it| self.add_documents(it, &mut Inventory::default()))?;
+        Ok((previous, added.map_or(0, |it| it.1)))
+    }
 }
 
 impl DocumentChain {
@@ -42,11 +72,7 @@ impl DocumentChain {
         let archive = Archive::of(store, &manifest.owner())?;
         let (mut sets, mut next) = (Vec::new(), manifest.document_changes.clone());
         while let Some(name) = next {
-            let bytes = archive.get(FOLDER, &name)?;
-            let changes = serde_json::from_slice::<Changes>(&bytes).ok();
-            let Some(changes) = changes.filter(|_| name.ends_with(&suffix(&bytes))) else {
-                return Err(damaged(&archive, &name));
-            };
+            let changes = archive.changes(&name)?;
             next = changes.previous.clone();
             sets.push(changes);
         }
@@ -56,29 +82,27 @@ impl DocumentChain {
         }
         for changes in sets.into_iter().rev() {
             changes.removed.iter().for_each(|name| inventory.remove(name));
-            let Some((name, bytes)) = changes.added else { continue };
-            // Each document has its own hash, so only a truncation could pass unnoticed.
-            let mut file = archive.open(FOLDER, &name)?.take(bytes);
-            inventory.add_archive(&mut file)?;
-            if file.limit() > 0 {
-                return Err(damaged(&archive, &name));
-            }
-            archives.push(name);
+            let Some(added) = changes.added else { continue };
+            archive.add_documents(&added, &mut inventory)?;
+            archives.push(added.0);
         }
-        Ok(Self { archives, inventory, head: manifest.document_changes.clone() })
+        Ok(Self { archives, inventory, head: manifest.document_changes.clone(), missed: 0 })
     }
 
-    /// Stores a change set, under names that start with `stem`. After an error the chain must be loaded again.
+    /// Stores the change set that leads to a snapshot, under names that start with `stem`. After an error the chain must be
+    /// loaded again.
     pub(crate) fn extend(
         mut self,
         archive: &Archive<'_>,
-        documents: &Documents,
+        (documents, snapshot): (&Documents, &Snapshot),
         stem: &str,
     ) -> io::Result<Self> {
         let name = format!("{stem}.archive");
         let mut file = LazyFile { archive, name: &name, file: None, bytes: 0 };
         let mut writer = BufWriter::with_capacity(CHUNK_BYTES, &mut file);
-        let removed = documents.export_changes(&mut self.inventory, &mut writer)?;
+        let skep_documents::Changes { removed, missed } =
+            documents.export_changes(&mut self.inventory, snapshot, &mut writer)?;
+        self.missed = missed;
         writer.flush()?;
         drop(writer);
         let LazyFile { file, bytes, .. } = file;
@@ -92,18 +116,23 @@ impl DocumentChain {
         Ok(self)
     }
 
-    /// Adds the documents to a store, and returns their number.
+    /// Adds the documents to a store, or only checks that it would take them, and returns their number.
     pub(crate) fn restore(
         &self,
         store: &dyn BackupStore,
         manifest: &Manifest,
         target: &Documents,
+        is_dry_run: bool,
     ) -> io::Result<u64> {
         let archive = Archive::of(store, &manifest.owner())?;
         let base = manifest.documents.iter();
         let base = base.map(|file| store.open(manifest.full_backup_id(), &file.name));
         for file in base.chain(self.archives.iter().map(|name| archive.open(FOLDER, name))) {
-            target.import_listed(&mut file?, &self.inventory)?;
+            if is_dry_run {
+                target.check_import(&mut file?, Some(&self.inventory))?;
+            } else {
+                target.import_listed(&mut file?, &self.inventory)?;
+            }
         }
         Ok(self.inventory.count())
     }

@@ -11,8 +11,8 @@ use skep_env::rfc3339;
 
 use crate::archive::segment::reachable_checkpoints;
 use crate::archive::{Archive, is_broken};
-use crate::format::{Manifest, read_manifest};
-use crate::owner::Owner;
+use crate::format::{Manifest, missing_file, read_manifest};
+use crate::owner::{ClusterFacts, Owner};
 use crate::status::Requester;
 
 pub(crate) const FOLDER: &str = "points";
@@ -165,12 +165,30 @@ fn candidates(
     Ok(found)
 }
 
+/// The completed backups whose files, and those of their base, are all in the store.
+fn whole_backups(
+    store: &dyn BackupStore,
+    statuses: &[BackupStatus],
+) -> io::Result<Vec<BackupStatus>> {
+    let (listing, mut whole) = (store.listing(None)?, Vec::new());
+    for status in statuses.iter().filter(|it| it.state == BackupState::Completed) {
+        let parts = status.partitions.iter().filter_map(|it| it.part.as_ref());
+        let has_documents = status.base_backup_id.is_none() && status.document_bytes.is_some();
+        let id = status.base_backup_id.unwrap_or(status.backup_id);
+        if missing_file(&*listing, id, parts, has_documents)?.is_none() {
+            whole.push(status.clone());
+        }
+    }
+    Ok(whole)
+}
+
 /// The restorable time ranges of the lineages that have a completed backup among these.
 pub(crate) fn ranges(
     store: &dyn BackupStore,
     statuses: &[BackupStatus],
 ) -> Result<Vec<RestoreRange>, BackupError> {
-    let found = candidates(store, statuses, Points::Complete);
+    let found =
+        whole_backups(store, statuses).and_then(|it| candidates(store, &it, Points::Complete));
     Ok(found.map_err(|it| BackupError::store(&it))?.into_iter().map(|(range, _)| range).collect())
 }
 
@@ -178,17 +196,21 @@ pub(crate) fn ranges(
 /// cluster's present lineage takes precedence over the others with its id.
 pub(crate) fn latest_point(
     store: &dyn BackupStore,
-    owner: &Owner,
+    cluster: &ClusterFacts,
     period: &RangeInclusive<i64>,
 ) -> Result<(i64, u64), Refusal> {
     let statuses = crate::status::list(store, &Requester::offline(0))?;
     let all = candidates(store, &statuses, Points::Recorded);
-    latest_of(&all.map_err(|error| BackupError::store(&error))?, owner, period)
+    latest_of(
+        &all.map_err(|error| BackupError::store(&error))?,
+        (&cluster.owner, !cluster.follows_loss),
+        period,
+    )
 }
 
 fn latest_of(
     all: &[(RestoreRange, Vec<Candidate>)],
-    owner: &Owner,
+    (owner, began_empty): (&Owner, bool),
     period: &RangeInclusive<i64>,
 ) -> Result<(i64, u64), Refusal> {
     let own = all.iter().filter(|(range, _)| range.cluster_id == owner.cluster_id);
@@ -212,6 +234,21 @@ fn latest_of(
     let is_concurrent = |other: &RestoreRange| {
         rank(other) == rank(range) && other.from_ms <= range.to_ms && range.from_ms <= other.to_ms
     };
+    // An empty replacement has taken its own backups. And the lineages of its predecessors may include a rehearsal.
+    let is_own = range.lineage.id == owner.lineage.id;
+    let is_rival = |other: &RestoreRange| {
+        began_empty
+            && other.lineage.id != range.lineage.id
+            && (!is_own || other.from_ms < owner.lineage.started_ms)
+    };
+    if found.iter().any(|(other, _)| is_rival(other)) {
+        let all: Vec<_> = found.iter().map(|(other, _)| other.to_string()).collect();
+        return Err(Refusal::invalid(format!(
+            "this cluster began empty, and several lineages have its id: {}; name a backup, or set from and to so that \
+ they cover only one of them",
+            all.join(", and ")
+        )));
+    }
     let concurrent = found.iter().filter(|(other, _)| is_concurrent(other));
     let concurrent: Vec<_> = concurrent.map(|(other, _)| other.to_string()).collect();
     if concurrent.len() > 1 {
@@ -354,9 +391,28 @@ mod tests {
             (60, 45..=99, Ok((50, 26))),
         ] {
             let lineage = Lineage { id: own, started_ms: own.cast_signed() };
-            let found = latest_of(&all, &Owner { cluster_id: "c".to_owned(), lineage }, &period);
+            let found = latest_of(
+                &all,
+                (&Owner { cluster_id: "c".to_owned(), lineage }, own == 60),
+                &period,
+            );
             assert_eq!(found.map_err(|it| it.kind), expected, "{own} {period:?}");
         }
+    }
+
+    #[test]
+    fn an_empty_replacement_does_not_restore_itself_unasked() {
+        let all = [range(1, &[10, 20]), range(25, &[30, 40])];
+        let latest = |own: i64, period| {
+            let lineage = Lineage { id: own.cast_unsigned(), started_ms: own };
+            latest_of(&all, (&Owner { cluster_id: "c".to_owned(), lineage }, true), &period).ok()
+        };
+        assert_eq!(
+            [latest(25, 0..=99), latest(25, 0..=25), latest(25, 25..=99)],
+            [None, Some((20, 1)), Some((40, 25))]
+        );
+        assert_eq!(latest(1, 0..=99), Some((20, 1)), "a later lineage is a rehearsal");
+        assert_eq!(latest(60, 0..=99), None, "either may be the rehearsal");
     }
 
     #[test]

@@ -140,17 +140,22 @@ impl Archive<'_> {
 
     /// Reads the segments of a part, and checks them against the sizes and checksums in their names.
     pub(crate) fn verify_segments(&self, part: &Part) -> io::Result<()> {
-        let folder = part_folder(part.partition_id);
-        for segment in self.segments_of(part)? {
-            let mut file = self.open(&folder, &segment.name())?;
-            if measure(&mut *file, segment.previous)? != (segment.bytes, segment.checksum) {
-                let key = self.key(&folder, &segment.name());
-                return Err(broken(format!(
-                    "the file archive/{key} is damaged: checksum mismatch"
-                )));
-            }
+        self.segments_of(part)?.iter().try_for_each(|it| self.verify_segment(part.partition_id, it))
+    }
+
+    /// The same for one segment.
+    pub(crate) fn verify_segment(
+        &self,
+        partition: PartitionId,
+        segment: &Segment,
+    ) -> io::Result<()> {
+        let folder = part_folder(partition);
+        let mut file = self.open(&folder, &segment.name())?;
+        if measure(&mut *file, segment.previous)? == (segment.bytes, segment.checksum) {
+            return Ok(());
         }
-        Ok(())
+        let key = self.key(&folder, &segment.name());
+        Err(broken(format!("the file archive/{key} is damaged: checksum mismatch")))
     }
 }
 

@@ -196,7 +196,7 @@ impl Shipping {
                 }
                 _ => {}
             }
-            let retained = self.feed.retained_bytes();
+            let retained = self.feed.pinned_bytes();
             if retained > (self.shipper.free_bytes)() {
                 tracing::error!(
                     partition,

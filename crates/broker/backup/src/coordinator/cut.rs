@@ -1,9 +1,11 @@
 //! Commands that make a consistent cut across partitions.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
 use skep_broker_api::{BackupError, Lineage, Protection};
+use skep_documents::{Documents, Snapshot};
 use skep_engine::Response;
 use skep_engine::checkpoint_order::is_after;
 use skep_protocol::{
@@ -22,7 +24,9 @@ pub(crate) struct Cut {
     pub(crate) checkpoint: u64,
     /// Its position in each partition, from partition 1.
     pub(crate) positions: Vec<u64>,
-    /// When the last partition confirmed it, in epoch milliseconds. The cut contains nothing later.
+    /// The documents, as they were listed after the last partition had confirmed it.
+    pub(crate) documents: Arc<Snapshot>,
+    /// When that was done, in epoch milliseconds. The cut contains nothing later.
     pub(crate) at_ms: i64,
     pub(crate) lineage: Lineage,
     pub(crate) protection: Protection,
@@ -85,11 +89,21 @@ impl DriverSettings {
         };
         let mut positions = vec![position(1).await?];
         positions.extend(try_join_all((2..=cluster.partition_count).map(&position)).await?);
-        let at_ms = self.clock.now_ms();
+        let documents = self.documents.as_ref().map(Documents::snapshot).transpose();
+        let documents = documents
+            .or_else(|error| unavailable(format!("cannot list the documents: {error}")))?;
+        let (documents, at_ms) = (Arc::new(documents.unwrap_or_default()), self.clock.now_ms());
         self.check_partitions(cluster).await?;
         // The protection may have risen since `cluster` was read.
         let protection = self.cluster.facts().map_or(cluster.protection, |it| it.protection);
-        Ok(Cut { checkpoint, positions, at_ms, lineage: cluster.owner.lineage, protection })
+        Ok(Cut {
+            checkpoint,
+            positions,
+            documents,
+            at_ms,
+            lineage: cluster.owner.lineage,
+            protection,
+        })
     }
 
     /// Retries [`Self::cut`] until a timeout, to outlast leader changes.

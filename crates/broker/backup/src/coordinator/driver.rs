@@ -55,6 +55,8 @@ pub struct DriverSettings {
     pub cluster: ClusterSource,
     /// Whether the node archives its log.
     pub is_archiving: bool,
+    /// The setting that selects the processes with a variable history.
+    pub variable_history: String,
     /// Reads the state of this node's replicas.
     pub local: ReadLocal,
     /// Asks the brokers for failures that they could not write to the store.
@@ -318,6 +320,7 @@ impl Driver {
             cluster_id: Some(cluster.owner.cluster_id.clone()),
             lineage: Some(cluster.owner.lineage),
             protection: cluster.protection,
+            variable_history: self.settings.variable_history.clone(),
             checkpoint_id: Some(self.after_claims(rules).last_checkpoint),
             ..BackupRequest::default()
         }

@@ -4,25 +4,28 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker_api::{BackupId, Increment, Part};
+use skep_broker_api::{BackupId, Increment, Part, REQUEST};
+use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 
 use crate::archive::{Archive, DocumentChain, broken, chain};
 use crate::coordinator::cut::Cut;
 use crate::coordinator::driver::DriverSettings;
-use crate::format::{FORMAT_OF_LEVEL_3, Manifest, read_manifest, verify_file};
+use crate::format::{
+    BackupRequest, FORMAT_OF_LEVEL_3, Manifest, missing_file, read_manifest, verify_file,
+};
 use crate::limits;
 use crate::owner::ClusterFacts;
 
 impl Archive<'_> {
-    /// Whether every partition has shipped its log up to the cut.
-    pub(super) fn has_reached(&self, cut: &Cut) -> io::Result<bool> {
+    /// A partition that has not shipped its log up to the cut.
+    pub(super) fn lagging_partition(&self, cut: &Cut) -> io::Result<Option<PartitionId>> {
         for (partition, position) in (1..).zip(&cut.positions) {
             if !self.segments(partition, *position)?.iter().any(|it| it.is_of(cut.lineage)) {
-                return Ok(false);
+                return Ok(Some(partition));
             }
         }
-        Ok(true)
+        Ok(None)
     }
 
     /// The base's manifest, extended with the archived log up to the cut. It keeps the base's id and documents.
@@ -86,6 +89,26 @@ impl Archive<'_> {
     }
 }
 
+impl DriverSettings {
+    /// Fails if a full backup has lost a file, or would restore the log after it with another setting.
+    pub(super) fn check_base(&self, base: &Manifest) -> io::Result<()> {
+        let (id, listing) = (base.backup_id, self.store.listing(Some(base.backup_id))?);
+        if let Some(name) = missing_file(&*listing, id, &base.partitions, base.documents.is_some())?
+        {
+            return Err(broken(format!("the file {name} of backup {id} is missing")));
+        }
+        let request = listing
+            .get(id, REQUEST)?
+            .and_then(|it| serde_json::from_slice::<BackupRequest>(&it).ok());
+        if request.unwrap_or_default().variable_history != self.variable_history {
+            return Err(broken(format!(
+                "the setting variable-history has changed since backup {id}"
+            )));
+        }
+        Ok(())
+    }
+}
+
 /// Whether a restore would have to fetch too many segments.
 pub(super) fn has_long_chain(manifest: &Manifest) -> bool {
     let mut increments = manifest.partitions.iter().filter_map(|it| it.increment.as_ref());
@@ -129,12 +152,13 @@ async fn build(
     let archive = Archive::of(store, &cluster.owner)?;
     let cut = settings.cut_with_retries(cluster).await.map_err(io::Error::other)?;
     let started_us = settings.clock.monotonic_us();
-    while !archive.has_reached(&cut)? {
+    while archive.lagging_partition(&cut)?.is_some() {
         if settings.clock.monotonic_us().saturating_sub(started_us) > limits::ARCHIVE_WAIT_US_MAX {
             return Err(io::Error::other("the log archive lags behind"));
         }
         tokio::time::sleep(Duration::from_millis(settings.poll_ms())).await;
     }
+    settings.check_base(&base)?;
     let mut manifest = archive.extend(&base, &cut)?;
     let added: u64 = manifest.partitions.iter().map(Part::bytes).sum();
     let full: u64 = base.partitions.iter().map(Part::bytes).sum();
@@ -150,7 +174,13 @@ async fn build(
     if let Some(documents) = &settings.documents {
         let stem = format!("{}-{}", base.backup_id, cut.checkpoint);
         let chain = DocumentChain::load(store, &previous)?;
-        manifest.document_changes = chain.extend(&archive, documents, &stem)?.head;
+        let chain = chain.extend(&archive, (documents, &cut.documents), &stem)?;
+        if chain.missed > 0 {
+            return Err(io::Error::other(
+                "documents of the cut were deleted before they were archived",
+            ));
+        }
+        manifest.document_changes = chain.head;
     } else {
         manifest.documents = None;
     }
@@ -171,7 +201,14 @@ mod tests {
         let store = FolderStore::new(Arc::new(skep_env::MemoryDisk::new()), "/backups");
         let base = Manifest { replication_factor: 0, ..crate::format::test_manifest(2) };
         let (lineage, protection) = (Lineage::default(), base.protection);
-        let cut = Cut { checkpoint: 5, positions: vec![50, 50], at_ms: 300, lineage, protection };
+        let cut = Cut {
+            checkpoint: 5,
+            positions: vec![50, 50],
+            at_ms: 300,
+            lineage,
+            protection,
+            documents: Arc::default(),
+        };
         let error = Archive::of(&store, &base.owner()).unwrap().extend(&base, &cut).unwrap_err();
         assert!(crate::archive::is_broken(&error));
         assert!(error.to_string().contains("replication factor"), "{error}");
@@ -184,11 +221,18 @@ mod tests {
         let lineage = Lineage { id: 1, started_ms: 200 };
         let archive = Archive::of(&store, &Owner { cluster_id: "c".to_owned(), lineage }).unwrap();
         let protection = skep_broker_api::Protection::Open;
-        let cut = Cut { checkpoint: 5, positions: vec![20], at_ms: 300, lineage, protection };
+        let cut = Cut {
+            checkpoint: 5,
+            positions: vec![20],
+            at_ms: 300,
+            lineage,
+            protection,
+            documents: Arc::default(),
+        };
         for (started_ms, content, has_reached) in [(100, "a", false), (200, "abc", true)] {
             let name = format!("{:020}-10-1-4-5-20-3-0-0-{started_ms}.log", 20);
             archive.put("partition-1", &name, content.as_bytes()).unwrap();
-            assert_eq!(archive.has_reached(&cut).unwrap(), has_reached);
+            assert_eq!(archive.lagging_partition(&cut).unwrap().is_none(), has_reached);
         }
         assert_eq!(archive.whole_segments(1).unwrap().len(), 1, "the first one is truncated");
     }

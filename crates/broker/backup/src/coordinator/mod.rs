@@ -13,6 +13,7 @@ mod retention;
 mod running;
 mod scheduler;
 mod successor;
+mod verifier;
 
 pub use catalog::Summary;
 pub use driver::{Driver, DriverSettings, Submit};
@@ -21,3 +22,4 @@ pub use recorder::Recorder;
 pub use running::PartFailures;
 pub use scheduler::{LocalState, ReadLocal, Scheduler};
 pub use successor::record_starts;
+pub use verifier::Verifier;

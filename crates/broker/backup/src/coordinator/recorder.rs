@@ -49,6 +49,16 @@ struct Progress {
     problem: Option<String>,
 }
 
+impl Progress {
+    fn is_full(&self) -> bool {
+        let pairs = self.pending.iter().zip(self.pending.iter().skip(1));
+        let changed = pairs.filter(|(a, b)| !Arc::ptr_eq(&a.0.documents, &b.0.documents));
+        self.pending.len() >= limits::ARCHIVE_PENDING_POINTS_MAX
+            || changed.map(|(_, it)| it.0.documents.count()).sum::<usize>()
+                > limits::ARCHIVE_PENDING_DOCUMENTS_MAX
+    }
+}
+
 fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
@@ -147,9 +157,14 @@ impl Recorder {
             }
         }
         progress.next_cut_us = now_us + micros(self.interval.min(limits::ARCHIVE_RETRY_PAUSE));
-        let cut = self.settings.cut(cluster, last).await?;
+        let mut cut = self.settings.cut(cluster, last).await?;
+        if let Some((before, _)) =
+            progress.pending.back().filter(|it| it.0.documents == cut.documents)
+        {
+            cut.documents = before.documents.clone();
+        }
         progress.next_cut_us = now_us.saturating_add(micros(self.interval));
-        if progress.pending.len() >= limits::ARCHIVE_PENDING_POINTS_MAX {
+        if progress.is_full() {
             // Drop every second cut, so that a long outage is still covered, with fewer points.
             let mut is_kept = false;
             progress.pending.retain(|_| {
@@ -170,8 +185,14 @@ impl Recorder {
         at_us: u64,
         progress: &mut Progress,
     ) -> io::Result<bool> {
-        if !archive.has_reached(cut)? {
-            return Ok(false);
+        if let Some(partition) = archive.lagging_partition(cut)? {
+            if self.now_us().saturating_sub(at_us) < micros(limits::ARCHIVE_LAG_WARNING) {
+                return Ok(false);
+            }
+            return Err(io::Error::other(format!(
+                "the log of partition {partition} does not arrive in the store; check that its leader has the same backup \
+ settings, and can write to the same store"
+            )));
         }
         let own = self.backups.summaries().await.map_err(io::Error::other)?;
         let bases = || own.iter().filter(|it| it.is_base);
@@ -181,7 +202,11 @@ impl Recorder {
             None => Err(broken("there is no full backup yet".to_owned())),
         };
         let reason = match written {
-            Ok(point) => {
+            Ok(None) => {
+                tracing::warn!(at = %skep_env::rfc3339(cut.at_ms), "cannot record a restore point: one of its documents was deleted before it was archived");
+                return Ok(true);
+            }
+            Ok(Some(point)) => {
                 (progress.lag, progress.problem) = ((at_us, 0), None);
                 if !has_long_chain(&point) {
                     progress.base_requests = 0;
@@ -215,18 +240,20 @@ impl Recorder {
         Ok(true)
     }
 
+    /// Returns `None` if the point would lack a document.
     fn write(
         &self,
         archive: &Archive<'_>,
         base: BackupId,
         cut: &Cut,
         progress: &mut Progress,
-    ) -> io::Result<Manifest> {
+    ) -> io::Result<Option<Manifest>> {
         let store = &*self.settings.store;
         let manifest = read_manifest(store, base).map_err(|error| match error {
             BackupError::Store { .. } => io::Error::other(error),
             other => broken(other.to_string()),
         })?;
+        self.settings.check_base(&manifest)?;
         let mut point = archive.extend(&manifest, cut)?;
         if let Some(documents) = &self.settings.documents {
             let chain = match progress.documents.take().filter(|it| it.0 == base) {
@@ -246,9 +273,11 @@ impl Recorder {
                 }
             };
             let stem = format!("{base}-{}-{}", cut.checkpoint, self.settings.incarnation);
-            let chain = chain.extend(archive, documents, &stem)?;
+            let chain = chain.extend(archive, (documents, &cut.documents), &stem)?;
             point.document_changes.clone_from(&chain.head);
-            progress.documents = Some((base, chain));
+            if progress.documents.insert((base, chain)).1.missed > 0 {
+                return Ok(None);
+            }
         } else {
             point.documents = None;
         }
@@ -260,6 +289,6 @@ impl Recorder {
             started_ms: cut.lineage.started_ms,
         };
         archive.put(FOLDER, &name.name(), &point.clone().encode()?)?;
-        Ok(point)
+        Ok(Some(point))
     }
 }

@@ -525,6 +525,7 @@ mod tests {
             documents: None,
             cluster: ClusterSource::default(),
             is_archiving: false,
+            variable_history: String::new(),
             local: Arc::new(Default::default),
             part_failures: Box::new(|_| Box::pin(std::future::pending())),
         };

@@ -5,7 +5,8 @@ use std::io::Read;
 
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{
-    BackupError, BackupId, BackupStore, Lineage, MANIFEST, Part, Protection, StoredFile,
+    BackupError, BackupId, BackupStore, DOCUMENTS, Lineage, Listing, MANIFEST, Part, Protection,
+    StoredFile,
 };
 use skep_protocol::{FeatureLevel, PartitionId};
 use skep_raft::limits::SNAPSHOT_PIECE_BYTES;
@@ -241,13 +242,48 @@ pub(crate) fn verify_file(
     id: BackupId,
     file: &StoredFile,
 ) -> Result<(), BackupError> {
-    let unusable = |reason: String| BackupError::Unusable { id, reason };
-    let failed = |error: io::Error| match error.kind() {
-        io::ErrorKind::NotFound => unusable(format!("its file {} is missing", file.name)),
+    let measured = measure(&mut *open_file(store, id, file)?, 0);
+    verify_measured(id, file, measured.map_err(|error| BackupError::store(&error))?)
+}
+
+/// Opens a file that a manifest names.
+pub(crate) fn open_file(
+    store: &dyn BackupStore,
+    id: BackupId,
+    file: &StoredFile,
+) -> Result<Box<dyn Read + Send>, BackupError> {
+    store.open(id, &file.name).map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound => {
+            BackupError::Unusable { id, reason: format!("its file {} is missing", file.name) }
+        }
         _ => BackupError::store(&error),
-    };
-    let mut reader = store.open(id, &file.name).map_err(failed)?;
-    let (bytes, crc) = measure(&mut *reader, 0).map_err(failed)?;
+    })
+}
+
+/// A file of a full backup that the store does not list.
+pub(crate) fn missing_file<'a>(
+    listing: &dyn Listing,
+    id: BackupId,
+    parts: impl IntoIterator<Item = &'a Part>,
+    has_documents: bool,
+) -> io::Result<Option<String>> {
+    let names = parts.into_iter().flat_map(Part::files).map(|it| it.name.as_str());
+    for path in names.chain(has_documents.then_some(DOCUMENTS)) {
+        let (folder, name) = path.split_once('/').unwrap_or(("", path));
+        if !listing.files(id, folder)?.iter().any(|it| it == name) {
+            return Ok(Some(path.to_owned()));
+        }
+    }
+    Ok(None)
+}
+
+/// Compares the result of [`measure`] with a manifest's entry.
+pub(crate) fn verify_measured(
+    id: BackupId,
+    file: &StoredFile,
+    (bytes, crc): (u64, u32),
+) -> Result<(), BackupError> {
+    let unusable = |reason: String| BackupError::Unusable { id, reason };
     if bytes != file.bytes {
         return Err(unusable(format!(
             "its file {} has {bytes} bytes, but it was written with {}",

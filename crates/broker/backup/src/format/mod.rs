@@ -15,7 +15,10 @@ pub(crate) use invariants::violated_by_part;
 pub(crate) use log_file::LogReader;
 #[cfg(test)]
 pub(crate) use manifest::tests::manifest as test_manifest;
-pub(crate) use manifest::{FORMAT_OF_LEVEL_3, checksum_text, format_of, measure, verify_file};
+pub(crate) use manifest::{
+    FORMAT_OF_LEVEL_3, checksum_text, format_of, measure, missing_file, open_file, verify_file,
+    verify_measured,
+};
 pub use manifest::{Manifest, read_manifest};
 pub(crate) use measured::MeasuredFile;
 pub(crate) use request::BackupRequest;

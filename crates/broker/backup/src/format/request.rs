@@ -47,6 +47,9 @@ pub(crate) struct BackupRequest {
     /// Stored here because a manifest before format 4 cannot hold it.
     #[serde(default, skip_serializing_if = "Protection::is_open")]
     pub(crate) protection: Protection,
+    /// The setting of that name, with which a restore replays the archived log into the history.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) variable_history: String,
 }
 
 impl BackupRequest {

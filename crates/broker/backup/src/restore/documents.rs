@@ -17,6 +17,8 @@ pub enum DocumentTarget {
     DataFolder,
     /// A store, which keeps the documents that it has.
     Store(Documents),
+    /// They are only checked against a store; [`crate::restore_documents`] adds them later.
+    Check(Documents),
     /// They are not restored.
     Skip,
 }
@@ -37,7 +39,7 @@ pub(super) fn plan(
     let target = match &settings.documents {
         _ if !manifest.has_documents() => return Ok(None),
         DocumentTarget::Skip => return Ok(None),
-        DocumentTarget::Store(documents) => documents.clone(),
+        DocumentTarget::Store(documents) | DocumentTarget::Check(documents) => documents.clone(),
         DocumentTarget::DataFolder if settings.brokers.is_empty() => {
             in_data_folder(&settings.data_dir)
         }
@@ -53,8 +55,11 @@ pub(super) fn plan(
         verify_file(store, manifest.full_backup_id(), file)?;
     }
     let chain = manifest.document_changes.as_ref().map(|_| DocumentChain::load(store, manifest));
-    let chain = chain.transpose().map_err(|error| archive_error(manifest, &error))?;
-    Ok(Some(Plan { target, chain }))
+    let chain = chain.transpose().map_err(|error| archive_error(manifest.backup_id, &error))?;
+    let plan = Plan { target, chain };
+    // A conflict must not leave some of the documents behind.
+    plan.import(store, manifest, true)?;
+    Ok(Some(plan).filter(|_| !matches!(settings.documents, DocumentTarget::Check(_))))
 }
 
 pub(crate) fn in_data_folder(folder: &Path) -> Documents {
@@ -68,11 +73,25 @@ impl Plan {
         store: &dyn BackupStore,
         manifest: &Manifest,
     ) -> Result<u64, BackupError> {
+        self.import(store, manifest, false)
+    }
+
+    fn import(
+        &self,
+        store: &dyn BackupStore,
+        manifest: &Manifest,
+        is_dry_run: bool,
+    ) -> Result<u64, BackupError> {
         let restored = match &self.chain {
-            Some(chain) => chain.restore(store, manifest, &self.target),
+            Some(chain) => chain.restore(store, manifest, &self.target, is_dry_run),
             None => {
                 let archive = store.open(manifest.full_backup_id(), DOCUMENTS);
-                self.target.import(&mut archive.map_err(|error| BackupError::store(&error))?)
+                let mut archive = archive.map_err(|error| BackupError::store(&error))?;
+                if is_dry_run {
+                    self.target.check_import(&mut archive, None)
+                } else {
+                    self.target.import(&mut archive)
+                }
             }
         };
         restored

@@ -30,7 +30,7 @@ use crate::restore::target::Target;
 
 pub use documents::DocumentTarget;
 pub(crate) use documents::in_data_folder;
-pub use online::{OnlineRestore, RestoreTarget, select_source, stage};
+pub use online::{OnlineRestore, RestoreTarget, restore_documents, select_source, stage};
 pub use verify::verify;
 
 /// The source and the target of a restore.
@@ -168,16 +168,16 @@ pub fn verify_files(
         if part.increment.is_some() {
             let verified =
                 Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
-            verified.map_err(|error| archive_error(manifest, &error))?;
+            verified.map_err(|error| archive_error(manifest.backup_id, &error))?;
         }
     }
     Ok(())
 }
 
 /// The error of a read from the log archive.
-pub(crate) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupError {
+pub(crate) fn archive_error(id: BackupId, error: &io::Error) -> BackupError {
     if is_broken(error) {
-        BackupError::Unusable { id: manifest.backup_id, reason: error.to_string() }
+        BackupError::Unusable { id, reason: error.to_string() }
     } else {
         BackupError::store(error)
     }

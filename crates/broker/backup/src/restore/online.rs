@@ -1,7 +1,7 @@
 //! The restore of a running broker: it selects a source, and fills a staging folder as the offline restore does (ADR 59).
 
 use skep_broker_api::{
-    BackupError, BackupStore, ClusterConfig, Environment, Protection, Refusal, Restore,
+    BackupError, BackupId, BackupStore, ClusterConfig, Environment, Protection, Refusal, Restore,
     RestoreSelection, RestoreSource,
 };
 use skep_protocol::PartitionId;
@@ -10,7 +10,9 @@ use crate::archive::{PointQuery, find_restore_point, latest_point};
 use crate::format::{Manifest, read_manifest};
 use crate::owner::ClusterFacts;
 use crate::restore::shape::{Shape, shape_of};
-use crate::restore::{RestoreSettings, Restored, fill_folder, fingerprint};
+use crate::restore::{
+    DocumentTarget, RestoreSettings, Restored, documents, fill_folder, fingerprint,
+};
 
 /// The running cluster that a restore has to fit.
 #[derive(Clone, Debug)]
@@ -48,7 +50,7 @@ pub fn select_source(
         RestoreSelection::Backup(id) => (read_manifest(store, id), None),
         RestoreSelection::Period { from_ms, to_ms } => {
             let period = from_ms.unwrap_or(i64::MIN)..=to_ms.unwrap_or(i64::MAX);
-            let point = latest_point(store, &target.facts.owner, &period)?;
+            let point = latest_point(store, &target.facts, &period)?;
             (read_point(store, point, &target.facts.owner.cluster_id), Some(point))
         }
     };
@@ -122,17 +124,9 @@ pub async fn stage(
     online: &OnlineRestore<'_>,
     env: &Environment,
 ) -> Result<Restored, BackupError> {
-    let (source, id) = (&online.restore.source, settings.backup_id);
-    let manifest = match source.point {
-        Some(point) => read_point(store, point, &target.facts.owner.cluster_id)?,
-        None => read_manifest(store, id)?,
-    };
+    let id = settings.backup_id;
+    let manifest = read_source(store, target, id, &online.restore.source)?;
     let refused = |reason: &str| BackupError::target(format!("backup {id} {reason}"));
-    if fingerprint(&manifest) != source.fingerprint {
-        return Err(refused(
-            "differs from the coordinator's; give all brokers the same backup store",
-        ));
-    }
     if let Some(reason) = mismatch(&manifest, target) {
         return Err(refused(&reason));
     }
@@ -152,4 +146,40 @@ pub async fn stage(
     }
     target.facts.protection.write(&*env.disk, &settings.data_dir).map_err(BackupError::target)?;
     Ok(restored)
+}
+
+fn read_source(
+    store: &dyn BackupStore,
+    target: &RestoreTarget,
+    id: BackupId,
+    source: &RestoreSource,
+) -> Result<Manifest, BackupError> {
+    let manifest = match source.point {
+        Some(point) => read_point(store, point, &target.facts.owner.cluster_id)?,
+        None => read_manifest(store, id)?,
+    };
+    if fingerprint(&manifest) == source.fingerprint {
+        return Ok(manifest);
+    }
+    Err(BackupError::target(format!(
+        "backup {id} differs from the coordinator's; give all brokers the same backup store"
+    )))
+}
+
+/// Adds the documents that [`stage`] has only checked. It is idempotent.
+///
+/// # Errors
+/// When the backup or the document store has changed since, or a store fails.
+pub fn restore_documents(
+    store: &dyn BackupStore,
+    target: &RestoreTarget,
+    settings: &RestoreSettings,
+    source: &RestoreSource,
+) -> Result<(), BackupError> {
+    let DocumentTarget::Check(into) = &settings.documents else { return Ok(()) };
+    let manifest = read_source(store, target, settings.backup_id, source)?;
+    let settings =
+        RestoreSettings { documents: DocumentTarget::Store(into.clone()), ..settings.clone() };
+    documents::plan(store, &manifest, &settings)?
+        .map_or(Ok(()), |it| it.restore(store, &manifest).map(drop))
 }

@@ -30,7 +30,7 @@ use skep_view::{
 use tokio::sync::oneshot;
 
 use crate::archive::PartLog;
-use crate::format::Manifest;
+use crate::format::{BackupRequest, Manifest};
 use crate::limits;
 use crate::restore::RestoreSettings;
 use crate::restore::retained_log::retain;
@@ -196,7 +196,11 @@ impl Target<'_> {
             return Ok(None);
         }
         let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
-        let replay = HistoryReplay::open(&path, part.checkpoint_position);
+        let request = BackupRequest::read_intact(self.store, self.manifest.backup_id);
+        let request = request.map_err(|error| BackupError::store(&error))?.unwrap_or_default();
+        let setting =
+            request.variable_history.parse().map_err(|error| self.unusable(part, &error))?;
+        let replay = HistoryReplay::open(&path, part.checkpoint_position, setting);
         replay.map(Some).map_err(|error| self.view_error(part, error))
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use skep_broker_api::{
     BackupError, CLUSTER_FOLDER, ClusterConfig, Environment, Identity, StoredNodeIdentity,
-    stored_config,
+    owning_folder, stored_config,
 };
 use skep_cluster::FENCE_NAME;
 use skep_data_folder::{DataFolder, DataLocation, FolderConfig};
@@ -30,7 +30,7 @@ pub(super) struct Folder {
 pub(super) struct Folders {
     pub(super) by_node: BTreeMap<u32, Folder>,
     pub(super) cluster: ClusterFacts,
-    /// The document store of a standalone broker.
+    /// The document store in one of the folders.
     pub(super) documents: Option<Documents>,
     /// The newest configuration; none for a standalone broker.
     config: Option<ClusterConfig>,
@@ -111,7 +111,11 @@ impl Folders {
             message_partitions: config.as_ref().map_or(node.partitions, |it| it.message_partitions),
             replication_factor: config.as_ref().map_or(1, |it| it.replication_factor),
         };
-        let documents = config.is_none().then(|| in_data_folder(path));
+        // A cluster that has grown from a standalone broker may still use that one's store.
+        let mut owners = nodes.values().map(|(path, _)| owning_folder(path));
+        let documents =
+            owners.find(|it| config.is_none() || env.disk.list(&it.join(DOCUMENTS_FOLDER)).is_ok());
+        let documents = documents.as_deref().map(in_data_folder);
         Ok(Self { by_node, cluster, documents, config, _locks: locks })
     }
 
