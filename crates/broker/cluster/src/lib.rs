@@ -25,6 +25,7 @@ mod incarnation;
 pub mod limits;
 mod metadata;
 mod network;
+mod progress;
 mod protection;
 mod timeouts;
 
@@ -32,7 +33,7 @@ pub use clock_skew::{ClockExchange, ClockFilter};
 pub use features::{ConnectedNode, FeatureLevels, Features, upgrade_status};
 pub use incarnation::{
     BackupRef, Claim, ClaimStatus, FENCE_NAME, FolderId, Incarnation, LocalIncarnation,
-    PossibleLoss, StoredIncarnation, Takeover, TakeoverPlan, mark_restored,
+    PossibleLoss, StoredIncarnation, Takeover, TakeoverPlan, mark_restored, restart_at,
 };
 pub use metadata::{
     BacklogReport, ChangePlan, Coordinator, GroupStatus, HostError, KnownConfig, LocalReplicas,
@@ -46,5 +47,6 @@ pub use network::{
     INTER_PARTITION_COMMANDS, InterPartitionCommand, Leader, LeaderWaitTimeout, Link, LinkPeers,
     ReplicaState, bind, fault_name, start_network,
 };
+pub use progress::{FolderHistory, PROGRESS_FILE, ProgressRecord};
 pub use protection::ProtectionRecord;
 pub use timeouts::raft_timeouts;

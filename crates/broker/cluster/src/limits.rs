@@ -140,3 +140,9 @@ pub const INCARNATION_FALLBACK_JUMP_MS: u64 = 1 << 30;
 /// Configuration versions that a forced reconfiguration skips: more than the old coordinator can commit before the
 /// survivors have left it.
 pub const FORCED_VERSION_JUMP: u64 = 1_000;
+
+/// The least jump of a folder's ticks between two runs, and its random part: more ticks than a century has.
+pub(crate) const PROGRESS_RUN_JUMP: u64 = 1 << 32;
+
+/// Runs that a folder's history keeps, one for each restart or isolation. A peer that was away for more is no witness.
+pub(crate) const PROGRESS_RUNS_MAX: usize = 32;

@@ -41,6 +41,8 @@ pub struct DataFolder {
     pub protection: Arc<ProtectionRecord>,
     /// The incarnation that it belongs to.
     pub incarnation: Arc<LocalIncarnation>,
+    /// No replica had run on it before it was opened.
+    pub is_new: bool,
     config: FolderConfig,
     slots: Slots,
     /// The state files that are in use, by slot. Opening one twice would corrupt it, and a backup may outlive its replica.
@@ -127,6 +129,7 @@ impl DataFolder {
             features,
             protection,
             incarnation,
+            is_new: !has_partitions,
             config,
             slots,
             states,
@@ -232,6 +235,12 @@ impl DataFolder {
             tracing::warn!(%error, folder = %folder.display(), "not all files of the diverged replica were moved");
         }
         Ok(kept)
+    }
+
+    /// The stored partition count. At the first start it stores this one.
+    pub fn partitions_or(&self, first: u32) -> Result<u32, BrokerError> {
+        let partitions = read_partitions(&*self.disk, &self.folder).ok().flatten().unwrap_or(first);
+        self.keep_partitions(partitions).map(|()| partitions)
     }
 
     /// Stores the partition count at the first start, and checks it at later ones: keys and correlation keys depend on

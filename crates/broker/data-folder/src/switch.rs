@@ -27,13 +27,14 @@ pub const RECOVERY_FILE: &str = "recovery.json";
 
 /// The entries of a data folder that a restore need not create, besides the replicas' folders. Whatever else an operator
 /// keeps there, such as backups, documents or the administrator's password, stays in place.
-const OPTIONAL: [&str; 9] = [
+const OPTIONAL: [&str; 10] = [
     "cluster",
     "diverged",
     "exporting.json",
     "exporting.paused",
     "fenced.txt",
     "processing.paused",
+    skep_cluster::PROGRESS_FILE,
     "protection",
     "replicas.json",
     "view",

@@ -189,6 +189,14 @@ impl Backend for RunningNode {
         Self::outages(self)
     }
 
+    fn broken_links(&self) -> Vec<u32> {
+        Self::broken_links(self)
+    }
+
+    fn restorability(&self) -> Option<skep_broker_api::Restorability> {
+        Self::restorability(self)
+    }
+
     fn fatal_error(&self) -> Option<String> {
         Self::fatal_error(self)
     }

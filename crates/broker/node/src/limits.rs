@@ -86,3 +86,16 @@ pub const MODE_CHANGE_WAIT: std::time::Duration = std::time::Duration::from_secs
 
 /// Pause before a restore that the backup store has failed starts over. Each attempt downloads everything again.
 pub const RESTORE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(5);
+
+/// How often a broker whose journal grows records and announces its progress. A rollback by less than twice this may go
+/// unnoticed.
+pub(crate) const PROGRESS_INTERVAL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// How often a broker that lacks a link asks the others for theirs.
+pub(crate) const BROKEN_LINK_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// How long only others reach a broker before its link counts as broken: several times a reconnect after a restart.
+pub(crate) const BROKEN_LINK_DELAY: std::time::Duration = std::time::Duration::from_secs(5);
+
+/// How long a search retries to get a confirmed commit position before its result is marked as stale: an election.
+pub(crate) const READ_INDEX_WAIT: std::time::Duration = std::time::Duration::from_secs(1);

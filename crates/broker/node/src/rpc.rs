@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{BackupCall, ManageRequest, RpcError, TopologyChange};
-use skep_cluster::Reconfiguration;
+use skep_cluster::{FolderHistory, Reconfiguration};
 use skep_feed::DeadLetterRequest;
 use skep_partition::Comparison;
 use skep_protocol::{EntryId, PartitionId};
@@ -37,6 +37,15 @@ pub(crate) enum NodeRequest {
     Logs,
     /// For a survivor of a forced reconfiguration; returns its `Progress`.
     Takeover,
+    /// For any broker; returns the members that it reaches. Earlier releases refuse it.
+    Links,
+    /// For any broker; returns nothing. Earlier releases refuse it.
+    Progress {
+        /// The sender.
+        node: u32,
+        /// How far its data folder has come.
+        history: FolderHistory,
+    },
     /// For any broker; returns the status of its exporters.
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.
@@ -55,7 +64,7 @@ pub(crate) enum NodeRequest {
         /// The encoded `StateQuery`.
         question: Vec<u8>,
     },
-    /// For the leader of a partition; returns the committed position.
+    /// For the leader of a partition; returns the committed position, once a quorum has confirmed the leader.
     Committed {
         /// The partition.
         partition: PartitionId,

@@ -57,6 +57,7 @@ pub use jobs::{
 pub use processor::{
     CapturedPart, CheckpointJob, CheckpointSettings, DiskBudget, KeyPolicy, MemoryShare,
     PartFailure, PartRequest, PartWriter, Partition, PartitionParts, PendingBytes, ReplicaFailure,
+    Restart,
 };
 pub use registry::{CatchUp, ReplicaHandle, ReplicaRegistry};
 pub use state::{

@@ -270,3 +270,7 @@ pub(crate) const LEADER_KEY_GAP_TERMS: u64 = 8;
 
 /// A replica that needs longer for one command, or for one commit, is unhealthy; microseconds. Clients have timed out by then.
 pub const PARTITION_STALL_US: u64 = 15_000_000;
+
+/// How often a partition that rejects work for its view's backlog looks whether that has shrunk, in milliseconds: a
+/// fraction of the time that the view needs for it.
+pub(crate) const VIEW_BACKLOG_POLL_MS: u64 = 50;

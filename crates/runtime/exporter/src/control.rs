@@ -184,8 +184,9 @@ fn restores(timelines: &Timelines) -> Value {
     let restore = |timeline: &skep_feed::Timeline| {
         json!({
             "backupPosition": timelines.export_position(timeline.cut),
+            "backupKey": timeline.last_key.to_string(),
             "nextPosition": timelines.export_position(timeline.cut + 1),
         })
     };
-    timelines.as_slice().iter().map(restore).collect()
+    timelines.restores().map(restore).collect()
 }

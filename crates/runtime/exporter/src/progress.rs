@@ -11,7 +11,7 @@ const SEQUENCE_BITS: u32 = 51;
 /// fits into [`SEQUENCE_BITS`] for two centuries.
 const POSITIONS_PER_SEQUENCE: u64 = 16;
 
-/// The part of a sequence that keeps it from being reused after the restore that began this timeline.
+/// The part of a sequence that keeps it from being reused after the restore or restart that began this timeline.
 pub(crate) fn sequence_offset(timeline: Timeline) -> u64 {
     timeline.offset / POSITIONS_PER_SEQUENCE
 }
@@ -52,6 +52,10 @@ impl Progress {
     /// Reads a note. What cannot be read is of a later release; counting begins anew.
     pub(crate) fn read(note: &[u8]) -> Self {
         Self::decode(note).unwrap_or_default()
+    }
+
+    pub(crate) fn has_exported_nothing(&self) -> bool {
+        self.counts.is_empty()
     }
 
     pub(crate) fn to_note(&self) -> bytes::Bytes {

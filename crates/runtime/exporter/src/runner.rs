@@ -69,7 +69,9 @@ impl<T: Target> Reader for Exporter<T> {
     fn read(&self, feed: Box<dyn Feed>) -> Reading {
         let timelines = feed.timelines();
         let end = timelines.export_position(feed.committed().position);
-        let sink = self.target.open(&Source { partition: feed.partition(), timelines, end });
+        let is_new = Progress::read(&feed.noted()).has_exported_nothing();
+        let sink =
+            self.target.open(&Source { partition: feed.partition(), timelines, end, is_new });
         Box::pin(Run::new(self.plan.clone(), self.control.clone(), feed, sink).run())
     }
 }

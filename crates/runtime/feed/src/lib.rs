@@ -142,15 +142,20 @@ pub trait Feed: Send {
         self.acknowledge(place);
     }
 
-    /// The restores behind this log, for readers on leaders; equal on all replicas. Outside the cluster a record is
+    /// The restores and restarts behind this log, for readers on leaders; equal on all replicas. Outside the cluster a record is
     /// identified by its partition and `timelines().export_position(record.position)`.
     fn timelines(&self) -> Timelines {
         Timelines::default()
     }
 
-    /// Bytes of log that this replica retains because the reader has not acknowledged them.
+    /// Bytes of the node's journal that are retained only because the reader has not acknowledged this replica's log.
     fn retained_bytes(&self) -> u64 {
         0
+    }
+
+    /// The same, including the log that other replicas of the node retain in the same segments.
+    fn pinned_bytes(&self) -> u64 {
+        self.retained_bytes()
     }
 
     /// What this reader had stored with [`Feed::store`] when this replica became the leader.

@@ -3,6 +3,8 @@
 //! A restored log continues at the backup's last position, so it reuses the log positions of the records that were lost.
 //! Outside the cluster a record is identified by its partition and its *export position*. That is the log position
 //! until the first restore, and jumps ahead at every restore.
+//!
+//! A data folder may be an older copy of itself, and nothing in it shows that. So positions jump after a restart too.
 
 use skep_protocol::Key;
 
@@ -16,7 +18,7 @@ const POSITIONS_PER_MS: u64 = 4_096;
 /// The jump when the clock is behind that of an earlier restore: four months of 100 000 records a second.
 const FALLBACK_JUMP: u64 = 1 << 40;
 
-/// The part of a log that follows one restore.
+/// The part of a log that follows one restore or restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
     /// Log position of the backup's last record; the timeline begins after it.
@@ -25,9 +27,11 @@ pub struct Timeline {
     pub last_key: Key,
     /// Export position minus log position. It also identifies the timeline; 0 before the first restore.
     pub offset: u64,
+    /// It follows a restart, which is not known to have lost anything.
+    pub is_restart: bool,
 }
 
-/// The restores that led to a partition's log, oldest first.
+/// The restores and restarts that led to a partition's log, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timelines(Vec<Timeline>);
 
@@ -58,16 +62,39 @@ impl Timelines {
         &self.0
     }
 
+    /// Those that follow a restore or a forced reconfiguration, oldest first.
+    pub fn restores(&self) -> impl Iterator<Item = &Timeline> {
+        self.0.iter().filter(|timeline| !timeline.is_restart)
+    }
+
+    /// Whether a restart has jumped over this export position, so that this log has never issued it.
+    #[must_use]
+    pub fn is_skipped_by_restart(&self, export_position: u64) -> bool {
+        let next = self.0.iter().find(|it| export_position <= it.cut + it.offset);
+        next.is_some_and(|it| it.is_restart && export_position > self.export_position(it.cut))
+    }
+
+    /// The timeline of a broker that was restarted at this time; `None` if positions have jumped since then.
+    #[must_use]
+    pub fn after_restart(&self, cut: u64, last_key: Key, started_ms: i64) -> Option<Timeline> {
+        let offset = position_at(started_ms).checked_sub(cut)?;
+        let is_new = cut + offset > self.export_position(cut + 1);
+        is_new.then_some(Timeline { cut, last_key, offset, is_restart: true })
+    }
+
     /// The timeline of a restore at this time. The offset comes from the clock, because a backup knows neither how far
     /// the lost log went nor how often it was restored before.
     #[must_use]
     pub fn branch(&self, cut: u64, last_key: Key, now_ms: i64) -> Timeline {
-        let elapsed_ms = u64::try_from(now_ms.saturating_sub(EPOCH_MS)).unwrap_or(0);
-        let (by_clock, end) =
-            (elapsed_ms.saturating_mul(POSITIONS_PER_MS), self.export_position(cut));
+        let (by_clock, end) = (position_at(now_ms), self.export_position(cut));
         let start = if by_clock > end { by_clock } else { end + FALLBACK_JUMP };
-        Timeline { cut, last_key, offset: start - cut }
+        Timeline { cut, last_key, offset: start - cut, is_restart: false }
     }
+}
+
+/// The export position at which a timeline of this time begins.
+fn position_at(epoch_ms: i64) -> u64 {
+    u64::try_from(epoch_ms.saturating_sub(EPOCH_MS)).unwrap_or(0).saturating_mul(POSITIONS_PER_MS)
 }
 
 impl FromIterator<Timeline> for Timelines {

@@ -109,14 +109,11 @@ fn check_data_folder(resolver: &mut Resolver, config: &ServerConfig) {
         if resolver.get(setting) == value {
             continue;
         }
-        let message = format!("the data folder has {} {value}; remove this setting", setting.key);
-        if stored.brokers.is_empty() {
-            resolver.reject(&[setting], message);
-        } else {
-            let message =
-                format!("{message}. The start fails unless the cluster was scaled or restored");
-            let origin = resolver.origin(setting).cloned();
-            resolver.report.warnings.push(Problem { origin, message });
-        }
+        let message = format!(
+            "the data folder has {} {value}, which applies; remove this setting",
+            setting.key
+        );
+        let origin = resolver.origin(setting).cloned();
+        resolver.report.warnings.push(Problem { origin, message });
     }
 }

@@ -1,5 +1,8 @@
 //! Opens the document store of a node.
 
+use std::path::PathBuf;
+
+use skep_broker_api::owning_folder;
 use skep_config::{CommonConfig, DocumentLocation, ServerConfig};
 use skep_documents::{DOCUMENTS_FOLDER, Documents, Folder, Memory};
 use skep_gateway::DocumentSettings;
@@ -19,25 +22,40 @@ pub fn open_documents(location: &DocumentLocation) -> Result<Documents, Failure>
     })
 }
 
-/// The configured store. Only a standalone broker has one by default: other nodes could not read its documents.
+/// The folder of a broker's own store, if it has to use it: that of a standalone broker, which a cluster that has grown
+/// from one keeps while it has documents.
+pub(crate) fn local_folder(broker: &ServerConfig) -> Option<PathBuf> {
+    let own = own_folder(broker).filter(|_| broker.common.documents.location.is_none())?;
+    let Some(cluster) = &broker.cluster else { return Some(own) };
+    let is_empty =
+        || Documents::new(Folder(own.clone())).snapshot().is_ok_and(|it| it.count() == 0);
+    (own.exists() && (cluster.peers.len() <= 1 || !is_empty())).then_some(own)
+}
+
+fn own_folder(broker: &ServerConfig) -> Option<PathBuf> {
+    (!broker.in_memory).then(|| owning_folder(&broker.data_dir).join(DOCUMENTS_FOLDER))
+}
+
+/// The configured store, or else the broker's own. A cluster has none by default: other nodes could not read it.
 pub(crate) fn of_node(
     common: &CommonConfig,
     broker: Option<&ServerConfig>,
 ) -> Result<Option<DocumentSettings>, Failure> {
     let config = &common.documents;
-    let own = broker.filter(|it| !it.in_memory).map(|it| it.data_dir.join(DOCUMENTS_FOLDER));
-    let store = if config.location.is_none() && broker.is_some_and(|it| it.cluster.is_none()) {
-        Some(own.map_or_else(|| Documents::new(Memory::default()), |it| Documents::new(Folder(it))))
-    } else {
-        if let Some(own) = own.filter(|it| it.exists())
-            && config.location != Some(DocumentLocation::Folder(own.clone()))
+    let store = if let Some(location) = &config.location {
+        if let Some(own) = broker.and_then(own_folder).filter(|it| it.exists())
+            && *location != DocumentLocation::Folder(own.clone())
         {
             tracing::warn!(
-                folder = %own.display(),
-                "these documents are not served; move the folder's contents to --documents-url or --documents-dir"
+            folder = %own.display(),
+            "these documents are not served; move the folder's contents to --documents-url or --documents-dir"
             );
         }
-        config.location.as_ref().map(open_documents).transpose()?
+        Some(open_documents(location)?)
+    } else if broker.is_some_and(|it| it.in_memory && it.cluster.is_none()) {
+        Some(Documents::new(Memory::default()))
+    } else {
+        broker.and_then(local_folder).map(|it| Documents::new(Folder(it)))
     };
     Ok(store.map(|store| DocumentSettings {
         store,

@@ -19,6 +19,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{ClusterConfig, Lineage, RESTORED_CONFIG_VERSION};
 use skep_env::{Random, rfc3339};
+use skep_partition::Restart;
 use skep_protocol::{FeatureLevel, PartitionId};
 
 use crate::limits::{CLOCK_MS_MAX, INCARNATION_FALLBACK_JUMP_MS, KEYS_PER_MS};
@@ -117,6 +118,18 @@ fn start_after(previous_ms: i64, now_ms: i64, random: &dyn Random) -> i64 {
     previous_ms.max(KEY_EPOCH_MS).saturating_add_unsigned(jump)
 }
 
+fn key_floor_at(epoch_ms: i64) -> u64 {
+    let elapsed_ms = u64::try_from(epoch_ms.saturating_sub(KEY_EPOCH_MS));
+    // Whatever the clock says, a sixteenth of the counter's range stays free.
+    let highest = skep_protocol::key::counter_of(u64::MAX) / 16 * 15;
+    elapsed_ms.unwrap_or(0).saturating_mul(KEYS_PER_MS).min(highest)
+}
+
+/// Where keys and export positions continue after a restart at this time; `None` if the clock is implausible.
+pub fn restart_at(now_ms: i64) -> Option<Restart> {
+    (now_ms < CLOCK_MS_MAX).then(|| Restart { at_ms: now_ms, key_floor: key_floor_at(now_ms) })
+}
+
 impl Incarnation {
     /// Founds the first incarnation of a new lineage, on the broker with this claim.
     pub fn found(
@@ -173,10 +186,7 @@ impl Incarnation {
         if !self.follows_loss() {
             return 0;
         }
-        let elapsed_ms = u64::try_from(self.lineage.started_ms.saturating_sub(KEY_EPOCH_MS));
-        // Whatever the clock says, a sixteenth of the counter's range stays free.
-        let highest = skep_protocol::key::counter_of(u64::MAX) / 16 * 15;
-        elapsed_ms.unwrap_or(0).saturating_mul(KEYS_PER_MS).min(highest)
+        key_floor_at(self.lineage.started_ms)
     }
 
     /// Whether a broker still has the folder with which it entered this incarnation.

@@ -185,6 +185,8 @@ pub struct MetadataSettings {
     pub members: BTreeMap<u64, u32>,
     /// The group is known to exist, so this replica must not bootstrap it.
     pub joins: bool,
+    /// See [`RaftSettings::is_rolled_back`].
+    pub is_rolled_back: bool,
     /// The transport to the other members.
     pub peers: Arc<dyn Peers>,
     /// Heartbeat, election and flush timeouts.
@@ -237,6 +239,7 @@ async fn open_and_run(
         wake: wake.clone(),
         members: settings.members,
         joins: settings.joins,
+        is_rolled_back: settings.is_rolled_back,
         is_standalone: false,
         forced: None,
         peers: settings.peers,

@@ -20,6 +20,7 @@ use crate::limits::{
 };
 use crate::network::frame::Hello;
 use crate::network::node::Cluster;
+use crate::progress::Obstacle;
 
 /// What a node has learned from peers that it has no link to.
 #[derive(Default)]
@@ -110,6 +111,7 @@ impl Cluster {
         };
         match verdict {
             FencingDecision::Link => {
+                self.check_progress(peer, theirs)?;
                 self.unlinked.reports.lock().remove(&peer);
                 Ok(())
             }
@@ -145,6 +147,16 @@ impl Cluster {
             }
             FencingDecision::Superseded(reason) => Err(self.halt(reason)),
         }
+    }
+
+    /// Fails if this broker, the peer or a broker that both know was rolled back.
+    pub(super) fn check_progress(&self, peer: u32, theirs: &Hello) -> Result<(), String> {
+        let checked =
+            self.parts.progress.as_ref().map_or(Ok(()), |it| it.check(peer, &theirs.progress));
+        checked.map_err(|obstacle| match obstacle {
+            Obstacle::Wait(reason) => reason,
+            Obstacle::Conflict(reason) => self.report(peer, reason, true),
+        })
     }
 
     /// Whether a claim is of the restore that this broker takes part in. That proves its commit, which this broker may
@@ -282,7 +294,7 @@ impl Cluster {
         let before = self.unlinked.reports.lock().insert(peer, report);
         if before.is_none_or(|before| before.reason != reason) {
             metrics::counter!(crate::network::metrics::REFUSED).increment(1);
-            tracing::error!(reason, "refused a broker of another incarnation");
+            tracing::error!(reason, "refused a broker of another incarnation or history");
         }
         reason
     }

@@ -192,6 +192,7 @@ pub(super) mod tests {
             levels: crate::features::FeatureLevels::LEGACY,
             destination: None,
             claim: None,
+            progress: Default::default(),
             protection: skep_broker_api::Protection::Open,
         }
     }

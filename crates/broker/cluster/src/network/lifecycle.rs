@@ -17,7 +17,12 @@ impl Cluster {
     pub(super) fn begin_link(&self, peer: Hello) -> Arc<Link> {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
+        let progress = self.parts.progress.as_ref().filter(|_| link.name().broker().is_some());
+        progress.inspect(|it| it.linked(!self.has_broker_link()));
         self.add_link(&link);
+        if progress.is_some_and(|it| it.needs_restart()) {
+            link.close("this broker was rolled back");
+        }
         // The level may have risen since the handshake.
         self.drop_if_unsupported(&link);
         if !self.is_current(&link) {
@@ -92,6 +97,7 @@ impl Cluster {
             return;
         }
         tracing::warn!(node = %link.name(), reason, "peer disconnected");
+        self.parts.progress.iter().filter(|_| !self.has_broker_link()).for_each(|it| it.isolated());
         if self.link(link.name()).is_some() {
             // The peer has reconnected already.
             return;

@@ -1,6 +1,7 @@
 //! Inbound connections.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use skep_broker_api::limits::{HEARTBEAT, SILENCE_MAX};
@@ -109,6 +110,12 @@ async fn accept_link(
     if theirs.purpose == ConnectionPurpose::Introduction
         || own.id().is_none()
         || own.id() != theirs.claim().id()
+    {
+        return Ok(());
+    }
+    if let Some(peer) = theirs.name.broker()
+        && (!cluster.is_introduced.load(Ordering::Acquire)
+            || cluster.check_progress(peer, &theirs).is_err())
     {
         return Ok(());
     }

@@ -28,6 +28,7 @@ use crate::network::link::{Link, Reply, SendError, fault_name};
 use crate::network::metrics::LINKS;
 use crate::network::tasks::NodeTasks;
 use crate::network::view::ClusterView;
+use crate::progress::ProgressRecord;
 use crate::protection::ProtectionRecord;
 
 /// The settings and dependencies of a [`Cluster`].
@@ -40,6 +41,8 @@ pub struct ClusterParts {
     pub incarnation: u64,
     /// The cluster's incarnation.
     pub local: Arc<LocalIncarnation>,
+    /// How far the brokers' data folders have come; `None` for gateways.
+    pub progress: Option<Arc<ProgressRecord>>,
     /// The addresses of `--peers`, which may be newer than those of the configuration.
     pub peers: BTreeMap<u32, String>,
     /// The node's clock.
@@ -98,6 +101,9 @@ pub struct Cluster {
     /// Wakes the dialler of a broker that has introduced itself.
     wakes: Mutex<BTreeMap<u32, Arc<Notify>>>,
     sequence: AtomicU64,
+    /// Whether the introductions at the start have ended. No broker may link before, because a later one may know that
+    /// this folder was rolled back.
+    pub(super) is_introduced: AtomicBool,
     /// Whether a link was ever established. Until then, a fatal rejection stops this node.
     pub(super) was_linked: AtomicBool,
     failed: watch::Sender<Option<String>>,
@@ -118,6 +124,7 @@ impl Cluster {
             advertised: Mutex::default(),
             wakes: Mutex::default(),
             sequence: AtomicU64::new(0),
+            is_introduced: AtomicBool::new(false),
             was_linked: AtomicBool::new(false),
             failed: watch::Sender::new(None),
             tasks: NodeTasks::default(),
@@ -131,6 +138,8 @@ impl Cluster {
     /// This node's handshake frame.
     pub fn hello(&self, purpose: ConnectionPurpose) -> Hello {
         let config = self.config();
+        let is_member = |node| config.as_ref().is_some_and(|it| it.brokers.contains_key(&node));
+        let progress = self.parts.progress.as_ref().map(|it| it.announced(is_member));
         let (version, partition_count, replication_factor, members) =
             config.map_or((0, 0, 0, 0), |config| {
                 let members = members_hash(&config);
@@ -153,6 +162,7 @@ impl Cluster {
             members,
             levels: self.parts.features.levels(),
             protection: self.parts.protection.announced(),
+            progress: progress.unwrap_or_default(),
             destination: None,
             claim: Some(Box::new(self.parts.local.stored().claim.clone())),
         }
@@ -229,6 +239,11 @@ impl Cluster {
     /// Whether a broker is connected.
     pub fn is_linked(&self, node: u32) -> bool {
         self.link(NodeName::Broker(node)).is_some()
+    }
+
+    /// Whether any broker is connected.
+    pub(super) fn has_broker_link(&self) -> bool {
+        self.links().iter().any(|link| link.name().broker().is_some())
     }
 
     /// The random id of a connected broker's process, which changes when it restarts.

@@ -2,6 +2,7 @@
 
 use std::io::ErrorKind;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use skep_broker_api::BrokerError;
 use skep_env::Network;
@@ -66,6 +67,7 @@ pub async fn start_network(
         cluster.ended().await;
         return Err(BrokerError::internal(reason));
     }
+    cluster.is_introduced.store(true, Ordering::Release);
     cluster.spawn(form(cluster.clone()));
     cluster.spawn(broadcast_status(cluster.clone()));
     cluster.spawn(broadcast_config(cluster.clone()));

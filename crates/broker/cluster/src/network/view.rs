@@ -197,6 +197,7 @@ mod tests {
             levels: crate::features::FeatureLevels::LEGACY,
             destination: None,
             claim: None,
+            progress: Default::default(),
             protection: skep_broker_api::Protection::Open,
         }
     }

@@ -6,15 +6,16 @@ use std::time::Duration;
 use futures::future::join_all;
 use skep_backup::{
     BackupSettings, Backups, ClusterFacts, ClusterSource, Driver, DriverSettings, LocalState,
-    Owner, PartFailures, ReadLocal, Recorder, Scheduler, Shipper, Submit, is_marker, record_starts,
+    Owner, PartFailures, ReadLocal, Recorder, Scheduler, Shipper, Submit, Verifier, is_marker,
+    record_starts,
 };
 use skep_broker_api::{
     BackupCall, BackupError, BackupId, BackupStore, BrokerError, CLUSTER_ID_DEFAULT, Environment,
-    InvariantMonitor, ManageResult, Refusal, RefusalKind,
+    InvariantMonitor, ManageResult, Refusal, RefusalKind, Restorability,
 };
 use skep_data_folder::DataLocation;
 use skep_engine::checkpoint_order::{is_after, rank};
-use skep_env::Disk;
+use skep_env::{Disk, watch};
 use skep_partition::ReplicaHandle;
 use skep_protocol::{Command, FeatureLevel, PartitionId};
 use tokio::sync::oneshot;
@@ -29,7 +30,8 @@ use crate::rpc::{NodeRequest, decode, encode};
 pub(super) struct RunningBackups {
     handle: Backups,
     store: Arc<dyn BackupStore>,
-    _alive: [oneshot::Sender<()>; 2],
+    restorability: watch::Receiver<Option<Restorability>>,
+    _alive: Vec<oneshot::Sender<()>>,
 }
 
 impl Drop for RunningBackups {
@@ -85,7 +87,36 @@ impl RunningNode {
         backups.as_ref().map(|it| it.handle.clone()).ok_or(BackupError::NotConfigured)
     }
 
-    /// Starts the backup driver, the scheduler and the restore point recorder, if there is a store.
+    /// What this broker has verified of the backups; `None` unless it leads partition 1.
+    #[must_use]
+    pub fn restorability(&self) -> Option<Restorability> {
+        self.0.backups.lock().as_ref()?.restorability.borrow().clone()
+    }
+
+    /// Runs a client of the driver on a thread of its own, until the returned sender is dropped.
+    fn spawn_client<F: Future<Output = ()> + 'static>(
+        &self,
+        name: &'static str,
+        env: &Environment,
+        client: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<oneshot::Sender<()>, BrokerError> {
+        let (alive, stopped) = oneshot::channel::<()>();
+        let run = move || async move {
+            tokio::select! {
+            biased;
+            _ = stopped => {}
+            () = client() => {}
+            }
+        };
+        let thread = env.tasks.dedicated(name, Box::new(move || Box::pin(run()) as _));
+        let thread = thread.map_err(|error| {
+            BrokerError::internal(format!("cannot start the thread {name}: {error}"))
+        })?;
+        self.0.threads.lock().push((None, thread));
+        Ok(alive)
+    }
+
+    /// Starts the backup driver and its clients, if there is a store.
     pub(super) fn start_backups(
         &self,
         store: Option<Arc<dyn BackupStore>>,
@@ -110,28 +141,28 @@ impl RunningNode {
             documents,
             cluster,
             is_archiving: archiving.is_some(),
+            variable_history: self
+                .0
+                .view
+                .as_ref()
+                .map(|it| it.variable_history().to_string())
+                .unwrap_or_default(),
             local: local.clone(),
             part_failures: Box::new(move |id| {
                 Box::pin(part_failures(reports.clone(), id, url.clone()))
             }),
         });
         let continuous = archiving.filter(|it| it.is_continuous);
-        let (records, stops_recording) = oneshot::channel::<()>();
+        let (result, is_automatic) =
+            (watch::Sender::default(), continuous.is_some() || schedule.is_some());
+        let restorability = result.subscribe();
+        let verifier =
+            Verifier { settings: settings.clone(), backups: backups.clone(), is_automatic, result };
+        let mut alive = vec![self.spawn_client("skep-verify", env, || verifier.run())?];
         if let Some(continuous) = continuous {
             let (settings, backups) = (settings.clone(), backups.clone());
             let recorder = Recorder { settings, backups, interval: continuous.interval };
-            let run = move || async move {
-                tokio::select! {
-                    biased;
-                    _ = stops_recording => {}
-                    () = recorder.run() => {}
-                }
-            };
-            let body = Box::new(move || Box::pin(run()) as _);
-            let thread = env.tasks.dedicated("skep-backup-log", body).map_err(|error| {
-                BrokerError::internal(format!("cannot start continuous backup: {error}"))
-            })?;
-            self.0.threads.lock().push((None, thread));
+            alive.push(self.spawn_client("skep-backup-log", env, || recorder.run())?);
         }
         let scheduler = Scheduler {
             backups: backups.clone(),
@@ -142,7 +173,8 @@ impl RunningNode {
             retention,
         };
         let driver = Driver::new(settings.clone(), asks);
-        let (alive, stopped) = oneshot::channel();
+        let (drives, stopped) = oneshot::channel();
+        alive.push(drives);
         let run = move || async move {
             tokio::select! {
                 biased;
@@ -157,7 +189,7 @@ impl RunningNode {
         })?;
         self.0.threads.lock().push((None, thread));
         *self.0.backups.lock() =
-            Some(RunningBackups { handle: backups, store, _alive: [alive, records] });
+            Some(RunningBackups { handle: backups, store, restorability, _alive: alive });
         Ok(())
     }
 }

@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use skep_broker_api::{
-    DesiredExporterState, ExporterChange, Exporting, ExportingState, ManageRequest, ManageResult,
-    Refusal, exporter_state_json,
+    BrokerError, DesiredExporterState, ExporterChange, Exporting, ExportingState, ManageRequest,
+    ManageResult, Refusal, exporter_state_json,
 };
+use skep_data_folder::DataFolder;
 use skep_env::{read_file, replace_file, watch};
 
 use crate::node::{NodeState, RunningNode};
@@ -64,18 +65,21 @@ impl RunningNode {
     }
 }
 
+/// The desired exporter state that a standalone broker has stored.
+pub(super) fn stored(data: &DataFolder) -> Result<Exporting, BrokerError> {
+    let read = || -> std::io::Result<Exporting> {
+        let bytes = read_file(&*data.disk, &data.folder.join(FILE_NAME))?;
+        Ok(bytes.map(|it| serde_json::from_slice(&it)).transpose()?.unwrap_or_default())
+    };
+    read().map_err(|error| {
+        BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
+    })
+}
+
 impl NodeState {
-    /// Loads a standalone broker's desired exporter state.
-    pub(super) fn load_exporting(&self) -> std::io::Result<()> {
-        let replicas = self.replicas.lock();
-        let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
-            return Ok(());
-        };
-        if let Some(bytes) = read_file(&*data.disk, &data.folder.join(FILE_NAME))? {
-            let standalone = serde_json::from_slice(&bytes)?;
-            self.exporting.send_modify(|here| here.standalone = standalone);
-        }
-        Ok(())
+    /// Sets a standalone broker's desired exporter state, as it was stored.
+    pub(super) fn load_exporting(&self, standalone: Exporting) {
+        self.exporting.send_modify(|here| here.standalone = standalone);
     }
 
     /// Changes a standalone broker's desired exporter state, durably.

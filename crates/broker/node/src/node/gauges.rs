@@ -21,6 +21,7 @@ impl RunningNode {
         metrics::gauge!("skep_feature_level_supported")
             .set(skep_protocol::FeatureLevel::LATEST.number());
         if topology.node_id.is_some() {
+            gauge!("skep_cluster_broken_links").set(metric_value(self.broken_links().len() as u64));
             self.publish_replicas();
             self.publish_storage();
         }

@@ -1,7 +1,7 @@
 //! Explains why the cluster does not serve its data, with the remedy.
 
 use skep_broker_api::ClusterConfig;
-use skep_cluster::Cluster;
+use skep_cluster::{Cluster, PROGRESS_FILE, ProgressRecord};
 use skep_protocol::PartitionId;
 
 use crate::node::{NodeState, RunningNode};
@@ -22,7 +22,27 @@ impl RunningNode {
             return vec![reason];
         }
         let mut outages = cluster.conflicts();
+        if self.0.progress().is_some_and(ProgressRecord::is_rolled_back) {
+            outages.push(format!(
+                "this broker runs on an older copy of its data folder, and its replicas do not vote until they have \
+                 caught up. If too few others have the later data, run `skep recover` without it; or stop all brokers \
+                 and delete {PROGRESS_FILE} in each folder, which accepts the loss"
+            ));
+        }
         if let Some(config) = cluster.config() {
+            let local = self
+                .0
+                .replicas
+                .lock()
+                .as_ref()
+                .and_then(|it| it.parts.config.backups.local_documents.clone());
+            if let Some(folder) = local.filter(|_| config.brokers.len() > 1) {
+                outages.push(format!(
+"the other brokers can neither serve nor back up the documents in {}; move its contents to a store \
+ that all share, and set --documents-url or --documents-dir",
+folder.display()
+));
+            }
             let leaderless =
                 (1..=config.partition_count).filter(|it| cluster.view.leader(*it).is_none());
             outages.extend(leaderless.map(|it| self.0.explain(cluster, &config, it)));
@@ -60,6 +80,13 @@ impl NodeState {
         let mut text = format!("partition {partition} has no leader");
         if is_empty {
             text += ", and this broker's replica has no complete data and does not vote";
+        }
+        let broken = self.broken_links();
+        if away.iter().any(|it| broken.contains(it)) {
+            return text
+                + &format!(
+                    " that this broker can reach. Repair the network between it and the brokers {broken:?}"
+                );
         }
         if !away.is_empty() {
             text += &format!(". Start the brokers {away:?}");

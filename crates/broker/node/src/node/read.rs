@@ -102,6 +102,13 @@ impl NodeState {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
         };
+        // Identity data is polled by every gateway, and states its own age.
+        if !matches!(question, StateQuery::Identity(_))
+            && self.confirmed_here(partition).await.is_none()
+        {
+            let reason = format!("this node is not the confirmed leader of partition {partition}");
+            return Err(BrokerError::unavailable(reason));
+        }
         // Taken before the read, so that the read reflects everything that was committed at that time.
         let quorum_age = replica.raft().and_then(|raft| raft.quorum_age());
         let (reply, answer) = oneshot::channel();

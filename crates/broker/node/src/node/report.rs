@@ -66,6 +66,7 @@ impl NodeState {
             is_exporting: self.is_exporting(),
             health: Some(RunningNode(self.clone()).health()),
             recovery: self.recovery_report(),
+            restorability: RunningNode(self.clone()).restorability(),
         }
     }
 

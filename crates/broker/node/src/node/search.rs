@@ -9,9 +9,9 @@ use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::PartitionId;
 use skep_view::{Problem, ProblemKind, Report, View, ViewQuery, ViewRequest, ViewResponse};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::limits::{COMMIT_POSITION_TIMEOUT, VIEW_WAIT_TIMEOUT};
+use crate::limits::{COMMIT_POSITION_TIMEOUT, READ_INDEX_WAIT, VIEW_WAIT_TIMEOUT};
 use crate::node::{NodeState, RunningNode};
 use crate::remote_views::{remote_replicas, search_at};
 use crate::rpc::{NodeRequest, decode, encode};
@@ -23,19 +23,27 @@ impl RunningNode {
         self.0.view.as_ref().map_or_else(Vec::new, View::reports)
     }
 
-    /// Queries the view of a partition. If its leader is reachable, the result reflects every command that was
-    /// acknowledged before; otherwise only the position that the request names.
+    /// Queries the view of a partition. The result of a search reflects every command that was acknowledged before.
+    /// Without a confirmed leader it reflects only the position that the request names, and is marked as stale.
     ///
     /// # Errors
     /// See [`BrokerError`]; unavailable when no replica of the partition can be reached.
     pub async fn search(
         &self,
         partition: PartitionId,
-        view_request: ViewRequest,
+        mut view_request: ViewRequest,
         timeout: Duration,
     ) -> Result<ViewResponse, BrokerError> {
         let started = Instant::now();
         let deadline = started + timeout;
+        let mut is_stale = false;
+        if self.0.cluster.is_some()
+            && view_request.question.as_ref().is_some_and(ViewQuery::is_search)
+        {
+            let position = timeout_at(deadline, self.0.read_index(partition)).await.ok().flatten();
+            view_request.position = view_request.position.max(position.unwrap_or(0));
+            is_stale = position.is_none();
+        }
         let give_up = deadline.min(started + LEADER_WAIT_MAX);
         loop {
             let asking =
@@ -46,7 +54,7 @@ impl RunningNode {
             });
             let is_overloaded = answer.as_ref().is_ok_and(|it| it.is_overloaded);
             if !should_retry(&answer) || is_overloaded || Instant::now() >= give_up {
-                return answer;
+                return answer.map(|answer| ViewResponse { is_stale, ..answer });
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
@@ -54,21 +62,38 @@ impl RunningNode {
 }
 
 impl NodeState {
-    /// The committed position of a partition, from its leader; 0 if that is unknown or does not respond.
-    async fn committed(&self, partition: PartitionId) -> u64 {
-        if let Some(position) = self.committed_here(partition) {
-            return position;
+    /// A position that includes every command which was acknowledged before this call; `None` if no leader confirms one.
+    async fn read_index(&self, partition: PartitionId) -> Option<u64> {
+        let give_up = Instant::now() + READ_INDEX_WAIT;
+        loop {
+            let position =
+                timeout(COMMIT_POSITION_TIMEOUT, self.ask_leader(partition)).await.ok().flatten();
+            if position.is_some() || Instant::now() >= give_up {
+                return position;
+            }
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
-        let Some(cluster) = &self.cluster else { return 0 };
-        let Some(leader) = cluster.view.leader(partition) else { return 0 };
-        let Ok(document) = encode(&NodeRequest::Committed { partition }) else { return 0 };
-        let answer = cluster.manage(leader, document, COMMIT_POSITION_TIMEOUT).await;
-        // A leader of an earlier release rejects the request.
-        answer.and_then(|bytes| decode(&bytes)).unwrap_or_default()
+    }
+
+    async fn ask_leader(&self, partition: PartitionId) -> Option<u64> {
+        if self.registry.leads(partition) {
+            return self.confirmed_here(partition).await;
+        }
+        let cluster = self.cluster.as_ref()?;
+        let leader = cluster.view.leader(partition)?;
+        let request = encode(&NodeRequest::Committed { partition }).ok()?;
+        decode(&cluster.manage(leader, request, COMMIT_POSITION_TIMEOUT).await.ok()?).ok()
+    }
+
+    /// The committed position, if a quorum confirms that this node leads the partition.
+    pub(super) async fn confirmed_here(&self, partition: PartitionId) -> Option<u64> {
+        let member = self.registry.get(partition)?;
+        let (term, position) = (member.status.term(), self.committed_here(partition)?);
+        member.raft()?.confirm_leadership(term).await.then_some(position)
     }
 
     /// The committed position, if this node leads the partition.
-    pub(super) fn committed_here(&self, partition: PartitionId) -> Option<u64> {
+    fn committed_here(&self, partition: PartitionId) -> Option<u64> {
         let member = self.registry.get(partition)?;
         member.status.is_leader().then(|| member.status.read().last_position)
     }
@@ -82,22 +107,15 @@ impl NodeState {
         let Some(cluster) = &self.cluster else {
             return Ok(self.search_here(partition, view_request.clone()).await);
         };
-        let mut view_request = view_request.clone();
-        let leader = cluster.view.leader(partition);
-        let is_search = view_request.question.as_ref().is_some_and(ViewQuery::is_search);
-        let mut knows_committed = !is_search;
+
         let mut last = Err(BrokerError::unavailable(format!(
             "no replica of partition {partition} can be searched right now"
         )));
         for node in self.replicas(cluster, partition) {
-            // A follower has to wait for the leader's committed position. The leader adds that itself.
-            if Some(node) != leader && !std::mem::replace(&mut knows_committed, true) {
-                view_request.position = view_request.position.max(self.committed(partition).await);
-            }
             last = if Some(node) == self.layout.node_id {
                 Ok(self.search_here(partition, view_request.clone()).await)
             } else {
-                search_at(cluster, node, partition, &view_request, deadline).await
+                search_at(cluster, node, partition, view_request, deadline).await
             };
             if !should_retry(&last) {
                 break;

@@ -13,7 +13,7 @@ use skep_broker_api::{
 use skep_cluster::start_network;
 use skep_cluster::{
     Claim, ClaimStatus, Cluster, ClusterParts, ClusterTransport, Features, Incarnation,
-    KnownConfig, LocalIncarnation, ProtectionRecord, bind, replicas_of,
+    KnownConfig, LocalIncarnation, ProgressRecord, ProtectionRecord, bind, replicas_of,
 };
 use skep_data_folder::{DataFolder, DataLocation};
 use skep_env::net::Listener;
@@ -26,6 +26,8 @@ use crate::local_transport::LocalTransport;
 use crate::node::control::ControlPlane;
 use crate::node::{NodeLayout, NodeState, exporting, history, recovery};
 use crate::replica::{InitialMembership, Replicas, ReplicasParts};
+
+const FLAGS_RULE: &str = "--partitions and --replication-factor only create a cluster; change it with `skep cluster scale`";
 
 pub(super) async fn start(
     config: BrokerConfig,
@@ -98,14 +100,22 @@ fn idle(
 
 /// Starts a standalone broker.
 fn start_standalone(
-    config: BrokerConfig,
+    mut config: BrokerConfig,
     env: Environment,
     registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
 ) -> Result<NodeState, BrokerError> {
     let identity = Identity { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), node_id: config.node_id };
     let data = DataFolder::open(config.folder(), &env, &identity)?;
-    data.keep_partitions(config.partitions)?;
+    let stored = data.partitions_or(config.partitions)?;
+    if stored != config.partitions {
+        tracing::warn!(
+            "the data folder has {stored} partition(s), which applies, but {} are configured; {FLAGS_RULE}",
+            config.partitions
+        );
+        config.partitions = stored;
+    }
+    let exporting = exporting::stored(&data)?;
     form_standalone(&data, config.node_id, &env)?;
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let partitions = config.partitions;
@@ -118,9 +128,7 @@ fn start_standalone(
     let inner = idle(layout, &env, registry, hub, transport, None, shared);
     let memberships = (1..=partitions).map(|id| (id, InitialMembership::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, memberships.collect())?;
-    inner.load_exporting().map_err(|error| {
-        BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
-    })?;
+    inner.load_exporting(exporting);
     Ok(inner)
 }
 
@@ -167,8 +175,16 @@ async fn start_member(
     let identity = Identity { cluster_id: settings.cluster_id.clone(), node_id };
     let data = DataFolder::open(config.folder(), &env, &identity)?;
     let known = known_config(&data, first, &config, &settings)?;
+    let progress = ProgressRecord::open(
+        node_id,
+        (&data.disk, &data.folder),
+        data.incarnation.clone(),
+        env.random.clone(),
+    );
+    let progress = progress.map_err(|error| BrokerError::internal(error.to_string()))?;
     let cluster = Cluster::new(ClusterParts {
         name: NodeName::Broker(node_id),
+        progress: Some(progress.clone()),
         cluster_id: settings.cluster_id.clone(),
         incarnation: env.random.next_u64(),
         local: data.incarnation.clone(),
@@ -194,6 +210,8 @@ async fn start_member(
     let others = settings.peers.iter().filter(|(id, _)| **id != node_id || has_no_contact);
     let contacts = others.filter(|_| settings.join).map(|(_, address)| address.clone()).collect();
     start_network(&cluster, listener, contacts).await?;
+    // No replica runs yet, so all will know of a rollback that the introductions have revealed.
+    progress.restarted();
     let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
         registry: registry.clone(),
         cluster: Arc::downgrade(&cluster),
@@ -272,10 +290,15 @@ fn known_config(
     let stored = store.known().map_err(failed)?;
     let incarnation = data.incarnation.stored();
     let is_unformed = incarnation.claim.status == ClaimStatus::Empty;
-    // The flags describe only version 1. Later they need not even describe a valid cluster: --peers may list the
-    // founders, while the replication factor is the stored one.
+    // The flags only create a cluster. Later they need not even describe a valid one: --peers may list the founders,
+    // while the replication factor is the stored one.
     let stored_version = stored.iter().chain(&incarnation.config).map(|it| it.version).max();
-    let first = if stored_version > Some(1) && !is_unformed { None } else { first? };
+    let mut first = if stored_version.is_some() && !is_unformed { None } else { first? };
+    if let Some(first) = first.as_mut().filter(|it| it.brokers.len() == 1) {
+        // The folder may be that of a standalone broker.
+        let exporting = exporting::stored(data)?;
+        (first.exporting, first.exporters) = (exporting.state, exporting.exporters);
+    }
     if let Some(stored) = incarnation.config.iter().chain(&stored).max_by_key(|it| it.version) {
         check_flags(stored, &incarnation.claim, config, settings)?;
     }
@@ -295,8 +318,7 @@ fn known_config(
     Ok(known)
 }
 
-/// Compares the flags with the stored configuration. A mismatch is an error if no change of the cluster explains it,
-/// and otherwise a warning.
+/// Compares the flags with the stored configuration. A mismatch is an error only until the cluster has formed.
 fn check_flags(
     stored: &ClusterConfig,
     claim: &Claim,
@@ -313,20 +335,13 @@ fn check_flags(
          factor {replicas}, but {} and {} are configured",
         config.partitions, settings.replication_factor
     );
-    let past_counts = stored.message_partitions..=partitions;
-    let is_other_backup = claim.is_as_restored(stored) && !past_counts.contains(&config.partitions);
-    if stored.version == 1 || is_other_backup {
-        let alternative = match claim.status {
-            ClaimStatus::Empty => ", or empty the folder to change them: it has no data yet",
-            _ => "",
-        };
+    if claim.status == ClaimStatus::Empty && stored.version == 1 {
         return Err(BrokerError::internal(format!(
-            "{text}; omit --partitions and --replication-factor to use the stored values{alternative}"
+            "{text}; omit --partitions and --replication-factor to use the stored values, or empty the folder to \
+ change them: it has no data yet"
         )));
     }
-    tracing::warn!(
-        "{text}; the cluster was reconfigured or restored since its first start, so the stored values apply"
-    );
+    tracing::warn!("{text}. The stored values apply: {FLAGS_RULE}");
     Ok(())
 }
 
@@ -385,6 +400,7 @@ pub(super) async fn start_gateway(
         cluster_id: config.cluster_id.clone(),
         incarnation,
         local: local.clone(),
+        progress: None,
         peers: BTreeMap::new(),
         clock: env.clock.clock(),
         random: env.random.clone(),

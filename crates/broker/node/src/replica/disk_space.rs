@@ -52,6 +52,7 @@ pub(crate) struct SpaceMonitor {
     free_bytes: u64,
     store_bytes: u64,
     view: Option<SpaceDemand>,
+    is_view_behind: bool,
 }
 
 impl DiskUsage {
@@ -130,6 +131,7 @@ impl DiskUsage {
             free_bytes: 0,
             store_bytes: 0,
             view: None,
+            is_view_behind: false,
         }
     }
 }
@@ -137,7 +139,7 @@ impl DiskUsage {
 impl SpaceMonitor {
     /// The disk budget, given the bytes that this partition has yet to write.
     pub(crate) fn budget(&mut self, pending: PendingBytes) -> DiskBudget {
-        self.sample();
+        self.sample(pending.position);
         let space = &self.space;
         let (growth, log) = {
             let mut shared = space.shared.lock();
@@ -169,14 +171,13 @@ impl SpaceMonitor {
             need.admission_with(self.free_bytes.saturating_add(view.ballast_bytes))
         });
         let (admits, missing) = (state.0.min(log.0).min(view.0), state.1.max(log.1).max(view.1));
-        if admits == AdmissionLevel::Everything {
-            return DiskBudget::default();
-        }
-        DiskBudget { admits, reason: self.reason(missing) }
+        let reason =
+            if admits == AdmissionLevel::Everything { String::new() } else { self.reason(missing) };
+        DiskBudget { admits, reason, is_view_behind: self.is_view_behind }
     }
 
     /// Samples the free space, at most once per interval because it costs system calls.
-    fn sample(&mut self) {
+    fn sample(&mut self, position: u64) {
         let now_us = self.space.clock.monotonic_us();
         let is_known = |sampled_us: u64| now_us.saturating_sub(sampled_us) < limits::SPACE_LOOK_US;
         if self.sampled_us.is_some_and(is_known) {
@@ -186,7 +187,9 @@ impl SpaceMonitor {
         // If the free space is unknown, assume no limit. A full disk still fails the write.
         self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
         self.store_bytes = self.tables.room_bytes().unwrap_or(0);
-        self.view = self.space.view.get().and_then(View::space_demand);
+        let view = self.space.view.get();
+        self.view = view.and_then(View::space_demand);
+        self.is_view_behind = view.is_some_and(|it| it.is_overloaded(self.partition, position));
     }
 
     fn reason(&self, missing: u64) -> String {
@@ -313,7 +316,7 @@ mod tests {
     }
 
     fn of(state_bytes: u64) -> PendingBytes {
-        PendingBytes { state_bytes, log_bytes: 0 }
+        PendingBytes { state_bytes, log_bytes: 0, position: 0 }
     }
 
     #[test]

@@ -11,7 +11,9 @@ use skep_broker_api::{
     BrokerError, ClusterConfig, METADATA_PARTITION, MemberState, Operation, PartitionHealth,
     Protection,
 };
-use skep_cluster::{Cluster, Features, LinkPeers, ProtectionRecord, ReplicaStart, raft_timeouts};
+use skep_cluster::{
+    Cluster, Features, LinkPeers, ProtectionRecord, ReplicaStart, raft_timeouts, restart_at,
+};
 use skep_data_folder::{DataFolder, DataLocation};
 use skep_engine::limits::RunawayLimits;
 use skep_engine::{Engine, Settings};
@@ -21,7 +23,7 @@ use skep_env::{Clock, Random, Tasks, task};
 use skep_partition::limits::ROUND_BYTES_MAX;
 use skep_partition::{
     EngineFactory, Epoch, FeedParts, Feeds, Inbox, JobHub, KeyPolicy, MemoryShare, Partition,
-    PartitionParts, ReplicaFailure, ReplicaHandle, SharedStatus, Store, Transport,
+    PartitionParts, ReplicaFailure, ReplicaHandle, Restart, SharedStatus, Store, Transport,
 };
 use skep_protocol::limits::PARTITIONS_MAX;
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
@@ -95,6 +97,8 @@ pub(crate) struct Replicas {
     pub(crate) parts: ReplicasParts,
     writer: mpsc::Sender<WriteJob>,
     space: Arc<DiskUsage>,
+    /// When this node started, in epoch milliseconds.
+    started_ms: i64,
 }
 
 impl Replicas {
@@ -116,7 +120,8 @@ impl Replicas {
                 view.know(Arc::new(RemoteViews(cluster.clone())));
             }
         }
-        Ok((Self { parts, writer, space }, body))
+        let started_ms = parts.clock.now_ms();
+        Ok((Self { parts, writer, space, started_ms }, body))
     }
 
     /// The initial number of partitions. Engines hash correlation keys over them, and learn of further ones only from
@@ -166,6 +171,8 @@ impl Replicas {
             membership: self.restrict(member.id, membership),
             forced: self.forced(member.id),
             epoch: self.epoch(member.id),
+            restart: self.restart(),
+            is_rolled_back: self.is_rolled_back(),
             first_command: self.first_command(member.id),
             peers: self.peers(member.id),
             cluster: self.parts.cluster.clone(),
@@ -232,6 +239,19 @@ impl Replicas {
         })
     }
 
+    /// Whether the data folder is known to be an older copy that has not caught up.
+    pub(crate) fn is_rolled_back(&self) -> bool {
+        let cluster = self.parts.cluster.as_ref().and_then(Weak::upgrade);
+        cluster.is_some_and(|it| it.parts.progress.as_ref().is_some_and(|it| it.is_rolled_back()))
+    }
+
+    /// This node's start, unless it has founded the cluster with it.
+    pub(crate) fn restart(&self) -> Option<Restart> {
+        let (data, node) = (&self.parts.data, self.parts.config.node_id);
+        let is_founder = data.is_new && data.incarnation.stored().claim.is_original(node);
+        restart_at(self.started_ms).filter(|_| !is_founder)
+    }
+
     /// Makes partition 1 resynchronize the others, if a forced reconfiguration may have lost commands.
     fn first_command(&self, partition: PartitionId) -> Option<Command> {
         let incarnation = self.parts.data.incarnation.current()?;
@@ -279,6 +299,8 @@ struct ReplicaSetup {
     membership: InitialMembership,
     forced: Option<ForcedMembership>,
     epoch: Option<Epoch>,
+    restart: Option<Restart>,
+    is_rolled_back: bool,
     first_command: Option<Command>,
     peers: Arc<dyn Peers>,
     cluster: Option<Weak<Cluster>>,
@@ -341,6 +363,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         wake: inbox.wake.clone(),
         members: setup.membership.members,
         joins: setup.membership.joins,
+        is_rolled_back: setup.is_rolled_back,
         is_standalone: setup.cluster.is_none(),
         forced: setup.forced,
         peers: setup.peers,
@@ -393,6 +416,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         keys: KeyPolicy {
             floor: setup.epoch.map_or(0, |epoch| epoch.key_floor),
             is_replicated: setup.cluster.is_some(),
+            restart: setup.restart,
         },
         first_command: setup.first_command,
         feature_level: Box::new(move || setup.features.effective()),

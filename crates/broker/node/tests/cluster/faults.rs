@@ -306,6 +306,23 @@ async fn a_node_that_is_cut_off_is_away_until_the_fault_is_cleared() {
 }
 
 #[tokio::test]
+async fn leaders_leave_a_broken_link_and_report_it() {
+    let cluster = Troubled::start().await;
+    cluster.arm(1, messages(FaultKind::Drop, "broker-0", "broker-1"));
+    deploy(&cluster, "yolo").await;
+    cluster.drained(1).await;
+    until_count(&cluster.logs[1], led_by(1), is_decision_created, 1).await;
+    for (node, other) in [(0, 1), (1, 0)] {
+        eventually(async || cluster.brokers[node].broken_links(), |it| *it == [other]).await;
+    }
+    assert_eq!(cluster.brokers[2].broken_links(), [0; 0]);
+
+    cluster.points[1].clear_all();
+    eventually(async || cluster.brokers[0].broken_links(), Vec::is_empty).await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
 async fn requests_of_a_gateway_are_lost_where_they_arrive() {
     let cluster = Troubled::start().await;
     let lost = FaultSpec {

@@ -173,15 +173,10 @@ async fn the_restore_of_a_scaled_cluster_starts_with_its_first_flags() {
         restore(&store, &settings, &Environment::system()).await.unwrap();
     }
 
-    // The cluster of the backup has never had these counts.
-    for partitions in [2, 5] {
-        let refused = cluster.refusal(0, Flags { partitions, ..UPDATED }).await;
-        assert!(
-            refused.contains("4 partition(s)") && refused.contains("omit --partitions"),
-            "{refused}"
-        );
-    }
-    for flags in [FOUNDER, RESOLVED] {
+    // The cluster of the backup has never had the last two counts.
+    for flags in
+        [FOUNDER, RESOLVED, Flags { partitions: 2, ..UPDATED }, Flags { partitions: 5, ..UPDATED }]
+    {
         cluster.stop_all().await;
         cluster.start(0, flags).await;
         cluster.start(1, JOINER).await;

@@ -320,7 +320,11 @@ impl Feed for Cursor {
     }
 
     fn retained_bytes(&self) -> u64 {
-        self.stream.bytes_from(self.acknowledged().next)
+        self.stream.retained_bytes(self.acknowledged().next)
+    }
+
+    fn pinned_bytes(&self) -> u64 {
+        self.stream.pinned_bytes(self.acknowledged().next).max(self.retained_bytes())
     }
 
     fn stored(&self) -> BTreeMap<u64, Bytes> {

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use skep_env::fault::FaultPoints;
 use skep_env::{Clock, Tasks};
 use skep_feed::{Entry, Place, Reader, Readers, RunsOn, StoreError, Timelines};
-use skep_protocol::{Command, EntryId, NO_KEY, PartitionId, Payload, ReaderIntent, ReaderRecord};
+use skep_protocol::{Command, EntryId, Key, PartitionId, ReaderRecord};
 use skep_raft::{LogCopy, RaftReplication};
 use skep_storage::StreamHandle;
 use tokio::sync::mpsc;
@@ -24,8 +24,8 @@ use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::positions::ReaderPositions;
 use crate::feed::status::{BacklogState, FeedStatus};
-use crate::feed::timelines::Epoch;
-use crate::feed::values::ReaderValues;
+use crate::feed::timelines::{Epoch, after_restart};
+use crate::feed::values::{ReaderValues, command};
 use crate::handle::Inbox;
 use crate::limits;
 use crate::state::{CheckpointedPositions, Committed, Store};
@@ -95,6 +95,9 @@ struct Running {
     journal: Arc<dyn OlderLog>,
     stream: StreamHandle,
     status: Arc<FeedStatus>,
+    store: Store,
+    epoch: Option<Epoch>,
+    has_exporters: bool,
     /// Closed when all readers have ended.
     ended: mpsc::Receiver<()>,
 }
@@ -166,7 +169,18 @@ impl Feeds {
             let body = tasks.dedicated(&name, Box::new(move || Box::pin(handle.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        let running = Running { log, positions, values, journal, stream, status, ended };
+        let running = Running {
+            log,
+            positions,
+            values,
+            journal,
+            stream,
+            status,
+            store: store.clone(),
+            epoch,
+            has_exporters: has_exporters(readers),
+            ended,
+        };
         if let Some(copy) = copy.filter(|_| has_exporters(readers)) {
             running.status.set_backlog(BacklogState::Fetching, 0);
             let (log, positions, status) =
@@ -213,16 +227,28 @@ impl Feeds {
         }
     }
 
-    /// Starts the leader-only readers. `state` returns their replicated positions and values.
-    pub(crate) fn lead(&self, state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>)) {
-        if let Some(running) = &self.0 {
-            let (positions, rows) = state();
-            running.positions.take_over(&positions);
-            let as_of = running.log.head().borrow().end;
-            let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
-            *running.values.lock() = ReaderValues { as_of, rows, exported };
-            running.log.set_leading(true);
+    /// Starts the leader-only readers. `state` returns their replicated positions and values. `restart` is the
+    /// partition's highest key and the time of this broker's restart. Returns the command that has to be the first of the term.
+    pub(crate) fn lead(
+        &self,
+        state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>),
+        restart: Option<(Key, i64)>,
+    ) -> Option<Command> {
+        let running = self.0.as_ref()?;
+        let (positions, rows) = state();
+        running.positions.take_over(&positions);
+        let as_of = running.log.head().borrow().end;
+        let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
+        let mut values = ReaderValues { as_of, rows, exported, proposed: None };
+        if let Some(restart) = restart.filter(|_| running.has_exporters) {
+            // The readers meet the same error, and do not start.
+            values.proposed =
+                after_restart(&values, &running.store, running.epoch, restart).unwrap_or_default();
         }
+        let first = values.proposed.clone().map(command);
+        *running.values.lock() = values;
+        running.log.set_leading(true);
+        first
     }
 
     /// Stops the leader-only readers.
@@ -383,8 +409,7 @@ impl LogReaderHandle {
                     position: place.position,
                     note: note.clone(),
                 };
-                let payload = Payload::Reader(ReaderIntent::Acknowledge, value);
-                self.inbox.command(Command::new(NO_KEY, payload));
+                self.inbox.command(command(value));
                 (replicated, replicated_note) = (place, note);
             }
         }

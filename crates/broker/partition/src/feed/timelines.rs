@@ -3,16 +3,20 @@
 //! Brokers are restored one by one and must end up with equal states, so a restore only marks its *cut*, the last
 //! position that it kept. The first leader chooses the offset for the positions exported after the cut, and commits it
 //! before any leader-only reader starts.
+//!
+//! A restarted broker may run on an older copy of its folder (ADR 69). As leader it begins a timeline with its first
+//! command, unless positions have jumped since its start.
 
 use bytes::Bytes;
 use prost::Message;
 use skep_engine::RestorePoint;
 use skep_env::Clock;
 use skep_feed::{StoreError, Timeline, Timelines};
-use skep_protocol::{ReaderRecord, key};
+use skep_protocol::{Key, ReaderRecord, key};
 
 use crate::feed::cursor::Cursor;
 use crate::feed::values::{ReaderValues, row};
+use crate::state::Store;
 
 /// Owner of the values that hold timelines; their keys are the cuts.
 const OWNER: &str = "timeline";
@@ -29,6 +33,9 @@ struct StoredTimeline {
     /// The incarnation that has committed it.
     #[prost(uint64, tag = "3")]
     incarnation: u64,
+    /// Earlier releases ignore it, and list the timeline as a restore.
+    #[prost(bool, tag = "4")]
+    is_restart: bool,
 }
 
 /// An incarnation whose predecessor may have issued keys and export positions that the log does not have.
@@ -65,9 +72,9 @@ fn pending(meta: &[u8], values: &ReaderValues) -> Option<RestorePoint> {
 
 fn read(values: &ReaderValues) -> Result<Timelines, StoreError> {
     let timeline = |(cut, bytes): (u64, Bytes)| {
-        let StoredTimeline { offset, last_key, .. } =
+        let StoredTimeline { offset, last_key, is_restart, .. } =
             StoredTimeline::decode(bytes).map_err(|error| StoreError::Log(error.to_string()))?;
-        Ok(Timeline { cut, last_key, offset })
+        Ok(Timeline { cut, last_key, offset, is_restart })
     };
     values.of(OWNER).into_iter().map(timeline).collect()
 }
@@ -83,6 +90,37 @@ fn has_timeline(values: &ReaderValues, incarnation: u64) -> bool {
         .any(|it| it.incarnation == incarnation)
 }
 
+/// The row with which a leader begins a timeline, if it was restarted at `started_ms` and needs one. The timeline of a
+/// restore or a forced reconfiguration that is still to come makes it unnecessary.
+pub(super) fn after_restart(
+    values: &ReaderValues,
+    store: &Store,
+    epoch: Option<Epoch>,
+    (last_key, started_ms): (Key, i64),
+) -> Result<Option<ReaderRecord>, StoreError> {
+    if pending_restore(store, values)?.is_some()
+        || epoch.is_some_and(|it| !has_timeline(values, it.incarnation))
+    {
+        return Ok(None);
+    }
+    let timeline = read(values)?.after_restart(values.as_of.position, last_key, started_ms);
+    Ok(timeline.map(|timeline| timeline_row(timeline, epoch.map_or(0, |it| it.incarnation))))
+}
+
+fn pending_restore(
+    store: &Store,
+    values: &ReaderValues,
+) -> Result<Option<RestorePoint>, StoreError> {
+    let meta = store.stored_meta().map_err(|error| StoreError::Log(error.to_string()))?;
+    Ok(meta.and_then(|meta| pending(&meta.engine, values)))
+}
+
+fn timeline_row(timeline: Timeline, incarnation: u64) -> ReaderRecord {
+    let Timeline { cut, last_key, offset, is_restart } = timeline;
+    let stored = StoredTimeline { offset, last_key, incarnation, is_restart };
+    row(OWNER, cut, VERSION, stored.encode_to_vec().into())
+}
+
 impl Cursor {
     /// Loads the timelines. In a new incarnation it commits a new one first.
     pub(super) async fn agree_on_timelines(
@@ -93,8 +131,10 @@ impl Cursor {
         // The next incarnation begins above this one's start, whatever this broker's clock says.
         let now_ms = epoch.map_or_else(|| clock.now_ms(), |it| it.started_ms);
         let incarnation = epoch.map_or(0, |it| it.incarnation);
-        let meta = self.store.stored_meta().map_err(|error| StoreError::Log(error.to_string()))?;
-        if let Some(point) = meta.and_then(|meta| pending(&meta.engine, &self.values)) {
+        if let Some(proposed) = self.values.proposed.take() {
+            self.agree(proposed, true).await?;
+        }
+        if let Some(point) = pending_restore(&self.store, &self.values)? {
             self.begin_timeline((point.position, point.key_counter), now_ms, incarnation).await?;
         }
         if let Some(epoch) = epoch.filter(|_| !has_timeline(&self.values, incarnation)) {
@@ -118,12 +158,21 @@ impl Cursor {
         incarnation: u64,
     ) -> Result<(), StoreError> {
         let last_key = key::compose(self.partition, key_counter);
-        let offset = read(&self.values)?.branch(cut, last_key, now_ms).offset;
-        let bytes = StoredTimeline { offset, last_key, incarnation }.encode_to_vec();
-        let proposal = row(OWNER, cut, VERSION, bytes.into());
+        let timeline = read(&self.values)?.branch(cut, last_key, now_ms);
+        self.agree(timeline_row(timeline, incarnation), false).await
+    }
+
+    /// Waits for the first committed row with this name, and proposes it until there is one.
+    async fn agree(
+        &mut self,
+        proposal: ReaderRecord,
+        mut is_proposed: bool,
+    ) -> Result<(), StoreError> {
         let mut place = self.values.as_of;
         let agreed = loop {
-            self.propose(proposal.clone());
+            if !std::mem::take(&mut is_proposed) {
+                self.propose(proposal.clone());
+            }
             match self.await_row(&mut place, |row| row.name == proposal.name).await {
                 Err(StoreError::Timeout) => {}
                 result => break result?,

@@ -22,6 +22,8 @@ pub(super) struct ReaderValues {
     pub(super) rows: Vec<ReaderRecord>,
     /// The highest replicated position of any leader-only reader.
     pub(super) exported: u64,
+    /// The timeline that the leader has begun with its first command.
+    pub(super) proposed: Option<ReaderRecord>,
 }
 
 impl ReaderValues {
@@ -40,6 +42,11 @@ impl ReaderValues {
 pub(super) fn row(owner: &str, key: u64, version: u64, note: Bytes) -> ReaderRecord {
     let name = format!("{READER_VALUE_PREFIX}{owner}/{key}");
     ReaderRecord { name, next_entry: version, position: 0, note }
+}
+
+/// The command that writes a row.
+pub(super) fn command(row: ReaderRecord) -> Command {
+    Command::new(NO_KEY, Payload::Reader(ReaderIntent::Acknowledge, row))
 }
 
 impl Cursor {
@@ -61,7 +68,7 @@ impl Cursor {
     }
 
     pub(super) fn propose(&self, row: ReaderRecord) {
-        self.inbox.command(Command::new(NO_KEY, Payload::Reader(ReaderIntent::Acknowledge, row)));
+        self.inbox.command(command(row));
     }
 
     /// Advances `place` through the committed log until a row matches `is_wanted`.

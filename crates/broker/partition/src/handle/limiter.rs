@@ -22,6 +22,8 @@ struct State {
     heavy_requests: usize,
     /// While disk space is low: the admission level, and the error message for rejected commands.
     restriction: Option<(AdmissionLevel, String)>,
+    /// The view's backlog is at its limit.
+    is_view_behind: bool,
     /// An operator has fixed the limit.
     fixed: bool,
 }
@@ -35,6 +37,7 @@ impl RequestLimiter {
             decreased_at_us: 0,
             heavy_requests: 0,
             restriction: None,
+            is_view_behind: false,
             fixed: false,
         }))
     }
@@ -49,6 +52,13 @@ impl RequestLimiter {
             && !admits.allows(payload)
         {
             return Err(BrokerError::exhausted(reason.clone()));
+        }
+        if state.is_view_behind && !is_exempt(payload) && !AdmissionLevel::Finishing.allows(payload)
+        {
+            return Err(BrokerError::exhausted(
+                "backpressure: the history of this partition is behind its log, and catches up first; try again \
+                 later, with exponential backoff",
+            ));
         }
         let factor = if is_exempt(payload) { limits::EXEMPT_FACTOR } else { 1 };
         if state.requests >= state.limit * factor {
@@ -91,6 +101,11 @@ impl RequestLimiter {
     /// Restricts admission while disk space is low, with the error message for rejected commands; `None` lifts that.
     pub(crate) fn set_restriction(&self, restriction: Option<(AdmissionLevel, String)>) {
         self.0.lock().restriction = restriction;
+    }
+
+    /// Rejects new work while the view's backlog is at its limit.
+    pub(crate) fn set_view_behind(&self, is_behind: bool) {
+        self.0.lock().is_view_behind = is_behind;
     }
 
     /// Moves an accepted request from the ordinary count to that of heavy requests, which take `cost_us` each.

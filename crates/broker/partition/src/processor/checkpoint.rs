@@ -75,6 +75,8 @@ pub(super) struct Checkpoints {
     has_failed: bool,
     /// The arguments of the last compaction between checkpoints: the checkpoint's entry and the first needed index.
     purged: Option<(EntryId, u64)>,
+    /// When an idle partition last looked for log to compact.
+    idle_purge_us: u64,
 }
 
 /// Pause after a checkpoint that failed, in microseconds.
@@ -93,6 +95,7 @@ impl Checkpoints {
             frozen_bytes: 0,
             has_failed: false,
             purged: None,
+            idle_purge_us: now_us,
         }
     }
 
@@ -158,14 +161,26 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             State::Frozen { changes, at: Some(at), positions, log_bytes } => {
                 self.write_checkpoint(changes, at, positions, log_bytes, now_us);
             }
-            State::Idle if self.is_space_low() => self.purge_behind_readers().await?,
+            State::Idle if self.is_space_low() || self.is_idle_purge_due(now_us) => {
+                self.purge_behind_readers().await?
+            }
             other => self.checkpoints.state = other,
         }
         Ok(())
     }
 
-    /// Compacts the log that readers have acknowledged since the last checkpoint. While new work is rejected no further
-    /// checkpoint would do that, and the disk would stay full.
+    /// True once in every checkpoint interval without a checkpoint.
+    fn is_idle_purge_due(&mut self, now_us: u64) -> bool {
+        let since_us = self.checkpoints.last_us.max(self.checkpoints.idle_purge_us);
+        let is_due = now_us.saturating_sub(since_us) >= self.parts.checkpoints.interval_us;
+        if is_due {
+            self.checkpoints.idle_purge_us = now_us;
+        }
+        is_due
+    }
+
+    /// Compacts the log that readers have acknowledged since the last checkpoint. While the partition is idle or rejects
+    /// new work no further checkpoint would do that, and its log would pin the journal of all partitions.
     async fn purge_behind_readers(&mut self) -> Step {
         let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };

@@ -91,8 +91,8 @@ pub struct Partition<E, R> {
     pub(super) leading: Option<u64>,
     /// The key counter above which it issues keys in that term.
     pub(super) key_floor: u64,
-    /// Precedes all other commands of that term.
-    pub(super) first_command: Option<Command>,
+    /// They precede all other commands of that term.
+    pub(super) first_commands: Vec<Command>,
     pub(super) applied: Applied,
     pub(super) slots: HashMap<u64, PendingResponse>,
     pub(super) next_request: u64,
@@ -180,7 +180,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             spare_batch: Vec::new(),
             leading: None,
             key_floor: 0,
-            first_command: None,
+            first_commands: Vec::new(),
             applied,
             slots: HashMap::new(),
             next_request: 1,
@@ -405,7 +405,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
                 // A heavy command waits until all earlier rounds are committed.
                 && (!self.scheduler.is_heavy_next() || self.in_flight.is_empty())
                 && (!self.scheduler.is_empty()
-                    || self.first_command.is_some()
+                    || !self.first_commands.is_empty()
                     || !self.commands.is_empty()
                     || !self.due.is_empty()
                     || !self.streams_with_credit.is_empty()
@@ -449,6 +449,9 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         }
         if self.job_reminder.has_limits {
             wait_ms = wait_ms.min(limits::JOB_REMINDER_US / 1_000);
+        }
+        if self.disk_budget.is_view_behind {
+            wait_ms = wait_ms.min(limits::VIEW_BACKLOG_POLL_MS);
         }
         if self.is_space_low() || self.stalled.is_some() {
             // Work may be due but not admitted, so poll at a fixed interval.

@@ -14,14 +14,31 @@ pub struct KeyPolicy {
     pub floor: u64,
     /// Other replicas may lead the partition.
     pub is_replicated: bool,
+    /// Set unless this process has created the cluster.
+    pub restart: Option<Restart>,
+}
+
+/// The start of a broker whose data may be an older copy, so that later keys and export positions were issued before (ADR 69).
+#[derive(Clone, Copy, Debug)]
+pub struct Restart {
+    /// Its time, in epoch milliseconds.
+    pub at_ms: i64,
+    /// A key counter that no partition has reached by that time.
+    pub key_floor: u64,
 }
 
 impl KeyPolicy {
+    /// The restart, unless a replica may run a release that cannot follow a jump.
+    pub(super) fn restart_at(self, level: FeatureLevel) -> Option<Restart> {
+        self.restart.filter(|_| level >= FeatureLevel::V3)
+    }
+
     /// The floor of a leader that takes over at this key counter.
     pub(super) fn floor_of_term(self, counter: u64, term: u64, level: FeatureLevel) -> u64 {
-        let base = counter.max(self.floor);
+        let floor = self.floor.max(self.restart_at(level).map_or(0, |it| it.key_floor));
+        let base = counter.max(floor);
         if !self.is_replicated || base == 0 || level < FeatureLevel::V3 {
-            return self.floor;
+            return floor;
         }
         // Leaders that commit no key begin at the same counter, so the term has to set them apart.
         base + LEADER_KEY_GAP * (1 + term % LEADER_KEY_GAP_TERMS)
@@ -40,7 +57,7 @@ mod tests {
 
     #[test]
     fn successive_leaders_issue_disjoint_keys() {
-        let replicated = KeyPolicy { floor: 0, is_replicated: true };
+        let replicated = KeyPolicy { floor: 0, is_replicated: true, restart: None };
         let floor = |policy: KeyPolicy, counter, term| {
             policy.floor_of_term(counter, term, FeatureLevel::LATEST)
         };
@@ -49,7 +66,10 @@ mod tests {
         floors.sort_unstable();
         assert!(floors.windows(2).all(|it| !replicated.has_room(it[1] - it[0])), "{floors:?}");
         assert_eq!(floor(replicated, 0, 2), 0, "a new partition begins with its first key");
-        assert_eq!(floor(KeyPolicy { floor: 900, is_replicated: false }, 500, 2), 900);
+        assert_eq!(
+            floor(KeyPolicy { floor: 900, is_replicated: false, restart: None }, 500, 2),
+            900
+        );
         assert!(floor(KeyPolicy { floor: 1 << 40, ..replicated }, 500, 2) > 1 << 40);
     }
 }

@@ -1,6 +1,7 @@
 //! The start and the end of a leadership, and the requests that a replica does not process.
 
 use skep_broker_api::BrokerError;
+use skep_protocol::key;
 use skep_raft::Replication;
 
 use crate::handle::ClientRequest;
@@ -36,14 +37,19 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         skep_env::simulation::probe("leader.elected", self.parts.id, term);
         self.leading = Some(term);
         let (keys, counter) = (self.parts.keys, self.engine.key_counter());
-        self.key_floor = keys.floor_of_term(counter, term, (self.parts.feature_level)());
-        self.first_command = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
+        let level = (self.parts.feature_level)();
+        self.key_floor = keys.floor_of_term(counter, term, level);
         self.nothing_due_at_ms = None;
         self.parts.status.set_position(self.applied.position);
         self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
         self.engine.has_run_protected().then(&self.parts.on_protected_state);
         self.parts.status.set_leading(Some(term));
-        self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
+        let restart =
+            keys.restart_at(level).map(|it| (key::compose(self.parts.id, counter), it.at_ms));
+        let timeline =
+            self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()), restart);
+        let first = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
+        self.first_commands = timeline.into_iter().chain(first).collect();
     }
 
     /// Steps down as leader of any term up to `term`. The uncommitted state is discarded and its effects are never

@@ -33,7 +33,7 @@ pub use captures::{CapturedPart, PartFailure, PartRequest, PartWriter};
 pub use checkpoint::{CheckpointJob, CheckpointSettings};
 pub use event_loop::Partition;
 pub use failure::ReplicaFailure;
-pub use keys::KeyPolicy;
+pub use keys::{KeyPolicy, Restart};
 pub use memory::MemoryShare;
 pub use parts::PartitionParts;
 pub use space::{DiskBudget, PendingBytes};

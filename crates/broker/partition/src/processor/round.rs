@@ -28,7 +28,7 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             self.thread_time = (self.parts.clock.thread_us(), started_us);
         }
         let mut round = Round { began_us: started_us, at_us: started_us, ..Round::default() };
-        if let Some(command) = self.first_command.take() {
+        for command in std::mem::take(&mut self.first_commands) {
             self.process(command, None, now_ms, &mut round);
         }
         self.poll_due_work(now_ms, &mut round);

@@ -18,6 +18,8 @@ pub struct PendingBytes {
     pub state_bytes: u64,
     /// Rounds in flight.
     pub log_bytes: u64,
+    /// The committed position, which the view has to reach.
+    pub position: u64,
 }
 
 /// What the free disk space admits.
@@ -27,6 +29,8 @@ pub struct DiskBudget {
     pub admits: AdmissionLevel,
     /// The error message for rejected commands.
     pub reason: String,
+    /// The view is too far behind. That rejects new work like any backpressure, and does not affect health.
+    pub is_view_behind: bool,
 }
 
 impl<E: StateMachine, R: Replication> Partition<E, R> {
@@ -46,9 +50,11 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
         let pending = PendingBytes {
             state_bytes: (self.engine.dirty_bytes() + self.checkpoints.unwritten_bytes()) as u64,
             log_bytes: self.in_flight_bytes as u64,
+            position: self.applied.position.get(),
         };
         let disk_budget = (self.parts.disk_budget)(pending);
         if disk_budget != self.disk_budget {
+            self.parts.limiter.set_view_behind(disk_budget.is_view_behind);
             self.disk_budget = disk_budget;
             self.publish_space();
         }

@@ -18,6 +18,8 @@
 //!    the leader's term. In a group of two, reaching the other member's log is enough: it would
 //!    then vote for the same candidates anyway, and it must campaign if its own log is longer.
 //!
+//! A replica whose data folder was rolled back has forgotten votes and entries too, and takes the same steps.
+//!
 //! If more members lose their data at once than the group tolerates, step 1 never ends and the
 //! group has no leader. An operator then forces a reconfiguration (`forced`), or restores a backup.
 
@@ -46,9 +48,14 @@ pub(crate) struct Admission {
 pub(crate) struct Complete;
 
 impl Admission {
-    /// `started` is false for an empty node, until bootstrap calls [`Admission::start`].
-    pub(crate) fn new(hard: HardStateStore, started: bool, link_silence: Duration) -> Self {
-        let recovering = watch::Sender::new(hard.read().recovering);
+    /// `started` is false for an empty or rolled-back node, until bootstrap calls [`Admission::start`].
+    pub(crate) fn new(
+        hard: HardStateStore,
+        started: bool,
+        is_rolled_back: bool,
+        link_silence: Duration,
+    ) -> Self {
+        let recovering = watch::Sender::new(hard.read().recovering || is_rolled_back);
         Self {
             hard,
             started: AtomicBool::new(started),
@@ -75,8 +82,7 @@ impl Admission {
 
     /// Whether it has kept its disk since the group was new.
     pub(crate) fn is_founder(&self) -> bool {
-        let hard = self.hard.read();
-        hard.founder && !hard.recovering
+        self.hard.read().founder && !*self.recovering.borrow()
     }
 
     /// Durably records that this node is recovering into an existing group.

@@ -72,8 +72,7 @@ impl ProbeReply {
 impl Core {
     /// Bootstraps an empty node; returns when it can serve Raft requests.
     pub(crate) async fn bootstrap(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
-        let others: Vec<u64> =
-            first.members.keys().copied().filter(|node| *node != self.node_id).collect();
+        let others = self.others(first);
         let exists = first.joins
             || match others.is_empty() {
                 true => self.exists_elsewhere().await,
@@ -95,7 +94,16 @@ impl Core {
                  replicas"
             );
         }
-        let recovered = self.recover_vote(&others).await;
+        self.recover(first).await
+    }
+
+    fn others(&self, first: &FirstMembers) -> Vec<u64> {
+        first.members.keys().copied().filter(|node| *node != self.node_id).collect()
+    }
+
+    /// Recovers the vote of a node that has lost data; returns when it can serve Raft requests.
+    pub(crate) async fn recover(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
+        let recovered = self.recover_vote(&self.others(first)).await;
         // Persisted before the vote: a node with a vote counts as initialised, and does not repeat
         // this after a restart.
         self.admission.allow_votes_for(recovered.helps).await?;

@@ -23,6 +23,7 @@ use crate::replica::hard_state::HardStateStore;
 use crate::replica::heartbeats::Acknowledged;
 use crate::replica::proposals::Refusals;
 use crate::replica::quiescence::Quiescence;
+use crate::replica::read_index::ReadIndex;
 use crate::replica::standalone::StandaloneLog;
 use crate::replica::state_machine::StateMachine;
 use crate::replica::status::ReplicaStatus;
@@ -50,6 +51,7 @@ pub(crate) struct Core {
     /// When the timer of `observe` expires; `None` if it has none, or has ended.
     pub(crate) observer_due: Mutex<Option<Instant>>,
     pub(crate) random: Arc<dyn Random>,
+    pub(crate) read_index: ReadIndex,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,

@@ -7,7 +7,7 @@
 //!
 //! - Messages: `wire` (format), `network`, `append_stream` and `snapshot_send` (client), `inbox`
 //!   (server).
-//! - Elections and leadership: `timing`, `campaign`, `observe`, `transfer`.
+//! - Elections and leadership: `timing`, `campaign`, `observe`, `transfer`, `read_index`.
 //! - Idle groups: `coalescing`, `quiescence` (leader), `ticks` (follower).
 //! - Standalone brokers, which need openraft only for their start: `standalone`.
 //! - Empty replicas: `admission`, `bootstrap`, `vote_recovery`.
@@ -38,6 +38,7 @@ mod open;
 mod proposals;
 mod purge;
 mod quiescence;
+mod read_index;
 mod remote_log;
 mod replay;
 mod restored;
@@ -156,6 +157,11 @@ impl RaftReplication {
     /// Whether it leads, or has accepted an append since its start: its log matched the leader's then.
     pub fn has_followed_or_leads(&self) -> bool {
         self.core.contact.has_occurred() || self.look().is_leader
+    }
+
+    /// Whether this node was still the leader of `term` at some time after the call. A read that follows is linearizable.
+    pub async fn confirm_leadership(&self, term: u64) -> bool {
+        self.core.standalone.is_some() || self.core.confirm_leadership(term).await
     }
 
     /// The peers among these that respond that they may vote.

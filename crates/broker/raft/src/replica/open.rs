@@ -28,6 +28,7 @@ use crate::replica::log_storage::LogStorage;
 use crate::replica::network::Network;
 use crate::replica::proposals::Refusals;
 use crate::replica::quiescence::Quiescence;
+use crate::replica::read_index::ReadIndex;
 use crate::replica::snapshot_receive::SnapshotReceive;
 use crate::replica::standalone::StandaloneLog;
 use crate::replica::state_machine::{SnapshotStore, StateMachine};
@@ -57,6 +58,8 @@ pub struct RaftSettings {
     pub members: BTreeMap<u64, u32>,
     /// The group is known to exist, so an empty node must not initialise another one.
     pub joins: bool,
+    /// The data folder is an older copy, so the replica recovers like one that has lost its disk, but keeps its log.
+    pub is_rolled_back: bool,
     /// The node is in no cluster, so the group cannot get another member or leader while this replica runs.
     pub is_standalone: bool,
     /// The outcome of a forced reconfiguration that this replica has survived.
@@ -149,12 +152,16 @@ impl RaftReplication {
         };
         let config = timing::config(name, timeouts, !alone).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
+        if settings.is_rolled_back {
+            raft.runtime_config().elect(false);
+        }
         if let Some(forced) = &settings.forced {
             raft.runtime_config().elect(false);
             forced.append(&raft).await?;
         }
         let has_data = raft.is_initialized().await.map_err(refused)?;
-        let is_started = has_data || alone && is_only_node;
+        let is_rolled_back = settings.is_rolled_back;
+        let is_started = has_data && !is_rolled_back || alone && is_only_node;
         let core = Arc::new(Core {
             node_id,
             standalone: standalone.filter(|_| has_no_other_member(&raft, node_id)),
@@ -168,8 +175,14 @@ impl RaftReplication {
             quiescence,
             observer_due: Mutex::default(),
             random: settings.random,
+            read_index: ReadIndex::default(),
             refusals,
-            admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence)),
+            admission: Arc::new(Admission::new(
+                hard,
+                is_started,
+                is_rolled_back,
+                timeouts.link_silence,
+            )),
             peers: settings.peers,
             priorities: Mutex::new(settings.members.clone()),
             status: watch::Sender::new(ReplicaStatus::default()),
@@ -226,7 +239,8 @@ impl RaftReplication {
         // A crash may have come after the append that completed the recovery, but before the flag
         // was cleared.
         let last = core.raft.with_raft_state(|state| state.log_ids.last().copied());
-        if let Some(complete) = core.admission.stored(last.await.map_err(refused)?) {
+        let complete = core.admission.stored(last.await.map_err(refused)?);
+        if let Some(complete) = complete.filter(|_| core.admission.is_started()) {
             core.admission.finish_recovery(complete).await;
         }
         // A recovering replica may have only an early membership, in which it is the sole voter.
@@ -238,7 +252,14 @@ impl RaftReplication {
         core.raft.runtime_config().elect(knows_all);
         let core = core.clone();
         let join = async move {
-            if !has_data && let Err(reason) = core.bootstrap(&first).await {
+            let started = if !has_data {
+                core.bootstrap(&first).await
+            } else if core.admission.is_started() {
+                Ok(())
+            } else {
+                core.recover(&first).await
+            };
+            if let Err(reason) = started {
                 let reason = format!("this replica cannot bootstrap its Raft group: {reason}");
                 core.events.push(ReplicationEvent::Failed { reason });
                 return;

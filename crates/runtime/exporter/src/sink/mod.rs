@@ -40,10 +40,19 @@ pub(crate) struct Exported<'a> {
 pub(crate) struct Source {
     /// Its partition.
     pub partition: PartitionId,
-    /// Its restores.
+    /// Its restores and restarts.
     pub timelines: Timelines,
     /// Export position of its last record when this leadership began. No earlier leader exported more.
     pub end: u64,
+    /// The sink has accepted none of its records so far.
+    pub is_new: bool,
+}
+
+impl Source {
+    /// Whether a sink that has this export position got it from another log. A restart must not make that pass.
+    pub(crate) fn is_foreign(&self, position: u64) -> bool {
+        position > self.end || (self.is_new && self.timelines.is_skipped_by_restart(position))
+    }
 }
 
 /// A record that the sink rejected while it processed the rest of the request.

@@ -93,15 +93,14 @@ impl Inner {
             let row = transaction.query_typed_opt(&lock, &[]).await?;
             known = row.map_or(Ok(0), |row| row.try_get::<_, i64>(0))?;
         }
-        if known > source.end.cast_signed() {
+        if source.is_foreign(known.cast_unsigned()) {
             return Err(SinkError::Unavailable(format!(
-                "schema {name} has partition {partition} up to position {known}, but this log ends at {}: \
+                "schema {name} has partition {partition} up to position {known}, which this log has not reached: \
                  the rows come from another cluster or data folder, and new records would be ignored; \
-                 set another schema, or drop this one",
-                source.end
+                 set another schema, or drop this one"
             )));
         }
-        let restores = source.timelines.as_slice().iter();
+        let restores = source.timelines.restores();
         let (starts, last_keys): (Vec<i64>, Vec<i64>) = restores
             .map(|it| ((it.cut + it.offset).cast_signed(), it.last_key.cast_signed()))
             .unzip();

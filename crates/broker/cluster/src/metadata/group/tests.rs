@@ -45,6 +45,7 @@ impl Node {
         known.learn(Arc::new(store.known().unwrap().unwrap_or_else(initial)));
         let stream = journal.stream(METADATA_PARTITION);
         let settings = MetadataSettings {
+            is_rolled_back: false,
             node_id: 0,
             stream,
             store,

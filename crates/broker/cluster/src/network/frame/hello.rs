@@ -7,6 +7,7 @@ use skep_protocol::FeatureLevel;
 use crate::features::FeatureLevels;
 use crate::incarnation::Claim;
 use crate::network::frame::wire::{FrameError, Reader, put_text};
+use crate::progress::Histories;
 
 /// The current protocol version.
 pub(crate) const PROTOCOL_VERSION: u16 = 4;
@@ -65,6 +66,8 @@ pub struct Hello {
     pub claim: Option<Box<Claim>>,
     /// The access control that its cluster has run with. Earlier releases do not send it, and skip it.
     pub(crate) protection: Protection,
+    /// How far it has seen the brokers' data folders come. Earlier releases do not send it, and skip it.
+    pub(crate) progress: Histories,
 }
 
 /// The address that a node has dialled, before name resolution.
@@ -143,6 +146,10 @@ impl Hello {
         if !self.protection.is_open() {
             out.put_slice(&[PROTECTION_TAG, self.protection as u8]);
         }
+        if !self.progress.is_empty() {
+            out.put_u8(PROGRESS_TAG);
+            put_text(out, &serde_json::to_string(&self.progress).unwrap_or_default());
+        }
     }
 
     /// Ignores trailing fields, which later versions may add.
@@ -188,6 +195,7 @@ impl Hello {
             zone: zone(reader)?,
             claim: claim(reader)?,
             protection: protection(reader)?,
+            progress: progress(reader)?,
         };
         reader.rest();
         Ok(hello)
@@ -237,6 +245,18 @@ fn protection(reader: &mut Reader) -> Result<Protection, FrameError> {
     }
     reader.u8()?;
     reader.u8().map(Protection::from_number)
+}
+
+/// The tag of the optional histories of data folders, which are JSON.
+const PROGRESS_TAG: u8 = b'H';
+
+fn progress(reader: &mut Reader) -> Result<Histories, FrameError> {
+    if reader.0.first() != Some(&PROGRESS_TAG) {
+        return Ok(Histories::new());
+    }
+    reader.u8()?;
+    serde_json::from_str(&reader.text()?)
+        .map_err(|_| FrameError::Malformed("an invalid folder history"))
 }
 
 /// The rejection of a handshake.

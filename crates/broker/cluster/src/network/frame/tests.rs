@@ -32,6 +32,7 @@ fn hello(name: NodeName, purpose: ConnectionPurpose) -> Hello {
         },
         destination: None,
         claim: None,
+        progress: Default::default(),
         protection: skep_broker_api::Protection::Open,
     }
 }

@@ -59,6 +59,7 @@ fn peer() -> Hello {
         members: 1,
         destination: None,
         claim: None,
+        progress: Default::default(),
         protection: skep_broker_api::Protection::Open,
     }
 }

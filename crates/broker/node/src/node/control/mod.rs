@@ -4,12 +4,14 @@
 //! with the cluster configuration, and serves the management requests of other nodes.
 
 mod addresses;
+mod broken_links;
 mod clocks;
 mod deletion;
 mod export_backlog;
 mod hand_over;
 mod host;
 mod local;
+mod progress;
 mod rebalance;
 mod zones;
 
@@ -25,8 +27,8 @@ use skep_broker_api::{
     PartitionRole, PartitionStatus, Refusal, RpcError,
 };
 use skep_cluster::{
-    Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, Reconfiguration,
-    ReplicaState, reconcile_replicas, replica_start,
+    Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, ProgressRecord,
+    Reconfiguration, ReplicaState, reconcile_replicas, replica_start,
 };
 use skep_env::task;
 use skep_env::task::Dedicated;
@@ -68,6 +70,7 @@ pub(super) struct ControlPlane {
     /// The fencing token of each partition: the newest configuration version that a reconfiguration has seen.
     seen: Mutex<BTreeMap<PartitionId, u64>>,
     clocks: clocks::PeerClocks,
+    links: Arc<broken_links::Links>,
     rebalances: Mutex<rebalance::Rebalances>,
     /// Held while replicas of this node are started, removed or set aside.
     pub(super) replica_changes: tokio::sync::Mutex<()>,
@@ -109,8 +112,12 @@ pub(super) fn start(inner: &Arc<NodeState>) {
     cluster.on_manage(Box::new(move |document| serve_node(&serve, &document)));
     cluster.set_metadata_status(Box::new(move || status.upgrade()?.metadata_state()));
     cluster.spawn(clocks::poll(weak.clone()));
-    if inner.layout.node_id.is_some() {
+    if let Some(record) = cluster.parts.progress.clone() {
+        cluster.spawn(progress::run(weak.clone(), record));
+    }
+    if let Some(node) = inner.layout.node_id {
         zones::start(inner, cluster);
+        cluster.spawn(broken_links::run(weak.clone(), node));
         cluster.spawn(reconcile_loop(weak));
     }
 }
@@ -221,6 +228,7 @@ impl NodeState {
             known: cluster.parts.known.clone(),
             members,
             joins,
+            is_rolled_back: replicas.is_rolled_back(),
             peers: replicas.peers(METADATA_PARTITION),
             timeouts: replicas.parts.config.timeouts,
             tasks: replicas.parts.tasks.clone(),
@@ -268,6 +276,17 @@ impl NodeState {
             }
             NodeRequest::Logs => encode(&self.running_logs()?),
             NodeRequest::Takeover => encode(&self.takeover_progress()?),
+            NodeRequest::Links => encode(
+                &self
+                    .cluster
+                    .as_deref()
+                    .map(|it| self.control.links.reachable(it))
+                    .unwrap_or_default(),
+            ),
+            NodeRequest::Progress { node, history } => {
+                self.progress().inspect(|it| it.witness(node, &history));
+                Ok(Bytes::new())
+            }
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Portrait => encode(&self.report()),
@@ -276,7 +295,7 @@ impl NodeState {
                 self.read_for_node(partition, &question).await
             }
             NodeRequest::Committed { partition } => {
-                let position = self.committed_here(partition);
+                let position = self.confirmed_here(partition).await;
                 let refusal = || RpcError::refused("this node is not the leader of the partition");
                 encode(&position.ok_or_else(refusal)?)
             }
@@ -320,6 +339,10 @@ impl NodeState {
             change["waitingFor"] = reason.into();
         }
         Ok(response)
+    }
+
+    pub(super) fn progress(&self) -> Option<&ProgressRecord> {
+        self.cluster.as_ref()?.parts.progress.as_deref()
     }
 
     fn raft(&self, partition: PartitionId) -> Option<Arc<RaftReplication>> {

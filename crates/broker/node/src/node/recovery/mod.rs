@@ -243,7 +243,7 @@ impl NodeState {
         self.stage(&config, restore);
         let is_committed = restore.phase == RestorePhase::Committed
             || self.cluster.as_ref().is_some_and(|it| it.has_peer_switched(restore.token));
-        if is_committed && self.recovery.stager.is_complete(restore.token) {
+        if is_committed && self.recovery.stager.commit(restore.token) {
             self.begin_switch(restore);
         }
         true

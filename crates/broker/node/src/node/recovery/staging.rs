@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use skep_backup::{DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, stage};
+use skep_backup::{
+    DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, restore_documents, stage,
+};
 use skep_broker_api::{
     BackupError, BackupStore, ClusterConfig, Environment, Recovery, Refusal, Restore, RestorePhase,
     Staging,
@@ -18,11 +20,21 @@ use skep_env::{Disk, read_file, replace_file};
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 
-use crate::limits::RESTORE_RETRY_PAUSE;
+use crate::limits::{RECOVERY_POLL, RESTORE_RETRY_PAUSE};
 use crate::node::NodeState;
 use crate::node::recovery::{StoredRecovery, steps};
 
 const REPORT_FILE: &str = "restore.json";
+
+/// Exists in the staging folder until the documents have been restored.
+const DOCUMENTS_PENDING: &str = "documents.pending";
+
+/// The last step of a restore, by its token. The document store is not staged, so it is changed only after the commit.
+#[derive(Default)]
+struct Commit {
+    committed: Option<u64>,
+    has_documents: Option<u64>,
+}
 
 /// The progress of the newest restore. The thread of an earlier one may still run, so every change names its token.
 #[derive(Clone, Default)]
@@ -53,6 +65,7 @@ pub(super) struct Stager {
     progress: Progress,
     /// The token of the running restore. Sending makes its thread delete the staged data; dropping only ends it.
     running: Mutex<Option<(u64, oneshot::Sender<()>)>>,
+    commit: Arc<Mutex<Commit>>,
     /// Held by the thread that uses the staging folder.
     turn: Arc<tokio::sync::Mutex<()>>,
 }
@@ -98,8 +111,11 @@ impl Stager {
         self.progress.0.lock().clone()
     }
 
-    pub(super) fn is_complete(&self, token: u64) -> bool {
-        self.progress.0.lock().as_ref().is_some_and(|it| it.token == token && it.is_complete)
+    /// Reports that a restore is committed, and returns whether this broker is ready to switch.
+    pub(super) fn commit(&self, token: u64) -> bool {
+        let mut commit = self.commit.lock();
+        commit.committed = Some(token);
+        commit.has_documents == Some(token)
     }
 
     /// Reports an error that a later attempt may not have.
@@ -167,7 +183,7 @@ impl NodeState {
             journal_segment_bytes: parts.config.journal_segment_bytes,
             state: None,
             without_history: false,
-            documents: documents.map_or(DocumentTarget::Skip, DocumentTarget::Store),
+            documents: documents.map_or(DocumentTarget::Skip, DocumentTarget::Check),
         };
         Ok(Job {
             store,
@@ -178,6 +194,7 @@ impl NodeState {
             data: parts.data.folder.clone(),
             env: self.recovery.env.clone(),
             progress: self.recovery.stager.progress.clone(),
+            commit: self.recovery.stager.commit.clone(),
             turn: self.recovery.stager.turn.clone(),
         })
     }
@@ -195,6 +212,7 @@ struct Job {
     data: PathBuf,
     env: Environment,
     progress: Progress,
+    commit: Arc<Mutex<Commit>>,
     turn: Arc<tokio::sync::Mutex<()>>,
 }
 
@@ -225,7 +243,8 @@ impl Job {
                         change = self.restore.change.id,
                         "the restored data is staged and verified"
                     );
-                    return self.progress.update(token, |staging| *staging = report);
+                    self.progress.update(token, |staging| *staging = report);
+                    return self.add_documents().await;
                 }
                 Err(error) => {
                     let is_final = !matches!(error, BackupError::Store { .. });
@@ -239,6 +258,27 @@ impl Job {
             }
             tokio::time::sleep(RESTORE_RETRY_PAUSE).await;
         }
+    }
+
+    /// Waits for the commit if there are documents. After it the restore cannot fail, so every error is retried.
+    async fn add_documents(&self) {
+        let (disk, token) = (&*self.env.disk, self.restore.token);
+        let marker = self.settings.data_dir.join(DOCUMENTS_PENDING);
+        while !matches!(read_file(disk, &marker), Ok(None)) {
+            if self.commit.lock().committed != Some(token) {
+                tokio::time::sleep(RECOVERY_POLL).await;
+                continue;
+            }
+            let added =
+                restore_documents(&*self.store, &self.target, &self.settings, &self.restore.source);
+            if let Err(error) =
+                added.and_then(|()| disk.remove(&marker).map_err(BackupError::target))
+            {
+                self.progress.fail(token, error.to_string(), false);
+                tokio::time::sleep(RESTORE_RETRY_PAUSE).await;
+            }
+        }
+        self.commit.lock().has_documents = Some(token);
     }
 
     async fn attempt(&self) -> Result<Staging, BackupError> {
@@ -269,7 +309,12 @@ impl Job {
             replaced_ms: self.target.facts.owner.lineage.started_ms,
             on_partition: &on_partition,
         };
-        stage(&*self.store, &self.target, &self.settings, &online, &self.env).await?;
+        let staged = stage(&*self.store, &self.target, &self.settings, &online, &self.env).await?;
+        if staged.manifest.has_documents()
+            && matches!(self.settings.documents, DocumentTarget::Check(_))
+        {
+            replace_file(disk, folder, DOCUMENTS_PENDING, b"").map_err(failed)?;
+        }
         if self.target.is_standalone {
             StoredRecovery::write(&self.config, disk, folder).map_err(failed)?;
         }

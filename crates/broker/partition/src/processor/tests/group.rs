@@ -398,6 +398,7 @@ async fn start_node(start: Start) -> Node {
     let stored = store.stored_meta().unwrap();
     let (inbox, stream) = (Inbox::new(), journal.stream(1));
     let replica = RaftReplication::open(RaftSettings {
+        is_rolled_back: false,
         forced: None,
         node_id: start.node,
         name: "partition-1".to_owned(),

@@ -69,6 +69,7 @@ impl Broker {
     async fn start(&mut self, is_standalone: bool) -> (RaftReplication, u64) {
         let checkpoint_meta = self.checkpoint.0.lock().clone();
         let settings = RaftSettings {
+            is_rolled_back: false,
             node_id: 1,
             name: "test".to_owned(),
             stream: self.stream.clone(),

@@ -1,0 +1,318 @@
+//! Rollback detection: every broker remembers how far the data folder of each broker has come (ADR 69).
+//!
+//! A broker records its own progress durably before it announces it. So if a peer knows more of a folder than the folder
+//! itself, that is an older copy, and has forgotten votes and acknowledged entries.
+
+mod history;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use serde::{Deserialize, Serialize};
+use skep_env::{Disk, Random, read_file, replace_file};
+use tokio::sync::Notify;
+
+use crate::incarnation::{Claim, LocalIncarnation};
+use crate::progress::history::Relation;
+
+pub use history::FolderHistory;
+
+/// The file in a broker's data folder.
+pub const PROGRESS_FILE: &str = "progress.json";
+
+/// The history of each broker's folder.
+pub(crate) type Histories = BTreeMap<u32, FolderHistory>;
+
+/// The content of the file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Stored {
+    /// Histories count only within one incarnation: a restore or a forced reconfiguration accepts a loss.
+    incarnation: Option<u64>,
+    own: FolderHistory,
+    peers: Histories,
+    /// The folder was rolled back, and not all of its replicas have caught up.
+    is_rolled_back: bool,
+}
+
+#[derive(Default)]
+struct State {
+    stored: Stored,
+    /// The file lacks some of the peers' progress.
+    is_dirty: bool,
+    /// This process has had a link to a broker, so its replicas may have voted.
+    has_linked: bool,
+    /// Replicas that were started before the rollback was found may still be running.
+    needs_restart: bool,
+}
+
+/// Why two brokers must not link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    /// One of them was rolled back, and has not acted on that yet.
+    Wait(String),
+    /// They hold different continuations of a folder, so each side may have data that the other lacks.
+    Conflict(String),
+}
+
+/// This broker's record of its own progress and that of its peers.
+pub struct ProgressRecord {
+    node: u32,
+    disk: Arc<dyn Disk>,
+    folder: PathBuf,
+    local: Arc<LocalIncarnation>,
+    random: Arc<dyn Random>,
+    state: Mutex<State>,
+    /// Signalled when there is progress to announce at once, or a rollback to act on.
+    pub changed: Notify,
+}
+
+impl ProgressRecord {
+    /// Reads the record in a broker's data folder.
+    ///
+    /// # Errors
+    /// When the file is unreadable.
+    pub fn open(
+        node: u32,
+        (disk, folder): (&Arc<dyn Disk>, &Path),
+        local: Arc<LocalIncarnation>,
+        random: Arc<dyn Random>,
+    ) -> io::Result<Arc<Self>> {
+        let path = folder.join(PROGRESS_FILE);
+        let read = || -> io::Result<Option<Stored>> {
+            Ok(read_file(&**disk, &path)?
+                .map(|bytes| serde_json::from_slice(&bytes))
+                .transpose()?)
+        };
+        let stored = read().map_err(|error| {
+            io::Error::other(format!(
+                "cannot read {}: {error}; check the disk. Without that file the broker starts, and votes once it has \
+                 caught up",
+                path.display()
+            ))
+        })?;
+        let state = Mutex::new(State { stored: stored.unwrap_or_default(), ..State::default() });
+        let (disk, folder, changed) = (disk.clone(), folder.to_owned(), Notify::new());
+        Ok(Arc::new(Self { node, disk, folder, local, random, state, changed }))
+    }
+
+    /// The state of the current incarnation and folder.
+    fn state(&self) -> MutexGuard<'_, State> {
+        let (mut state, stored) = (self.state.lock(), self.local.stored());
+        let claim: &Claim = &stored.claim;
+        if (state.stored.incarnation, state.stored.own.folder) != (claim.id(), claim.folder) {
+            let own = FolderHistory::new(claim.folder);
+            state.stored = Stored { incarnation: claim.id(), own, ..Stored::default() };
+            state.has_linked = false;
+        }
+        state
+    }
+
+    /// Makes a change durable, and then visible.
+    fn store(&self, state: &mut State, change: impl FnOnce(&mut Stored)) -> io::Result<()> {
+        let mut next = state.stored.clone();
+        change(&mut next);
+        replace_file(&*self.disk, &self.folder, PROGRESS_FILE, &serde_json::to_vec(&next)?)?;
+        (state.stored, state.is_dirty) = (next, false);
+        Ok(())
+    }
+
+    /// What this broker says in a handshake about its own folder, and about those of the members.
+    pub(crate) fn announced(&self, is_member: impl Fn(u32) -> bool) -> Histories {
+        let state = self.state();
+        let mut all = state.stored.peers.clone();
+        all.retain(|node, _| is_member(*node));
+        all.insert(self.node, state.stored.own.clone());
+        all
+    }
+
+    /// The durable history of this broker's folder.
+    pub fn own(&self) -> FolderHistory {
+        self.state().stored.own.clone()
+    }
+
+    /// Compares a peer's histories with this broker's, and adopts those that are newer.
+    pub(crate) fn check(&self, peer: u32, theirs: &Histories) -> Result<(), Obstacle> {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("rolled-back folders are trusted") {
+            return Ok(());
+        }
+        let mut state = self.state();
+        let own = &state.stored.own;
+        if let Some(other) = theirs.get(&self.node).filter(|it| own.is_replaced_by(it)) {
+            if own.run().is_some() && !state.has_linked {
+                self.roll_forward(&mut state, peer, other)?;
+            } else {
+                // This is the replacement. Its replicas know that they began empty.
+                self.supersede(&mut state, other, false)?;
+            }
+        } else if let Some(witnessed) = theirs.get(&self.node).filter(|it| it.folder == own.folder)
+        {
+            match own.relation_to(witnessed) {
+                Relation::Current => {}
+                Relation::Older if !state.has_linked => {
+                    self.roll_forward(&mut state, peer, witnessed)?
+                }
+                Relation::Older | Relation::Diverged => {
+                    return Err(conflict(self.node, peer, self.node));
+                }
+            }
+        }
+        if state.needs_restart {
+            return Err(Obstacle::Wait(
+                "this broker was rolled back, and restarts its replicas".to_owned(),
+            ));
+        }
+        let others = || theirs.iter().filter(|(node, _)| **node != self.node);
+        for (&node, history) in others() {
+            let relation = |known: &FolderHistory| match known.folder == history.folder {
+                true => history.relation_to(known),
+                false if history.run().is_some() && history.is_replaced_by(known) => {
+                    Relation::Older
+                }
+                false => Relation::Current,
+            };
+            match state.stored.peers.get(&node).map(relation) {
+                Some(Relation::Diverged) => return Err(conflict(node, peer, self.node)),
+                Some(Relation::Older) if node == peer => {
+                    return Err(Obstacle::Wait(format!(
+                        "broker {peer} has announced an older data folder than before"
+                    )));
+                }
+                _ => {}
+            }
+        }
+        others().for_each(|(node, history)| state.learn(*node, history));
+        Ok(())
+    }
+
+    /// Replaces this folder's history by one that continues what a peer has seen.
+    fn supersede(
+        &self,
+        state: &mut State,
+        witnessed: &FolderHistory,
+        is_rolled_back: bool,
+    ) -> Result<(), Obstacle> {
+        let own = witnessed.superseded(state.stored.own.folder, &*self.random);
+        let stored = self.store(state, |it| {
+            (it.own, it.is_rolled_back) = (own, it.is_rolled_back || is_rolled_back)
+        });
+        stored.map_err(|error| {
+            Obstacle::Wait(format!("cannot write {PROGRESS_FILE}: {error}; check the disk"))
+        })
+    }
+
+    /// Records that this folder was rolled back.
+    fn roll_forward(
+        &self,
+        state: &mut State,
+        peer: u32,
+        witnessed: &FolderHistory,
+    ) -> Result<(), Obstacle> {
+        self.supersede(state, witnessed, true)?;
+        tracing::error!(
+            peer,
+            "this data folder is older than a peer has seen it, as after a snapshot or a copy was put back. Its replicas \
+             do not vote until they have caught up"
+        );
+        state.needs_restart = true;
+        self.changed.notify_one();
+        Ok(())
+    }
+
+    /// Notes a new link to a broker. The first one after an isolation begins a run, before a replica can vote: this may be
+    /// a copy, also one of a running machine.
+    pub(crate) fn linked(&self, was_isolated: bool) {
+        let mut state = self.state();
+        if was_isolated || !state.has_linked {
+            let begun = self.store(&mut state, |it| it.own.begin_run(&*self.random));
+            begun.unwrap_or_else(
+                |error| tracing::warn!(%error, "cannot record this broker's progress"),
+            );
+        }
+        state.has_linked = true;
+        self.changed.notify_one();
+    }
+
+    /// Notes that no broker is connected, so that a peer which knows more proves a rollback and no conflict.
+    pub(crate) fn isolated(&self) {
+        self.state().has_linked = false;
+    }
+
+    /// Records the progress that a linked peer has announced. A new run is stored at once.
+    pub fn witness(&self, peer: u32, history: &FolderHistory) {
+        let mut state = self.state();
+        let before = state.stored.peers.get(&peer).and_then(FolderHistory::run);
+        state.learn(peer, history);
+        if before != history.run() {
+            // `flush` repeats it, and reports a failure.
+            drop(self.store(&mut state, |_| {}));
+        }
+    }
+
+    /// Stores the peers' progress, and a tick of this folder's if it has advanced.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn flush(&self, has_advanced: bool) -> io::Result<()> {
+        let mut state = self.state();
+        if has_advanced && state.has_linked {
+            self.store(&mut state, |it| it.own.tick())
+        } else if state.is_dirty {
+            self.store(&mut state, |_| {})
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether the replicas have to catch up before they vote.
+    pub fn is_rolled_back(&self) -> bool {
+        self.state().stored.is_rolled_back
+    }
+
+    /// Whether links are refused until [`Self::restarted`].
+    pub fn needs_restart(&self) -> bool {
+        self.state().needs_restart
+    }
+
+    /// Notes that no replica from before the rollback was found runs any more.
+    pub fn restarted(&self) {
+        self.state().needs_restart = false;
+    }
+
+    /// Records that all replicas have caught up.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn caught_up(&self) -> io::Result<()> {
+        self.store(&mut self.state(), |it| it.is_rolled_back = false)
+    }
+}
+
+impl State {
+    /// Adopts a newer history.
+    fn learn(&mut self, node: u32, history: &FolderHistory) {
+        let is_newer = match self.stored.peers.get(&node) {
+            None => true,
+            Some(known) if known.folder != history.folder => known.is_replaced_by(history),
+            Some(known) => known.relation_to(history) == Relation::Older,
+        };
+        if is_newer {
+            self.stored.peers.insert(node, history.clone());
+            self.is_dirty = true;
+        }
+    }
+}
+
+fn conflict(rolled_back: u32, peer: u32, node: u32) -> Obstacle {
+    Obstacle::Conflict(format!(
+        "acknowledged data may be missing: broker {rolled_back} was started on an older copy of its data folder, and has \
+         gone on from there. The brokers {node} and {peer} are on different sides of that, so they do not connect, and \
+         nothing was changed. Choose a side; empty the other brokers, or stop them and run `skep recover`"
+    ))
+}

@@ -1,0 +1,138 @@
+//! Three brokers, one of which is rolled back.
+
+use skep_env::{MemoryDisk, SeededRandom};
+
+use super::*;
+
+struct Broker {
+    disk: Arc<dyn Disk>,
+    record: Arc<ProgressRecord>,
+    starts: u64,
+}
+
+const FOLDER: &str = "/data";
+
+impl Broker {
+    fn new(node: u32) -> Self {
+        Self::on_empty_disk(node, 0)
+    }
+
+    fn on_empty_disk(node: u32, starts: u64) -> Self {
+        let disk: Arc<dyn Disk> = Arc::new(MemoryDisk::new());
+        disk.create_dir(Path::new(FOLDER)).unwrap();
+        Self { record: open(node, &disk, starts), disk, starts }
+    }
+
+    fn copy(&self) -> Vec<u8> {
+        read_file(&*self.disk, &Path::new(FOLDER).join(PROGRESS_FILE)).unwrap().unwrap()
+    }
+
+    fn restart(&mut self, from: Option<&[u8]>) {
+        if let Some(copy) = from {
+            replace_file(&*self.disk, Path::new(FOLDER), PROGRESS_FILE, copy).unwrap();
+        }
+        self.starts += 1;
+        self.record = open(self.record.node, &self.disk, self.starts);
+    }
+
+    fn check(&self, peer: &Self) -> Result<(), Obstacle> {
+        self.record.check(peer.record.node, &peer.record.announced(|_| true))
+    }
+
+    fn link(&self, peer: &Self) {
+        assert_eq!((self.check(peer), peer.check(self)), (Ok(()), Ok(())));
+        self.record.linked(false);
+        peer.record.linked(false);
+        self.work_with(peer);
+    }
+
+    fn work_with(&self, peer: &Self) {
+        for (one, other) in [(self, peer), (peer, self)] {
+            one.record.flush(true).unwrap();
+            other.record.witness(one.record.node, &one.record.own());
+            other.record.flush(false).unwrap();
+        }
+    }
+}
+
+fn open(node: u32, disk: &Arc<dyn Disk>, start: u64) -> Arc<ProgressRecord> {
+    let random = Arc::new(SeededRandom::new(100 * u64::from(node) + start));
+    let local = LocalIncarnation::open(disk, Path::new(FOLDER), false, &*random).unwrap();
+    ProgressRecord::open(node, (disk, Path::new(FOLDER)), local, random).unwrap()
+}
+
+/// All have run together. Then `a` and `b` went on without `c`, and `b` is put back to before that.
+fn after_rollback() -> [Broker; 3] {
+    let [mut a, mut b, mut c] = [0, 1, 2].map(Broker::new);
+    a.link(&b);
+    a.link(&c);
+    b.link(&c);
+    let copy = b.copy();
+    a.work_with(&b);
+    a.restart(None);
+    b.restart(Some(&copy));
+    c.restart(None);
+    [a, b, c]
+}
+
+#[test]
+fn a_broker_that_meets_a_witness_first_catches_up() {
+    let [a, mut b, c] = after_rollback();
+    assert!(matches!(a.check(&b), Err(Obstacle::Wait(_))));
+    assert!(matches!(b.check(&a), Err(Obstacle::Wait(_))));
+    assert!(matches!(b.check(&c), Err(Obstacle::Wait(_))), "its replicas would still vote");
+    b.restart(None);
+    assert!(b.record.is_rolled_back());
+    b.link(&a);
+    b.link(&c);
+    a.link(&c);
+    b.record.caught_up().unwrap();
+    b.restart(None);
+    assert!(!b.record.is_rolled_back());
+    b.link(&a);
+}
+
+#[test]
+fn a_witness_that_comes_late_links_with_nobody_who_went_on() {
+    let [mut a, mut b, mut c] = after_rollback();
+    b.link(&c);
+    for _ in 0..2 {
+        for (one, other) in [(&a, &b), (&b, &a), (&a, &c), (&c, &a)] {
+            assert!(
+                matches!(one.check(other), Err(Obstacle::Conflict(it)) if it.contains("broker 1 was started"))
+            );
+        }
+        assert!(!b.record.is_rolled_back());
+        [&mut a, &mut b, &mut c].into_iter().for_each(|it| it.restart(None));
+    }
+    // An emptied broker has another folder, and remembers nothing.
+    let a = Broker::on_empty_disk(0, 9);
+    b.link(&c);
+    assert_eq!(a.check(&b), Ok(()));
+}
+
+#[test]
+fn a_witness_passes_on_what_it_knows() {
+    let [a, b, c] = after_rollback();
+    a.link(&c);
+    assert!(matches!(b.check(&c), Err(Obstacle::Wait(_))));
+    assert!(b.record.is_rolled_back());
+}
+
+#[test]
+fn a_folder_that_returns_after_its_replacement_catches_up() {
+    let [a, mut old] = [0, 1].map(Broker::new);
+    a.link(&old);
+    let new = Broker::on_empty_disk(1, 50);
+    a.link(&new);
+    assert!(!new.record.is_rolled_back());
+
+    old.restart(None);
+    assert!(matches!(
+        (a.check(&old), old.check(&a)),
+        (Err(Obstacle::Wait(_)), Err(Obstacle::Wait(_)))
+    ));
+    old.restart(None);
+    assert!(old.record.is_rolled_back());
+    a.link(&old);
+}
