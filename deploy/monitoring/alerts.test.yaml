@@ -314,6 +314,23 @@ tests:
               runbook: docs/operating/runbook.md#skeprestorepointold
       - {eval_time: 11m, alertname: SkepRestorePointOld, exp_alerts: []}
 
+  - name: a backup that fails its verification, and its replacement
+    interval: 1m
+    input_series:
+      - {series: 'skep_backup_last_success_timestamp_seconds{job="pay", instance="a"}', values: 5000x200}
+      - {series: 'skep_backup_verified_timestamp_seconds{job="pay", instance="a"}', values: 0x155 9000x44}
+      - {series: 'skep_backup_last_success_timestamp_seconds{job="ok", instance="a"}', values: 5000x200}
+      - {series: 'skep_backup_verified_timestamp_seconds{job="ok", instance="a"}', values: 5000x200}
+    alert_rule_test:
+      - eval_time: 150m
+        alertname: SkepBackupUnverified
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pay}
+            exp_annotations:
+              summary: "The backups of pay are not known to be restorable."
+              runbook: docs/operating/runbook.md#skepbackupunverified
+      - {eval_time: 170m, alertname: SkepBackupUnverified, exp_alerts: []}
+
   - name: view lag that lasts, and a spike
     interval: 1m
     input_series:

@@ -199,6 +199,18 @@ groups:
           summary: "The last restore point of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
           runbook: docs/operating/runbook.md#skeprestorepointold
 
+      # A backup from two hours ago, or a later time, should have been verified by now.
+      - alert: SkepBackupUnverified
+        expr: >-
+          max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_last_success_timestamp_seconds offset 2h)
+          > max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_verified_timestamp_seconds) + 60
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backups of {{ $labels.job }} are not known to be restorable."
+          runbook: docs/operating/runbook.md#skepbackupunverified
+
   - name: skep-readers
     rules:
       # Every replica has its own view, so followers count too.

@@ -898,6 +898,14 @@ export interface ClusterPage {
    */
   lateDistributions?: string;
   /**
+   * The newest time that is known to be restorable.
+   */
+  restorableTime?: string;
+  /**
+   * Why a newer backup is not known to be restorable.
+   */
+  backupProblem?: string;
+  /**
    * The parts that timed out, are partial or may be stale.
    */
   missing: string[];

@@ -6,7 +6,7 @@ import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get } from "../api/client.ts";
 import type { ClusterPage as Page } from "../api/types.ts";
-import { bytes, count, duration, many, words } from "../format.ts";
+import { bytes, count, duration, fullMoment, many, words } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
@@ -37,6 +37,7 @@ export function ClusterPage() {
         <span class="quiet">
           {many(it.clusterSize, "broker")}, {many(it.partitionsCount, "partition")}, version{" "}
           {it.version}
+          {it.restorableTime && `, restorable up to ${fullMoment(it.restorableTime)}`}
         </span>
       </header>
       <Failed error={cluster.error} />
@@ -51,6 +52,15 @@ export function ClusterPage() {
           <div>
             <b>Deployments or signals have not reached every partition</b>
             <p>{it.lateDistributions}</p>
+          </div>
+        </div>
+      )}
+      {it.backupProblem && (
+        <div class="failed" role="alert">
+          <Icon name="incident" />
+          <div>
+            <b>The newest backup is not known to be restorable</b>
+            <p>{it.backupProblem}</p>
           </div>
         </div>
       )}

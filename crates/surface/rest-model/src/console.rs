@@ -157,6 +157,12 @@ responses! {
         /// Describes the distributed commands that a partition has not acknowledged in time.
         #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
         pub late_distributions: Option<String>,
+        /// The newest time that is known to be restorable.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub restorable_time: Option<String>,
+        /// Why a newer backup is not known to be restorable.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub backup_problem: Option<String>,
         /// The parts that timed out, are partial or may be stale.
         pub missing: Vec<String>,
     }

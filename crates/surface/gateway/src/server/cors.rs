@@ -48,6 +48,8 @@ impl CorsOrigins {
                 header::LOCATION,
                 header::RETRY_AFTER,
                 header::WWW_AUTHENTICATE,
+                crate::transport::http::caveats::INCOMPLETE_HEADER,
+                crate::transport::http::caveats::STALE_HEADER,
             ])
             .max_age(PREFLIGHT_MAX_AGE);
         match self {

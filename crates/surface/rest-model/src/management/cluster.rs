@@ -40,9 +40,9 @@ requests! {
         #[serde(skip_serializing_if = "Option::is_none")]
         pub count: Option<u32>,
         #[serde(skip_serializing_if = "Option::is_none")]
-        pub add: Option<BTreeSet<u32>>,
+        pub add: Option<BrokerIds>,
         #[serde(skip_serializing_if = "Option::is_none")]
-        pub remove: Option<BTreeSet<u32>>,
+        pub remove: Option<BrokerIds>,
     }
 
     #[derive(Debug, Default, serde::Serialize)]
@@ -56,6 +56,31 @@ requests! {
     #[derive(Default)]
     pub struct Join {
         pub priority: Option<u32>,
+    }
+}
+
+/// Broker ids. Each may be written as a number or as a string.
+#[derive(Debug, Default, PartialEq, Eq, serde::Serialize, schemars::JsonSchema)]
+#[schemars(inline)]
+pub struct BrokerIds(pub BTreeSet<u32>);
+
+impl<'de> serde::Deserialize<'de> for BrokerIds {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let id = |value: Value| {
+            let id = value
+                .as_str()
+                .map_or_else(|| value.as_u64()?.try_into().ok(), |it| it.parse().ok());
+            id.ok_or_else(|| {
+                serde::de::Error::custom(format!(
+                    "expected the number of a broker, but found {value}"
+                ))
+            })
+        };
+        Vec::<Value>::deserialize(deserializer)?
+            .into_iter()
+            .map(id)
+            .collect::<Result<_, _>>()
+            .map(Self)
     }
 }
 
@@ -73,7 +98,8 @@ impl ClusterChange {
     /// Removes these brokers, if there are any.
     #[must_use]
     pub fn removing(self, brokers: BTreeSet<u32>) -> Self {
-        let removal = |ids| BrokersChange { remove: Some(ids), ..BrokersChange::default() };
+        let removal =
+            |ids| BrokersChange { remove: Some(BrokerIds(ids)), ..BrokersChange::default() };
         Self { brokers: Some(brokers).filter(|ids| !ids.is_empty()).map(removal), ..self }
     }
 }

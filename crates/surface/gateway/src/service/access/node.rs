@@ -25,6 +25,7 @@ use crate::backend::{
 };
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
+use crate::service::caveats;
 use crate::service::command::FIRST_PARTITION;
 
 /// The part of the backend that needs no scope: topology, health and administration.
@@ -59,6 +60,8 @@ impl Node {
         fn incarnation() -> Option<u64>;
         fn protection() -> skep_broker_api::Protection;
         fn outages() -> Vec<String>;
+        fn broken_links() -> Vec<u32>;
+        fn restorability() -> Option<skep_broker_api::Restorability>;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;
         fn not_ready() -> Vec<skep_broker_api::NotReady>;
@@ -241,11 +244,18 @@ impl Scope {
         query: ViewQuery,
     ) -> Result<ViewResult, GatewayError> {
         self.trace(partition, "view");
+        // A selection of keys is acted on, so it cannot be stale.
+        let is_selection = matches!(query, ViewQuery::Keys(_));
         let query = self.restrict_view(query)?;
         let query =
             ViewRequest { position: self.gateway().acknowledged(partition), question: Some(query) };
         let result = self.backend().search(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
-        let Some(problem) = result.problem else { return Ok(result) };
+        let Some(problem) = result.problem else {
+            if result.is_stale && is_selection {
+                return Err(caveats::unconfirmed(partition));
+            }
+            return caveats::note(partition, &result).map(|()| result);
+        };
         let kind = match problem.kind() {
             ProblemKind::Broken => ErrorKind::Internal,
             ProblemKind::Unavailable | ProblemKind::Off => ErrorKind::Unavailable,

@@ -12,10 +12,10 @@ use super::merge::{Chunk, Page, candidates, gather, scan};
 use super::request::Query;
 use super::{DELETED_WITH_HISTORY, not_found};
 use crate::error::{ErrorKind, GatewayError};
-use crate::service::Scope;
 use crate::service::access::reads::forbidden;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::validate::excerpt;
+use crate::service::{Scope, caveats};
 
 /// A parsed search of one entity in the view.
 pub(crate) struct ViewSearch {
@@ -113,7 +113,11 @@ impl Scope {
     pub(crate) async fn search_view(&self, search: &ViewSearch) -> Result<Page, GatewayError> {
         let partitions = self.view_partitions(search.entity, &search.query)?;
         let fetch = |partition, next| self.view_chunk(partition, search.request(next));
-        Page::merged(&search.query, partitions, fetch).await
+        let page = Page::merged(&search.query, partitions, fetch).await?;
+        if page.rows.is_empty() {
+            caveats::check_confirmed()?;
+        }
+        Ok(page)
     }
 
     /// The JSON of all matches, without paging: for entities with few rows.

@@ -46,6 +46,8 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
         missing.insert("jobs");
         BTreeMap::new()
     });
+    let backups =
+        reports.values().flatten().find_map(|it| it.restorability.clone()).unwrap_or_default();
     Ok(Json::of(&ClusterPage {
         version: SKEP_VERSION.to_owned(),
         cluster_size: topology.cluster_size.into(),
@@ -54,6 +56,8 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
         exporters: shown(&exporters),
         workers: all(scope, work, &reports),
         late_distributions: distributions::late(scope.gateway()),
+        restorable_time: backups.verified_ms.map(skep_env::rfc3339),
+        backup_problem: backups.problem,
         missing: missing.into_iter().map(str::to_owned).collect(),
     }))
 }

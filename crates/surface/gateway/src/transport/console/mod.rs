@@ -71,6 +71,7 @@ pub(crate) fn router(gateway: Gateway, console: Console, searches: Router) -> Ro
             Extension(OpenJobsCache::default()),
             Extension(ChangeFeed::new()),
         ))
+        .layer(from_fn(crate::transport::http::caveats::disclose))
         .layer(map_response(files::protect))
         .layer(from_fn(problem::complete_any))
         .with_state(gateway)

@@ -2,6 +2,7 @@
 
 mod base_path;
 pub(crate) mod boxed_handler;
+pub(crate) mod caveats;
 mod extract;
 pub(crate) mod login;
 pub(crate) mod openapi;

@@ -10,7 +10,9 @@ use http::StatusCode;
 use skep_broker_api::{
     BrokerSelection, ExportingState, ManageRequest, Refusal, RefusalKind, TopologyChange,
 };
-use skep_rest_model::management::cluster::{BrokersChange, ClusterChange, Flags, Join, PurgeFlags};
+use skep_rest_model::management::cluster::{
+    BrokerIds, BrokersChange, ClusterChange, Flags, Join, PurgeFlags,
+};
 use skep_rest_model::management::exporters::Pause;
 
 use super::route::{READ, Route, Rule, route};
@@ -57,8 +59,8 @@ fn selection(change: BrokersChange) -> Result<Option<BrokerSelection>, Problem> 
         (None, None, None) => Ok(None),
         (Some(count), None, None) => Ok(Some(BrokerSelection::Count(count))),
         (None, add, remove) => Ok(Some(BrokerSelection::Other {
-            add: add.unwrap_or_default(),
-            remove: remove.unwrap_or_default(),
+            add: add.unwrap_or_default().0,
+            remove: remove.unwrap_or_default().0,
         })),
         (Some(_), _, _) => Err(Problem::bad_request(
             "Expected either a count of brokers or brokers to add and remove, but found both",
@@ -83,7 +85,7 @@ async fn patch(
 async fn set_brokers(
     State(management): State<Management>,
     Query(flags): Query<Flags>,
-    Body(brokers): Body<BTreeSet<u32>>,
+    Body(BrokerIds(brokers)): Body<BrokerIds>,
 ) -> Reply {
     let wanted = TopologyChange::Shape {
         brokers: Some(BrokerSelection::Exactly(brokers)),

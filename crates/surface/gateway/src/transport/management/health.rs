@@ -136,7 +136,7 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
     }
     if let Some(failure) = management.gateway().node().fatal_error() {
         up = false;
-        let reason = format!("{failure}; check the disk, and restart this broker");
+        let reason = format!("{failure}; see the log for the cause, and restart this broker");
         add_component(&mut components, "broker", false, Some(&reason));
     }
     if let Err(error) = management.gateway().identity_replica().check() {

@@ -1,8 +1,9 @@
 //! Health components for conditions that need an operator, but that neither a restart nor less traffic would cure.
 //!
-//! Each is present only while its condition holds, and leaves the status UP.
+//! Each is present only while its condition holds, and leaves the status UP. `backup` is present once a backup has been
+//! verified, or has failed that.
 
-use skep_broker_api::ClockOffset;
+use skep_broker_api::{ClockOffset, Restorability};
 use skep_rest_model::management::{self, HealthComponent};
 
 use super::Management;
@@ -16,6 +17,24 @@ pub(super) fn add_components(management: &Management, components: &mut Component
     if let Some(skew) = ClockOffset::describe_skew(&offsets) {
         let offsets = offsets.iter().map(offset).collect();
         components.push(("clock".to_owned(), HealthComponent { offsets, ..warning(skew) }));
+    }
+    if let broken @ [_, ..] = node.broken_links().as_slice() {
+        let reason = format!(
+            "this broker cannot reach the brokers {broken:?}, although others can, and hands over its leaderships; \
+             check the network between them"
+        );
+        components.push(("links".to_owned(), warning(reason)));
+    }
+    if let Some(Restorability { verified_ms, problem }) = node.restorability() {
+        let mut reason = match verified_ms {
+            Some(at_ms) => format!(
+                "the newest time that is known to be restorable is {}",
+                skep_env::rfc3339(at_ms)
+            ),
+            None => "no time is known to be restorable".to_owned(),
+        };
+        reason.extend(problem.map(|it| format!(": {it}")));
+        components.push(("backup".to_owned(), warning(reason)));
     }
     if management.gateway().is_recovering() {
         let reason = "the cluster is in recovery mode; restore with POST /v2/restore, or leave the mode with PATCH \

@@ -43,14 +43,15 @@ mod user_tasks;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
+use axum::middleware::from_fn;
 use tower::layer::layer_fn;
 
 pub(crate) use self::frequent::FrequentRoute;
 pub(crate) use self::routes::routes;
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::Gateway;
-use crate::transport::http::problem;
 use crate::transport::http::route::{self, Route};
+use crate::transport::http::{caveats, problem};
 
 /// The router of the REST API.
 pub fn router(gateway: Gateway) -> Router {
@@ -60,9 +61,11 @@ pub fn router(gateway: Gateway) -> Router {
     let (files, others) = plain.into_iter().partition(|route| paths.contains(&route.path));
     let files = route::router(files)
         .method_not_allowed_fallback(problem::method_not_allowed)
-        .layer(axum::middleware::from_fn(problem::complete_any));
+        .layer(from_fn(caveats::disclose))
+        .layer(from_fn(problem::complete_any));
     route::router(others)
         .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer(from_fn(caveats::disclose))
         .layer(layer_fn(problem::Complete))
         .merge(files)
         .with_state(gateway.clone())
@@ -76,6 +79,7 @@ pub(crate) fn layered_router(gateway: Gateway) -> Router {
         .fallback(problem::not_found)
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
+        .layer(from_fn(caveats::disclose))
         .layer(layer_fn(problem::Complete))
         .layer(axum::middleware::from_fn_with_state(gateway.clone(), csv::export))
         .with_state(gateway)

@@ -56,6 +56,11 @@ pub(super) async fn matching(
             ))
         })?;
         let mut backups: Vec<BackupStatus> = scope.backups(BackupCall::List).await?;
+        // A lineage that began after this one is a rehearsal. An earlier one may be what a restore needs.
+        let start_of = |it: &BackupStatus| it.lineage.unwrap_or_default().started_ms;
+        if let Some(own) = backups.iter().filter(|it| it.is_own == Some(true)).map(start_of).min() {
+            backups.retain(|it| it.is_own != Some(false) || start_of(it) <= own);
+        }
         backups.retain(|it| it.backup_id.to_string().starts_with(digits));
         backups.sort_by_key(|it| std::cmp::Reverse(it.backup_id));
         Ok(backups)
