@@ -119,3 +119,9 @@ experiments:
   - path: production-s/disaster/restore
     clusterPlans:
       - production-s
+  - path: production-s/disaster/snapshot
+    clusterPlans:
+      - production-s
+  - path: production-s/broken-link
+    clusterPlans:
+      - production-s

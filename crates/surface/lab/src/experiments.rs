@@ -56,6 +56,8 @@ experiments! {
     "production-s/disaster/disk-replacement",
     "production-s/disaster/region-loss",
     "production-s/disaster/restore",
+    "production-s/disaster/snapshot",
+    "production-s/broken-link",
 }
 
 /// An experiment, as the manifest names it.

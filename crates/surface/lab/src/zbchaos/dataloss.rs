@@ -7,6 +7,7 @@ use skep_terminal::failure::Failure;
 
 use super::context::Context;
 use super::region::{FailbackArgs, OutageArgs};
+use super::rollback::{RollbackArgs, SnapshotArgs};
 use super::select::broker_name;
 use super::verify::{readiness, until_right};
 use crate::cluster::health::{Health, health};
@@ -29,6 +30,10 @@ pub(super) enum DatalossCommand {
     Outage(OutageArgs),
     /// Start all brokers; force-removed ones are emptied and added again
     Failback(FailbackArgs),
+    /// Restart a broker, and keep a copy of its data
+    Snapshot(SnapshotArgs),
+    /// Kill all brokers, put that copy back, and start first the brokers that lack the later data
+    Rollback(RollbackArgs),
 }
 
 #[derive(Debug, Args)]
@@ -82,6 +87,8 @@ impl DatalossCommand {
             Self::Replace(_) => replace(context).await,
             Self::Outage(args) => args.run(context).await,
             Self::Failback(args) => args.run(context).await,
+            Self::Snapshot(args) => args.run(context).await,
+            Self::Rollback(args) => args.run(context).await,
             Self::Recover(args) => {
                 let name = broker_name(args.node);
                 context.target.admin()?.start_node(&name)?;

@@ -27,6 +27,7 @@ mod models;
 mod network;
 mod publish;
 mod region;
+mod rollback;
 mod run;
 mod say;
 mod script;

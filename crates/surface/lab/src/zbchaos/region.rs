@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use skep_rest_model::management::cluster::{BrokersChange, Cluster, ClusterChange};
+use skep_rest_model::management::cluster::{BrokerIds, BrokersChange, Cluster, ClusterChange};
 use skep_terminal::failure::Failure;
 
 use super::cluster;
@@ -58,7 +58,7 @@ impl FailbackArgs {
         let (_, state) = admin.release();
         if !removed.is_empty() {
             cluster::await_responses(context, &state, &names).await?;
-            let add = Some(removed.iter().copied().collect());
+            let add = Some(BrokerIds(removed.iter().copied().collect()));
             let change = ClusterChange {
                 brokers: Some(BrokersChange { add, ..BrokersChange::default() }),
                 ..ClusterChange::scale(None, None, Some(state.replication_factor.into()))

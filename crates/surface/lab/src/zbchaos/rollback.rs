@@ -1,0 +1,124 @@
+//! A broker that returns from a snapshot of its disk, for `zbchaos dataloss`.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+use clap::Args;
+use skep_terminal::failure::Failure;
+
+use super::context::Context;
+use super::select::broker_name;
+use super::verify::readiness;
+use crate::cluster::health::{Health, health};
+use crate::cluster::layout::NodeKind;
+
+/// The copy is inside the data folder, so that it is deleted with the cluster.
+const SNAPSHOT: &str = "chaos-snapshot";
+
+/// How long the brokers with the later data stay down: several elections among the others.
+const HEAD_START: Duration = Duration::from_secs(8);
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep zbchaos dataloss snapshot --nodeId 1")]
+pub(super) struct SnapshotArgs {
+    /// Node id of the broker
+    #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
+    node: u32,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep zbchaos dataloss rollback --nodeId 1")]
+pub(super) struct RollbackArgs {
+    /// Node id of the broker
+    #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
+    node: u32,
+}
+
+fn data_folder(context: &Context, name: &str) -> Result<PathBuf, Failure> {
+    let folder = context.target.cluster()?.node(name)?.data_dir.clone();
+    folder.ok_or_else(|| Failure::Local(format!("{name} has no data folder")))
+}
+
+impl SnapshotArgs {
+    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let name = broker_name(self.node);
+        let folder = data_folder(context, &name)?;
+        context.target.admin()?.kill_node(&name)?;
+        let snapshot = folder.join(SNAPSHOT);
+        let emptied = if snapshot.exists() { fs::remove_dir_all(&snapshot) } else { Ok(()) };
+        let copied = emptied.and_then(|()| copy_tree(&folder, &snapshot));
+        context.target.admin()?.start_node(&name)?;
+        copied
+            .map_err(|error| Failure::Local(format!("cannot copy the data of {name}: {error}")))?;
+        readiness::wait(context, readiness::PATIENCE).await?;
+        context.say.line(&format!("Copied the data of {name}"))
+    }
+}
+
+impl RollbackArgs {
+    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let name = broker_name(self.node);
+        let folder = data_folder(context, &name)?;
+        if !folder.join(SNAPSHOT).is_dir() {
+            return Err(Failure::guided(
+                5,
+                format!("{name} has no snapshot"),
+                "Run `dataloss snapshot` first.",
+            ));
+        }
+        let cluster = context.target.cluster()?;
+        let brokers = cluster.of_kind(NodeKind::Broker);
+        let (current, behind): (Vec<_>, Vec<_>) =
+            brokers.partition(|it| it.name != name && health(it) == Health::Ready);
+        let names: Vec<_> = current.iter().chain(&behind).map(|it| it.name.clone()).collect();
+        context.target.admin()?.stop_nodes(&names, Duration::ZERO)?;
+        put_back(&folder).map_err(|error| {
+            Failure::Local(format!("cannot put back the data of {name}: {error}"))
+        })?;
+        for node in behind {
+            context.target.admin()?.start_node(&node.name)?;
+        }
+        tokio::time::sleep(HEAD_START).await;
+        for node in current {
+            context.target.admin()?.start_node(&node.name)?;
+        }
+        readiness::wait(context, readiness::PATIENCE).await?;
+        context.say.line(&format!("Rolled back {name}; the cluster is ready"))
+    }
+}
+
+/// The entries of a folder, except the snapshot.
+fn entries(folder: &Path) -> io::Result<Vec<fs::DirEntry>> {
+    let mut all = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
+    all.retain(|it| it.file_name() != SNAPSHOT);
+    Ok(all)
+}
+
+fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir(to)?;
+    for entry in entries(from)? {
+        let target = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            copy_tree(&entry.path(), &target)?;
+        } else {
+            fs::copy(entry.path(), target)?;
+        }
+    }
+    Ok(())
+}
+
+fn put_back(folder: &Path) -> io::Result<()> {
+    for entry in entries(folder)? {
+        if entry.file_type()?.is_dir() {
+            fs::remove_dir_all(entry.path())?;
+        } else {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    let snapshot = folder.join(SNAPSHOT);
+    for entry in entries(&snapshot)? {
+        fs::rename(entry.path(), folder.join(entry.file_name()))?;
+    }
+    fs::remove_dir(snapshot)
+}
