@@ -89,6 +89,11 @@ impl SimDisk {
         self.0.state.lock().image = MemoryDisk::new();
     }
 
+    /// Replaces the content by a [`Self::copy`].
+    pub(crate) fn put_back(&self, copy: MemoryDisk) {
+        self.0.state.lock().image = copy;
+    }
+
     /// Every sync takes this long from now on, evenly distributed.
     pub fn slow(&self, from: Duration, to: Duration) {
         let micros = |it: Duration| u64::try_from(it.as_micros()).unwrap_or(u64::MAX);

@@ -141,6 +141,16 @@ pub const ALL: &[Mutation] = &[
         about: "brokers that lost their disks serve an empty cluster while the one with the data is down",
         seeds: 500,
     },
+    Mutation {
+        name: "rolled-back folders are trusted",
+        about: "a broker that returns from a snapshot elects a leader that lacks acknowledged commands",
+        seeds: 500,
+    },
+    Mutation {
+        name: "reads trust a deposed leader",
+        about: "a frozen leader that wakes answers a search without the commands of its successor",
+        seeds: 500,
+    },
 ];
 
 /// Those that only backups show.
@@ -151,7 +161,8 @@ const OF_BACKUPS: [&str; 2] =
 const OF_MESSAGES: &str = "correlation is applied again";
 
 /// Mutations that test one invariant. A violation of another one does not count as finding them.
-const FOUND_BY: [(&str, &str); 6] = [
+const FOUND_BY: [(&str, &str); 7] = [
+    ("reads trust a deposed leader", truth::READS),
     ("permits in flight are not counted", names::JOB_LIMITS),
     ("restore reuses keys", truth::KEYS),
     ("empty replicas found their partition again", truth::REPORTED),

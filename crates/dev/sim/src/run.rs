@@ -283,7 +283,16 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     let started = run.cluster.wait_until(START_MAX, |it| is_led(it, shape.partitions)).await;
     let mut end = End::default();
     if started {
+        let mut reading = Tasks::default();
+        if shape.view {
+            reading.spawn(truth::reads::watch(
+                run.client.clone(),
+                seeds.part("reads").value(),
+                alarms.clone(),
+            ));
+        }
         run.unsafe_phase(&mut tasks).await;
+        drop(reading);
         end = run.healing_phase(&mut tasks).await;
         if let Some(disaster) = scenario.disaster.filter(|_| end.healed_after_ms.is_some()) {
             let aftermath = disaster::strike(&run, disaster, &mut tasks).await;

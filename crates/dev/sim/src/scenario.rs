@@ -91,6 +91,12 @@ pub struct Scenario {
 
 /// Every so many seeds one is noise only.
 const NOISY_EVERY: u64 = 16;
+/// Every so many seeds one has a broken link, and no other fault.
+const BROKEN_LINK_EVERY: u64 = 50;
+
+/// How long that lasts, in milliseconds: twice the time until leaders react to it.
+const BROKEN_LINK_MS: u64 = 14_000;
+
 /// Longest phase with faults, in milliseconds.
 const DURATION_MS_MAX: usize = 7_000;
 
@@ -100,6 +106,8 @@ impl Scenario {
     pub fn random(seed: u64) -> Self {
         if seed.is_multiple_of(NOISY_EVERY) {
             Self::noisy(seed)
+        } else if seed % BROKEN_LINK_EVERY == BROKEN_LINK_EVERY - 1 {
+            Self::broken_link(seed)
         } else {
             Self::with_shape(seed, shape(seed))
         }
@@ -132,6 +140,22 @@ impl Scenario {
             burst: None,
             faults: vec![Planned::at(20, duration_ms - 20, fault)],
             disaster: None,
+        }
+    }
+
+    /// A run of messages and deployments while two of three brokers cannot reach each other.
+    fn broken_link(seed: u64) -> Self {
+        let seeds = Seeds::new(seed).part("broken link");
+        let mut chance = Chance::new(seeds.value());
+        let (one, other) = chance.pick(&[(0, 1), (0, 2), (1, 2)]);
+        let fault = fault::Fault::Cut { one, other, lose: chance.percent(50) };
+        let base = Self::noisy(seed);
+        Self {
+            shape: Shape { view: true, ..base.shape },
+            duration_ms: BROKEN_LINK_MS,
+            actions: workload::messages(seeds.part("actions").value(), BROKEN_LINK_MS),
+            faults: vec![Planned::at(20, BROKEN_LINK_MS - 20, fault)],
+            ..base
         }
     }
 

@@ -31,6 +31,19 @@ impl SimStores {
         self.0.lock().clear();
     }
 
+    /// An independent copy.
+    pub(crate) fn fork(&self) -> Self {
+        let stores = self.0.lock();
+        Self(Arc::new(Mutex::new(
+            stores.iter().map(|(id, it)| (*id, Arc::new(it.fork()))).collect(),
+        )))
+    }
+
+    /// Replaces the stores by those of a copy.
+    pub(crate) fn put_back(&self, copy: &Self) {
+        *self.0.lock() = std::mem::take(&mut *copy.0.lock());
+    }
+
     /// The store of a partition as it is on the disk.
     pub fn get(&self, partition: u32) -> Option<Arc<MemoryStore>> {
         self.0.lock().get(&partition).cloned()

@@ -26,8 +26,11 @@ const RETENTION: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
 /// Offset of `nBackfill` in SQLite's WAL index: the frames that a checkpoint has copied.
 const BACKFILL_OFFSET: usize = 96;
 
+/// Offset of the cell count of the schema table in a database.
+const SCHEMA_OFFSET: usize = 104;
+
 /// Contents by file name.
-type Files = BTreeMap<String, Vec<u8>>;
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 /// The view folder of one node.
 #[derive(Default)]
@@ -83,6 +86,28 @@ impl ViewFolder {
 
     pub(crate) fn wipe(&self) {
         self.stored.take();
+    }
+
+    /// Its files, as a snapshot of the disk would have them.
+    pub(crate) fn copy(&self) -> Files {
+        let mounted = self.mounted.borrow();
+        let mut files = mounted
+            .as_ref()
+            .map_or_else(|| self.stored.borrow().clone(), |it| or_abort(read(it.folder.path())));
+        files.retain(|name, _| !name.ends_with("-shm"));
+        files
+    }
+
+    /// Replaces the files of a node that is down.
+    pub(crate) fn put_back(&self, copy: Files) {
+        self.stored.replace(copy);
+    }
+
+    /// Flips a bit in the schema of each database of a node that is down, so that opening it finds the damage.
+    pub(crate) fn damage(&self) {
+        let mut files = self.stored.borrow_mut();
+        let databases = files.iter_mut().filter(|(name, _)| name.ends_with(".sqlite"));
+        databases.filter_map(|(_, bytes)| bytes.get_mut(SCHEMA_OFFSET)).for_each(|byte| *byte ^= 1);
     }
 
     /// Takes over a database that a restore has put on the simulated disk. This is the step that

@@ -77,7 +77,10 @@ impl Activity {
             Fault::SlowDisk { .. } => Self::SlowDisk,
             Fault::FullDisk { .. } => Self::FullDisk,
             Fault::FailDisk { .. } => Self::DiskError,
-            Fault::FlipBit { .. } | Fault::Wipe { .. } => Self::DataLoss,
+            Fault::FlipBit { .. }
+            | Fault::Wipe { .. }
+            | Fault::Rollback { .. }
+            | Fault::DamageView { .. } => Self::DataLoss,
             Fault::ClockJump { .. } | Fault::ClockDrift { .. } => Self::ClockSkew,
             Fault::ExportOutage => Self::ExportOutage,
             Fault::Kill { .. }

@@ -44,7 +44,7 @@ const CORRELATED_MS_MAX: u64 = 30;
 type Kind = fn(&mut Maker) -> Option<Fault>;
 
 /// Every kind of fault with its weight.
-const KINDS: [(usize, Kind); 22] = [
+const KINDS: [(usize, Kind); 24] = [
     (3, |it| Some(Fault::Kill { node: it.node() })),
     (3, |it| Some(Fault::PowerLoss { node: it.broker() })),
     (1, |_| Some(Fault::Blackout)),
@@ -73,6 +73,13 @@ const KINDS: [(usize, Kind); 22] = [
     }),
     (3, |it| it.victim.map(|node| Fault::FlipBit { node })),
     (4, |it| it.victim.map(|node| Fault::Wipe { node })),
+    // A broker that joins has witnessed nothing.
+    (6, |it| {
+        it.victim
+            .filter(|_| !it.planned.iter().any(|it| it.fault.scales()))
+            .map(|node| Fault::Rollback { node })
+    }),
+    (3, |it| it.victim.filter(|_| it.shape.view).map(|node| Fault::DamageView { node })),
     (2, |it| Some(Fault::ClockJump { node: it.broker(), by_ms: it.signed(JUMP_MS_MAX) })),
     (1, |it| Some(Fault::ClockDrift { node: it.broker(), ppm: it.signed(100_000) })),
     (2, |_| Some(Fault::RollingRestart)),
@@ -248,7 +255,7 @@ mod tests {
 
     #[test]
     fn schedules_repeat_keep_to_the_budget_and_know_every_fault() {
-        let shape = Shape { brokers: 4, export: true, ..Shape::default() };
+        let shape = Shape { brokers: 4, export: true, view: true, ..Shape::default() };
         let (mut kinds, mut crashes) = (BTreeSet::new(), BTreeSet::new());
         for seed in 0..1_000 {
             let faults = generate(seed, &shape, 10_000);
@@ -262,7 +269,7 @@ mod tests {
                 }
             }
         }
-        assert_eq!(kinds.len(), 28, "{kinds:?}");
+        assert_eq!(kinds.len(), 30, "{kinds:?}");
         use Probe::{BackupCut, CheckpointStored, MembershipCommitted, SnapshotInstalled};
         let aimed = [CheckpointStored, MembershipCommitted, SnapshotInstalled, BackupCut];
         assert!(crashes.is_superset(&aimed.into()), "{crashes:?}");

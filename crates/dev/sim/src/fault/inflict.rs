@@ -6,6 +6,7 @@ use skep_broker_api::PartitionRole;
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 
+use super::rollback::roll_back;
 use super::scaling::{manage, request_of};
 use super::{Backups, Fault, Outages, Planned};
 use crate::cluster::{NodeId, SHARE_NODE, SimCluster};
@@ -108,7 +109,9 @@ pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
         | Fault::FullDisk { .. }
         | Fault::FailDisk { .. }
         | Fault::FlipBit { .. }
+        | Fault::DamageView { .. }
         | Fault::Wipe { .. }) => disks(injector, &fault, lasting).await,
+        Fault::Rollback { node } => roll_back(cluster, outages, NodeId(node), lasting).await,
         Fault::ClockJump { node, by_ms } => {
             cluster.clock(NodeId(node)).jump(by_ms);
             tokio::time::sleep(lasting).await;
@@ -221,6 +224,10 @@ async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
         Fault::FlipBit { node } => {
             outages.damage(NodeId(*node));
             cluster.disk(NodeId(*node)).flip_bit("journal");
+        }
+        Fault::DamageView { node } => {
+            crash(cluster, outages, NodeId(*node), Crash::Kill, Instant::now() + lasting);
+            cluster.node(NodeId(*node)).view.damage();
         }
         Fault::Wipe { node } => {
             outages.damage(NodeId(*node));

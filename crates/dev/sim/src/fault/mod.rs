@@ -6,6 +6,7 @@ mod generate;
 mod inflict;
 mod operations;
 mod operator;
+mod rollback;
 mod scaling;
 mod schedule;
 
@@ -148,6 +149,16 @@ pub enum Fault {
         /// The node.
         node: u32,
     },
+    /// A broker's disk is put back to a snapshot, while the others that have its later data are down.
+    Rollback {
+        /// The broker.
+        node: u32,
+    },
+    /// A broker is killed, and the databases of its view are damaged.
+    DamageView {
+        /// The broker.
+        node: u32,
+    },
     /// The wall clock of a node jumps, and is corrected at the end.
     ClockJump {
         /// The node.
@@ -228,6 +239,8 @@ impl Fault {
             Self::FailDisk { .. } => "disk error",
             Self::FlipBit { .. } => "bit flip",
             Self::Wipe { .. } => "data loss",
+            Self::Rollback { .. } => "rollback",
+            Self::DamageView { .. } => "damaged view",
             Self::ClockJump { .. } => "clock jump",
             Self::ClockDrift { .. } => "clock drift",
             Self::RollingRestart => "rolling restart",
@@ -260,7 +273,10 @@ impl Fault {
     #[must_use]
     pub fn damages(&self) -> Option<u32> {
         match self {
-            Self::FlipBit { node } | Self::Wipe { node } => Some(*node),
+            Self::FlipBit { node }
+            | Self::Wipe { node }
+            | Self::Rollback { node }
+            | Self::DamageView { node } => Some(*node),
             _ => None,
         }
     }
@@ -279,6 +295,8 @@ impl Fault {
             | Self::FailDisk { node, .. }
             | Self::FlipBit { node }
             | Self::Wipe { node }
+            | Self::Rollback { node }
+            | Self::DamageView { node }
             | Self::RemoveBroker { node }
             | Self::ClockJump { node, .. }
             | Self::ClockDrift { node, .. } => vec![*node],

@@ -1,10 +1,11 @@
 //! Invariants of the log's readers: views and exports are checked against the committed records,
-//! once the cluster has healed.
+//! once the cluster has healed. `reads` checks searches during the faults.
 
 pub(crate) mod exports;
 pub(crate) mod identity;
 pub(crate) mod keys;
 mod list;
+pub(crate) mod reads;
 mod searches;
 mod views;
 
@@ -23,6 +24,9 @@ pub(crate) const EXPORTS: &str = "exports are complete";
 
 /// The invariant of `keys`.
 pub(crate) const KEYS: &str = "no key is issued twice across incarnations";
+
+/// The invariant of `reads`.
+pub(crate) const READS: &str = "reads are linearizable";
 
 /// The invariant that `disaster` watches.
 pub(crate) const REPORTED: &str = "data is served or reported";

@@ -65,6 +65,15 @@ impl Client {
         std::mem::take(&mut self.calls.borrow_mut())
     }
 
+    /// The highest position of a partition that a client has been told; 0 if there is none.
+    pub(crate) fn last_acknowledged(&self, partition: PartitionId) -> u64 {
+        let position = |call: &Call| match call.reply {
+            Reply::Acknowledged { position, .. } if call.partition == partition => Some(position),
+            _ => None,
+        };
+        self.calls.borrow().iter().filter_map(position).max().unwrap_or(0)
+    }
+
     /// The partitions that messages and business ids are spread over: those of the first start.
     pub(crate) fn partitions(&self) -> u32 {
         let config = self.cluster.config();
