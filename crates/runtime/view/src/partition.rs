@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use rusqlite::Connection;
+use skep_env::watch;
 use skep_protocol::PartitionId;
-use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::access::Caller;
