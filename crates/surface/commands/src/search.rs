@@ -15,6 +15,13 @@ use crate::rest::typed;
 /// Active elements that are looked at for those that keep their ids; an instance with more has them in few elements.
 const ELEMENTS_MAX: usize = 10_000;
 
+/// Why a result may lack rows, although all partitions have responded.
+#[derive(Default, serde::Deserialize)]
+#[serde(default)]
+struct Warnings {
+    warnings: Vec<String>,
+}
+
 /// What a search found.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
@@ -74,6 +81,10 @@ async fn pages(
             Failure::Local(format!("the response is no search result: {error}"))
         })?;
         let before = found.items.len();
+        if before == 0 {
+            let Warnings { warnings } = serde_json::from_str(&page.answer).unwrap_or_default();
+            warnings.iter().for_each(|it| note!("warning: {it}"));
+        }
         found.items.extend(answer.items);
         found.total = usize::try_from(answer.page.total_items).unwrap_or_default();
         found.has_more = answer.page.has_more_total_items;

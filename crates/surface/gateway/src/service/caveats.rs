@@ -28,6 +28,19 @@ impl Caveats {
         CAVEATS.scope(RefCell::default(), collecting).await
     }
 
+    /// A sentence for each.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let stale = self.stale.iter().map(|it| {
+            format!("partition {it} has no confirmed leader, so its results may be stale")
+        });
+        let incomplete = self.incomplete.iter().map(|it| {
+            format!(
+                "the history of partition {it} is incomplete, so ended instances may be missing"
+            )
+        });
+        stale.chain(incomplete).collect()
+    }
+
     /// The error that replaces a finding that something does not exist.
     pub(crate) fn unconfirmed(&self) -> Option<GatewayError> {
         self.stale.first().copied().map(unconfirmed)

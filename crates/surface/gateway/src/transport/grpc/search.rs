@@ -9,7 +9,7 @@ use crate::error::GatewayError;
 use crate::search_proto::search_server::Search;
 use crate::search_proto::{MissingPartition, SearchRequest, SearchResponse};
 use crate::service::query::{Page, ViewSearch};
-use crate::service::{Call, Gateway, Operation, Protocol, Scope};
+use crate::service::{Call, Caveats, Gateway, Operation, Protocol, Scope};
 
 /// The service over a gateway.
 #[derive(Clone)]
@@ -156,6 +156,13 @@ impl Search for SearchService {
             };
             if request.partial { Ok(page) } else { page.complete() }
         });
-        Ok(Response::new(response(page.await?)))
+        let (page, caveats) = Caveats::collect(page).await;
+        let mut response = response(page?);
+        if let warnings @ [_, ..] = caveats.warnings().as_slice() {
+            let mut answer = body(&response.answer)?;
+            answer["warnings"] = warnings.into();
+            response.answer = answer.to_string();
+        }
+        Ok(Response::new(response))
     }
 }

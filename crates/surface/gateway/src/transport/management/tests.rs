@@ -239,5 +239,8 @@ async fn a_fatal_error_fails_liveness_although_the_partitions_look_healthy() {
     assert_eq!(call(&router, "GET", "/actuator/health/liveness", "").await.0, 503);
     let (status, body) = call(&router, "GET", "/health", "").await;
     assert_eq!(status, 503);
-    assert!(body.contains("the log cannot be written; check the disk, and restart"), "{body}");
+    assert!(
+        body.contains("the log cannot be written; see the log for the cause, and restart"),
+        "{body}"
+    );
 }
