@@ -159,7 +159,7 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// What this broker has verified of the backups; `None` unless it coordinates them.
-    fn restorability(&self) -> Option<crate::Restorability> {
+    fn restorability(&self) -> Option<crate::backup::Restorability> {
         None
     }
 

@@ -125,7 +125,7 @@ pub struct BrokerReport {
     /// Its mode, and its progress in a restore.
     pub recovery: Option<RecoveryReport>,
     /// What it has verified of the backups, if it leads partition 1.
-    pub restorability: Option<crate::Restorability>,
+    pub restorability: Option<crate::backup::Restorability>,
 }
 
 /// The conditions of a broker that only it knows.

@@ -284,7 +284,8 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     let mut end = End::default();
     if started {
         let mut reading = Tasks::default();
-        if shape.view {
+        // The gateway of a standalone broker passes the position that it has acknowledged.
+        if shape.view && (shape.brokers > 1 || shape.gateways > 0) {
             reading.spawn(truth::reads::watch(
                 run.client.clone(),
                 seeds.part("reads").value(),

@@ -66,6 +66,10 @@ struct Troubled {
 
 impl Troubled {
     async fn start() -> Self {
+        Self::start_with(1).await
+    }
+
+    async fn start_with(replication_factor: u32) -> Self {
         let peers = free_addresses(3);
         let gateway = start_gateway(&peers[&1]).await;
         let (mut brokers, mut points) = (Vec::new(), Vec::new());
@@ -82,7 +86,7 @@ impl Troubled {
             let view = Noting::on(RunsOn::Replicas);
             let readers: Readers =
                 vec![Arc::new(seen.clone()), Arc::new(InPlaceOfView(view.clone()))];
-            let config = BrokerConfig { readers, ..config(id, &peers, 1) };
+            let config = BrokerConfig { readers, ..config(id, &peers, replication_factor) };
             brokers.push(RunningNode::start(config, machine).await.unwrap());
             logs.push(seen);
             views.push(view);
@@ -307,15 +311,14 @@ async fn a_node_that_is_cut_off_is_away_until_the_fault_is_cleared() {
 
 #[tokio::test]
 async fn leaders_leave_a_broken_link_and_report_it() {
-    let cluster = Troubled::start().await;
+    let cluster = Troubled::start_with(3).await;
     cluster.arm(1, messages(FaultKind::Drop, "broker-0", "broker-1"));
     deploy(&cluster, "yolo").await;
-    cluster.drained(1).await;
-    until_count(&cluster.logs[1], led_by(1), is_decision_created, 1).await;
     for (node, other) in [(0, 1), (1, 0)] {
         eventually(async || cluster.brokers[node].broken_links(), |it| *it == [other]).await;
     }
     assert_eq!(cluster.brokers[2].broken_links(), [0; 0]);
+    until_count(&cluster.logs[2], led_by(1), is_decision_created, 1).await;
 
     cluster.points[1].clear_all();
     eventually(async || cluster.brokers[0].broken_links(), Vec::is_empty).await;

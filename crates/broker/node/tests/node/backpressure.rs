@@ -65,8 +65,9 @@ async fn the_number_of_partitions_is_fixed() {
     broker.shutdown().await;
     for partitions in [1, 5] {
         let other = BrokerConfig { partitions, ..config(&stores) };
-        let error = RunningNode::start(other, on(disk.clone())).await.unwrap_err();
-        assert!(error.to_string().contains("3 partitions"), "{error}");
+        let broker = RunningNode::start(other, on(disk.clone())).await.unwrap();
+        assert_eq!(broker.partitions(), 3);
+        broker.shutdown().await;
     }
 }
 

@@ -81,7 +81,7 @@ async fn records_after_a_restore_arrive_and_another_log_is_an_error() {
     let url = database.url("skep");
     export_cleanly(to(&url), &variables(&["kept", "lost", "lost", "lost"])).await;
     let error = trouble(to(&url), &variables(&["other"])).await;
-    assert!(error.contains("up to position 4, but this log ends at 1"), "{error}");
+    assert!(error.contains("up to position 4, which this log has not reached"), "{error}");
 
     database.execute("UPDATE skep.variable SET created_at = 'epoch'").await;
     let timeline = Timelines::default().branch(1, 1, 1_800_000_000_000);

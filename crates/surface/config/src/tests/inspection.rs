@@ -95,7 +95,8 @@ fn values_have_their_origin_and_must_fit_the_data_folder() {
         assert_eq!((found.value.as_deref(), location(&found.origin).as_str()), (value, origin));
     }
     let other = report(Role::Broker, "--node-id 1", &variables, "partitions: 2\ncluster-id: b\n");
-    assert_eq!(error_locations(&other), ["flag", "line 1", "line 2"]);
+    assert_eq!(error_locations(&other), ["flag", "line 2"]);
+    assert!(other.warnings.iter().any(|it| it.message.contains("partitions 4, which applies")));
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2, "nothing is written");
 }
 

@@ -169,7 +169,8 @@ fn purging_frees_segments_when_all_streams_allow() {
     let disk = MemoryDisk::new();
     let journal = open(&disk);
     let (fast, slow) = (journal.stream(1), journal.stream(2));
-    append(&slow, &[b"keeps the first segment"]);
+    // Too large to be relocated, so it keeps the first segment.
+    append(&slow, &[&[1; 5000]]);
     for _ in 0..60 {
         append(&fast, &[&[7; 1000]]);
         fast.purge_to(fast.next_index().saturating_sub(2));
