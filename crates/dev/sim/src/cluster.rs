@@ -55,6 +55,8 @@ pub struct ClusterConfig {
     pub lives: u32,
     /// Brokers keep a view.
     pub view: bool,
+    /// How long it keeps ended instances; by default longer than any clock jumps.
+    pub retention: Duration,
     /// Partitions that messages are spread over, when there are more than these.
     pub message_partitions: Option<u32>,
 }
@@ -75,6 +77,7 @@ impl Default for ClusterConfig {
             backups: false,
             lives: 0,
             view: false,
+            retention: Duration::from_secs(100 * 365 * 24 * 60 * 60),
             message_partitions: None,
         }
     }
@@ -200,7 +203,7 @@ impl SimCluster {
                         Arc::new(WhileAlive { life: life.clone(), inner }) as Arc<dyn Reader>
                     })
                     .collect(),
-                view: config.view.then(|| node.view.mount(node.disk.clone())),
+                view: config.view.then(|| node.view.mount(node.disk.clone(), config.retention)),
                 runaway: skep_engine::limits::RunawayLimits::default(),
                 timeouts: config.timeouts,
                 state_check_interval: config.state_check_interval,
@@ -399,7 +402,8 @@ impl SimCluster {
     }
 
     /// The view of a broker that is up.
-    pub(crate) fn view(&self, id: NodeId) -> Option<View> {
+    #[must_use]
+    pub fn view(&self, id: NodeId) -> Option<View> {
         self.node(id).view.view()
     }
 

@@ -20,9 +20,6 @@ use crate::life::Crash;
 /// folder is used.
 const TMPFS: &str = "/dev/shm";
 
-/// Retention that never expires anything, whatever the clocks show.
-const RETENTION: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
-
 /// Offset of `nBackfill` in SQLite's WAL index: the frames that a checkpoint has copied.
 const BACKFILL_OFFSET: usize = 96;
 
@@ -54,11 +51,11 @@ impl Drop for Mounted {
 
 impl ViewFolder {
     /// The view for a new life. It sees the free space of the node's simulated disk.
-    pub(crate) fn mount(&self, disk: SimDisk) -> View {
+    pub(crate) fn mount(&self, disk: SimDisk, retention: Duration) -> View {
         let folder = or_abort(write(&self.stored.take()));
         let place = Place::Folder(folder.path().to_owned());
         let free_bytes = Arc::new(move || disk.free_bytes());
-        let keeping = Keeping { free_bytes, ..Keeping::new(RETENTION, &place) };
+        let keeping = Keeping { free_bytes, ..Keeping::new(retention, &place) };
         let view = View::keeping(place, keeping);
         self.mounted.replace(Some(Mounted { view: view.clone(), folder }));
         view

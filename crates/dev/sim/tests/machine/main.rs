@@ -6,5 +6,6 @@ mod empty_broker;
 mod first_start;
 mod idle;
 mod node;
+mod retention;
 mod support;
 mod zones;

@@ -1,0 +1,93 @@
+//! Every replica expires the same history, neither early nor never, whatever it has missed.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use skep_protocol::Key;
+use skep_search::Search;
+use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
+use skep_view::{SearchQuery, ViewQuery, ViewRequest};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use crate::cluster::{check, deployed};
+use crate::support::{Client, TIMEOUT};
+
+const RETENTION: Duration = Duration::from_secs(60);
+
+/// The instances in one broker's own view, once it is complete and has this one.
+async fn instances(cluster: &SimCluster, broker: NodeId, newest: Key) -> BTreeSet<Key> {
+    let search = Search { limit: u32::MAX, ..Search::default() };
+    let query =
+        SearchQuery { entity: "process-instances".to_owned(), search, ..SearchQuery::default() };
+    let request = ViewRequest { position: 0, question: Some(ViewQuery::Keys(query)) };
+    for _ in 0..100 {
+        let response =
+            cluster.view(broker).expect("it is up").ask(1, request.clone(), 0, TIMEOUT).await;
+        if !response.is_incomplete && response.keys.contains(&newest) {
+            return response.keys.into_iter().collect();
+        }
+        sleep(Duration::from_millis(100)).await;
+    }
+    panic!("{broker:?} does not catch up");
+}
+
+/// Completes all instances, after adding some. Returns those.
+async fn end_some(client: &Client) -> BTreeSet<Key> {
+    let mut keys = BTreeSet::new();
+    for _ in 0..20 {
+        keys.insert(client.create(1).await.expect("it is led"));
+    }
+    for job in client.activate(1).await.expect("it is led") {
+        assert!(client.complete(job).await.expect("it is led"));
+    }
+    keys
+}
+
+#[test]
+fn history_expires_on_time_across_crashes_and_lost_disks() {
+    for seed in 0..6 {
+        check(simulate(seed, Options::default(), async |world: World| {
+            let config = ClusterConfig {
+                gateways: 1,
+                partitions: 1,
+                view: true,
+                retention: RETENTION,
+                checkpoint_log_bytes: 512,
+                ..ClusterConfig::default()
+            };
+            let cluster = SimCluster::new(&world, config);
+            cluster.start_all().await.expect("it starts");
+            let client = deployed(&cluster).await;
+            let (began, victim) =
+                (Instant::now(), NodeId::broker(u32::try_from(seed / 2).unwrap_or(0)));
+            let old = end_some(&client).await;
+            match seed % 2 {
+                0 => cluster.crash(victim, Crash::PowerLoss),
+                _ => cluster.wipe(victim),
+            }
+            sleep_until(began + RETENTION / 2).await;
+            let young = end_some(&client).await;
+            cluster.start(victim).await.expect("it starts");
+            let active = client.create(1).await.expect("it is led");
+            for broker in cluster.brokers() {
+                assert!(
+                    instances(&cluster, broker, active).await.is_superset(&(&old | &young)),
+                    "seed {seed}"
+                );
+            }
+
+            cluster.crash(victim, Crash::PowerLoss);
+            sleep_until(began + RETENTION + Duration::from_secs(5)).await;
+            cluster.start(victim).await.expect("it starts");
+            let newest = client.create(1).await.expect("it is led");
+            sleep(Duration::from_secs(10)).await;
+            for broker in cluster.brokers() {
+                assert_eq!(
+                    instances(&cluster, broker, newest).await,
+                    &young | &[active, newest].into(),
+                    "seed {seed}"
+                );
+            }
+        }));
+    }
+}
