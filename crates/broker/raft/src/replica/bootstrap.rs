@@ -101,8 +101,21 @@ impl Core {
         first.members.keys().copied().filter(|node| *node != self.node_id).collect()
     }
 
+    /// Recovers a rolled-back node. In a group of two its log may still be the longer one, so that only it can be elected.
+    pub(crate) async fn recover_keeping_log(
+        &self,
+        first: &FirstMembers,
+    ) -> Result<(), BootstrapError> {
+        self.recover(first).await?;
+        let last = self.raft.with_raft_state(|state| state.log_ids.last().copied()).await;
+        if let Some(complete) = last.ok().and_then(|last| self.admission.stored(last)) {
+            self.admission.finish_recovery(complete).await;
+        }
+        Ok(())
+    }
+
     /// Recovers the vote of a node that has lost data; returns when it can serve Raft requests.
-    pub(crate) async fn recover(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
+    async fn recover(&self, first: &FirstMembers) -> Result<(), BootstrapError> {
         let recovered = self.recover_vote(&self.others(first)).await;
         // Persisted before the vote: a node with a vote counts as initialised, and does not repeat
         // this after a restart.

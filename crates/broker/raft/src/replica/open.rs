@@ -257,7 +257,7 @@ impl RaftReplication {
             } else if core.admission.is_started() {
                 Ok(())
             } else {
-                core.recover(&first).await
+                core.recover_keeping_log(&first).await
             };
             if let Err(reason) = started {
                 let reason = format!("this replica cannot bootstrap its Raft group: {reason}");

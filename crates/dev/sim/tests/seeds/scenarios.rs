@@ -204,3 +204,9 @@ fn every_file_is_read() {
     }
     assert!(count >= 2);
 }
+
+/// Its kept log already covered the other's, but only an append ended its recovery.
+#[test]
+fn a_rolled_back_replica_of_two_with_the_longer_log_leads() {
+    holds("a-rolled-back-replica-of-two-has-the-longer-log");
+}
