@@ -138,8 +138,7 @@ impl Cluster {
     /// This node's handshake frame.
     pub fn hello(&self, purpose: ConnectionPurpose) -> Hello {
         let config = self.config();
-        let is_member = |node| config.as_ref().is_some_and(|it| it.brokers.contains_key(&node));
-        let progress = self.parts.progress.as_ref().map(|it| it.announced(is_member));
+        let progress = self.parts.progress.as_ref().map(|it| it.announced());
         let (version, partition_count, replication_factor, members) =
             config.map_or((0, 0, 0, 0), |config| {
                 let members = members_hash(&config);

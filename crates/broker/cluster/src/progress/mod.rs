@@ -43,6 +43,10 @@ struct Stored {
 #[derive(Default)]
 struct State {
     stored: Stored,
+    /// The folder had no history when this process first used it.
+    began_empty: bool,
+    /// Counts the changes of `stored` that a concurrent flush must not undo.
+    version: u64,
     /// The file lacks some of the peers' progress.
     is_dirty: bool,
     /// This process has had a link to a broker, so its replicas may have voted.
@@ -68,6 +72,8 @@ pub struct ProgressRecord {
     local: Arc<LocalIncarnation>,
     random: Arc<dyn Random>,
     state: Mutex<State>,
+    /// The version that the file has. Locked during a write, and never before `state`.
+    written: Mutex<u64>,
     /// Signalled when there is progress to announce at once, or a rollback to act on.
     pub changed: Notify,
 }
@@ -96,9 +102,23 @@ impl ProgressRecord {
                 path.display()
             ))
         })?;
-        let state = Mutex::new(State { stored: stored.unwrap_or_default(), ..State::default() });
+        let stored = stored.unwrap_or_default();
+        let state = Mutex::new(State {
+            began_empty: stored.own.run().is_none(),
+            stored,
+            ..State::default()
+        });
         let (disk, folder, changed) = (disk.clone(), folder.to_owned(), Notify::new());
-        Ok(Arc::new(Self { node, disk, folder, local, random, state, changed }))
+        Ok(Arc::new(Self {
+            node,
+            disk,
+            folder,
+            local,
+            random,
+            state,
+            written: Mutex::default(),
+            changed,
+        }))
     }
 
     /// The state of the current incarnation and folder.
@@ -108,25 +128,37 @@ impl ProgressRecord {
         if (state.stored.incarnation, state.stored.own.folder) != (claim.id(), claim.folder) {
             let own = FolderHistory::new(claim.folder);
             state.stored = Stored { incarnation: claim.id(), own, ..Stored::default() };
-            state.has_linked = false;
+            (state.has_linked, state.began_empty) = (false, true);
+            state.version += 1;
         }
         state
+    }
+
+    /// Writes the file, unless it has a later version.
+    fn write(&self, stored: &Stored, version: u64) -> io::Result<()> {
+        let mut written = self.written.lock();
+        if *written > version {
+            return Ok(());
+        }
+        *written = version;
+        replace_file(&*self.disk, &self.folder, PROGRESS_FILE, &serde_json::to_vec(stored)?)
     }
 
     /// Makes a change durable, and then visible.
     fn store(&self, state: &mut State, change: impl FnOnce(&mut Stored)) -> io::Result<()> {
         let mut next = state.stored.clone();
         change(&mut next);
-        replace_file(&*self.disk, &self.folder, PROGRESS_FILE, &serde_json::to_vec(&next)?)?;
+        state.version += 1;
+        self.write(&next, state.version)?;
         (state.stored, state.is_dirty) = (next, false);
         Ok(())
     }
 
-    /// What this broker says in a handshake about its own folder, and about those of the members.
-    pub(crate) fn announced(&self, is_member: impl Fn(u32) -> bool) -> Histories {
+    /// What this broker says in a handshake about its own folder and all others. A removed broker may return.
+    pub(crate) fn announced(&self) -> Histories {
         let state = self.state();
         let mut all = state.stored.peers.clone();
-        all.retain(|node, _| is_member(*node));
+
         all.insert(self.node, state.stored.own.clone());
         all
     }
@@ -145,11 +177,13 @@ impl ProgressRecord {
         let mut state = self.state();
         let own = &state.stored.own;
         if let Some(other) = theirs.get(&self.node).filter(|it| own.is_replaced_by(it)) {
-            if own.run().is_some() && !state.has_linked {
-                self.roll_forward(&mut state, peer, other)?;
-            } else {
-                // This is the replacement. Its replicas know that they began empty.
+            if state.began_empty {
+                // This is the replacement. Its replicas know that they have lost their data.
                 self.supersede(&mut state, other, false)?;
+            } else if state.has_linked {
+                return Err(conflict(self.node, peer, self.node));
+            } else {
+                self.roll_forward(&mut state, peer, other)?;
             }
         } else if let Some(witnessed) = theirs.get(&self.node).filter(|it| it.folder == own.folder)
         {
@@ -255,19 +289,27 @@ impl ProgressRecord {
         }
     }
 
-    /// Stores the peers' progress, and a tick of this folder's if it has advanced.
+    /// Stores the peers' progress, and a tick of this folder's if it has advanced. It blocks, but no other call waits for
+    /// it unless that writes too.
     ///
     /// # Errors
     /// When the disk fails.
     pub fn flush(&self, has_advanced: bool) -> io::Result<()> {
         let mut state = self.state();
-        if has_advanced && state.has_linked {
-            self.store(&mut state, |it| it.own.tick())
-        } else if state.is_dirty {
-            self.store(&mut state, |_| {})
-        } else {
-            Ok(())
+        let ticks = has_advanced && state.has_linked;
+        if !std::mem::take(&mut state.is_dirty) && !ticks {
+            return Ok(());
         }
+        let (mut next, version) = (state.stored.clone(), state.version);
+        if ticks {
+            next.own.tick();
+        }
+        let written = MutexGuard::unlocked(&mut state, || self.write(&next, version));
+        state.is_dirty |= written.is_err();
+        if written.is_ok() && state.version == version {
+            state.stored.own = next.own;
+        }
+        written
     }
 
     /// Whether the replicas have to catch up before they vote.

@@ -36,7 +36,7 @@ impl Broker {
     }
 
     fn check(&self, peer: &Self) -> Result<(), Obstacle> {
-        self.record.check(peer.record.node, &peer.record.announced(|_| true))
+        self.record.check(peer.record.node, &peer.record.announced())
     }
 
     fn link(&self, peer: &Self) {
@@ -135,4 +135,15 @@ fn a_folder_that_returns_after_its_replacement_catches_up() {
     old.restart(None);
     assert!(old.record.is_rolled_back());
     a.link(&old);
+}
+
+#[test]
+fn a_replaced_folder_that_has_gone_on_without_a_witness_is_a_conflict() {
+    let [a, mut old, c] = [0, 1, 2].map(Broker::new);
+    a.link(&old);
+    c.link(&old);
+    a.link(&Broker::on_empty_disk(1, 50));
+    old.restart(None);
+    c.link(&old);
+    assert!(matches!(old.check(&a), Err(Obstacle::Conflict(_))));
 }

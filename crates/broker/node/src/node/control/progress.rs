@@ -1,5 +1,6 @@
 //! Records and announces the progress of this broker's data folder, and acts on a rollback (ADR 69).
 
+use std::io;
 use std::sync::{Arc, Weak};
 
 use futures::future::join_all;
@@ -27,7 +28,7 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
             node.replicas.lock().as_ref().map(|it| it.parts.data.journal.flushed_stats().bytes);
         let has_advanced =
             written.is_some_and(|bytes| std::mem::replace(&mut journal_bytes, bytes) != bytes);
-        let mut stored = progress.flush(has_advanced);
+        let mut stored = flush(progress.clone(), has_advanced).await;
         if stored.is_ok() && progress.is_rolled_back() && node.has_caught_up(&cluster, id) {
             tracing::info!("all replicas of the rolled-back data folder have caught up");
             stored = progress.caught_up();
@@ -43,6 +44,16 @@ pub(super) async fn run(node: Weak<NodeState>, progress: Arc<ProgressRecord>) {
                 NodeRequest::Progress { node: id, history: progress.own() },
             );
         }
+    }
+}
+
+/// A slow disk must not hold up the threads that send heartbeats. A simulation has only one thread.
+async fn flush(progress: Arc<ProgressRecord>, has_advanced: bool) -> io::Result<()> {
+    let flush = move || progress.flush(has_advanced);
+    if skep_env::simulation::is_active() {
+        flush()
+    } else {
+        tokio::task::spawn_blocking(flush).await?
     }
 }
 
