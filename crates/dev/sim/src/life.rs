@@ -156,6 +156,10 @@ impl Feed for FeedWhileAlive {
         self.feed.acknowledge(place);
     }
 
+    fn rewind(&self) {
+        self.feed.rewind();
+    }
+
     async fn ended(&mut self) {
         self.feed.ended().await;
     }

@@ -130,6 +130,9 @@ pub trait Feed: Send {
     /// The reader needs nothing before this place any more, whatever happens to it.
     fn acknowledge(&self, place: Place);
 
+    /// Withdraws all acknowledgements, so that the log is retained while the reader starts over.
+    fn rewind(&self) {}
+
     /// What the reader noted at the place that it acknowledged last; empty when it never did.
     fn noted(&self) -> Bytes {
         Bytes::new()

@@ -50,6 +50,7 @@ pub(crate) async fn recover(
         }
     };
     let (source, aside) = if has_whole_log(feed).await? {
+        feed.rewind();
         ("the log", files::set_aside(&path, files::DAMAGED)?)
     } else if let Some(copy) = fetch(view, feed, coverage).await? {
         let aside = files::set_aside(&path, files::DAMAGED)?;

@@ -21,13 +21,16 @@ pub(crate) const FETCHED: &str = ".fetched";
 pub(crate) const UPGRADED: &str = ".upgraded";
 
 /// Suffix of the new database for the readable rows of a damaged one.
-pub(crate) const SALVAGED: &str = ".salvaged";
+pub(crate) const SALVAGING: &str = ".salvaging";
+
+/// Its suffix once it is complete and durable.
+const SALVAGED: &str = ".salvaged";
 
 /// Suffix of a damaged database that was replaced without loss.
 pub(crate) const DAMAGED: &str = ".damaged";
 
 /// Suffixes of all temporary copies, with those of earlier releases.
-const TEMPORARY: [&str; 5] = [FETCHED, UPGRADED, SALVAGED, ".copy", ".sent"];
+const TEMPORARY: [&str; 6] = [FETCHED, UPGRADED, SALVAGING, SALVAGED, ".copy", ".sent"];
 
 /// What the database of a partition is called.
 #[must_use]
@@ -151,11 +154,15 @@ impl StagedFile {
 
     /// Like [`Self::install`], after `keep` has moved the old database to the path that is returned.
     pub(crate) fn install_keeping(
-        self,
+        mut self,
         database: &Path,
         keep: impl FnOnce(&Path) -> Result<PathBuf, ViewError>,
     ) -> Result<PathBuf, ViewError> {
         self.sync()?;
+        let complete = with_suffix(database, SALVAGED);
+        std::fs::rename(&self.0, &complete).map_err(ViewError::disk(&complete))?;
+        remove_sidecars(&std::mem::replace(&mut self.0, complete))?;
+        sync_folder(database)?;
         let kept = keep(database)?;
         self.install(database).map(|()| kept)
     }

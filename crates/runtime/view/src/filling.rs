@@ -179,7 +179,7 @@ impl<'a> Filling<'a> {
             .store(unwritten.saturating_mul(record_bytes), Ordering::Relaxed);
         let is_stalled = committed > self.place.position && self.read_at.elapsed() > STALL_TIMEOUT;
         *self.partition.reading.lock() =
-            (!is_stalled).then_some((self.place.position, record_bytes));
+            (!is_stalled).then_some((self.place.position, record_bytes, Instant::now()));
         if records > ROWS_WAITING_MAX as u64 {
             self.sample = (bytes / 2, records / 2);
         }

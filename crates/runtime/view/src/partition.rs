@@ -17,7 +17,9 @@ use crate::completeness::Sources;
 use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
-use crate::limits::{SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, WAL_BYTES_KEPT};
+use crate::limits::{
+    SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, STALL_TIMEOUT, WAL_BYTES_KEPT,
+};
 use crate::question::{Copying, ViewQuery, ViewRequest, ViewResponse};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
@@ -51,8 +53,8 @@ pub(crate) struct Partition {
     is_closed: AtomicBool,
     /// Estimated size of the log that is committed and not written here.
     pub(crate) backlog_bytes: AtomicU64,
-    /// The position that is read, and the estimated bytes of a record; `None` while reading is stalled.
-    pub(crate) reading: Mutex<Option<(u64, u64)>>,
+    /// The position that is read, the estimated bytes of a record, and when that was noted; `None` while reading is stalled.
+    pub(crate) reading: Mutex<Option<(u64, u64, Instant)>>,
     /// For a backup.
     held: Mutex<Option<Held>>,
     /// For operators.
@@ -201,7 +203,9 @@ impl Partition {
     /// The estimated size of the log up to this position that is not read yet; `None` unless the view is reading it.
     pub(crate) fn unread_bytes(&self, committed: u64) -> Option<u64> {
         let is_reading = !self.is_blocked() && !self.has_gap() && !self.is_outdone();
-        let (position, record_bytes) = self.reading.lock().filter(|_| is_reading)?;
+        // A thread that is blocked cannot report its stall.
+        let (position, record_bytes, _) =
+            self.reading.lock().filter(|(.., at)| is_reading && at.elapsed() <= STALL_TIMEOUT)?;
         Some(committed.saturating_sub(position).saturating_mul(record_bytes))
     }
 

@@ -10,7 +10,7 @@ use skep_protocol::FeatureLevel;
 use crate::coverage::{Coverage, Gap};
 use crate::database::{Database, open_reader};
 use crate::error::ViewError;
-use crate::files::{SALVAGED, StagedFile};
+use crate::files::{SALVAGING, StagedFile};
 use crate::limits::{BYTES_WAITING_MAX, ROWS_WAITING_MAX, STEPS_BETWEEN_LOOKS};
 use crate::{erase, schema, term};
 
@@ -63,13 +63,17 @@ pub(crate) fn run(
             "its schema is unreadable, or of an earlier release".to_owned(),
         ));
     }
-    let file = StagedFile::create(path, SALVAGED)?;
+    let file = StagedFile::create(path, SALVAGING)?;
     let target = Database::open_at(file.path(), level)?;
     let mut lossy_tables = Vec::new();
     for (table, has_rowid) in target.change(|it| tables(it))? {
         if !copy_table(&source, &target, &table, has_rowid)? {
             lossy_tables.push(table);
         }
+    }
+    // A definition without a row there belongs to the default tenant, whose users could then read its instances.
+    if lossy_tables.iter().any(|table| table == "definition_tenant") {
+        return Err(ViewError::Corrupt("the tenants of its definitions are unreadable".to_owned()));
     }
     if !lossy_tables.is_empty() {
         target.change(|it| it.execute_batch(RECOMPUTE))?;

@@ -307,6 +307,10 @@ impl Feed for Cursor {
         self.positions.acknowledge(&self.name, place, None);
     }
 
+    fn rewind(&self) {
+        self.positions.rewind(&self.name);
+    }
+
     fn noted(&self) -> Bytes {
         self.positions.note_of(&self.name)
     }

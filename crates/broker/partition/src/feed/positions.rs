@@ -98,7 +98,16 @@ impl ReaderPositions {
         }
     }
 
-    /// Advances a reader's position; it never decreases.
+    /// Resets the position of a reader that runs on every replica.
+    pub(super) fn rewind(&self, name: &str) {
+        if let Some(reader) =
+            self.0.lock().get_mut(name).filter(|it| it.runs_on == RunsOn::Replicas)
+        {
+            reader.place = Place::default();
+        }
+    }
+
+    /// Advances a reader's position; a lower one is ignored.
     pub(super) fn acknowledge(&self, name: &str, place: Place, note: Option<Bytes>) {
         if let Some(reader) = self.0.lock().get_mut(name) {
             reader.place = place.max(reader.place);
