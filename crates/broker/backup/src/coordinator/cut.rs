@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use skep_broker_api::{BackupError, Lineage, Protection};
+use skep_broker_api::{BackupError, BackupId, Lineage, Protection};
 use skep_documents::{Documents, Snapshot};
 use skep_engine::Response;
 use skep_engine::checkpoint_order::is_after;
@@ -26,7 +26,9 @@ pub(crate) struct Cut {
     pub(crate) positions: Vec<u64>,
     /// The documents, as they were listed after the last partition had confirmed it.
     pub(crate) documents: Arc<Snapshot>,
-    /// When that was done, in epoch milliseconds. The cut contains nothing later.
+    /// Set once they are archived: the base, and the last change set since then.
+    pub(crate) document_changes: Option<(BackupId, Option<String>)>,
+    /// When they were listed, in epoch milliseconds. The cut contains nothing later.
     pub(crate) at_ms: i64,
     pub(crate) lineage: Lineage,
     pub(crate) protection: Protection,
@@ -100,6 +102,7 @@ impl DriverSettings {
             checkpoint,
             positions,
             documents,
+            document_changes: None,
             at_ms,
             lineage: cluster.owner.lineage,
             protection,

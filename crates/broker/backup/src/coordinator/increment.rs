@@ -208,6 +208,7 @@ mod tests {
             lineage,
             protection,
             documents: Arc::default(),
+            document_changes: None,
         };
         let error = Archive::of(&store, &base.owner()).unwrap().extend(&base, &cut).unwrap_err();
         assert!(crate::archive::is_broken(&error));
@@ -228,6 +229,7 @@ mod tests {
             lineage,
             protection,
             documents: Arc::default(),
+            document_changes: None,
         };
         for (started_ms, content, has_reached) in [(100, "a", false), (200, "abc", true)] {
             let name = format!("{:020}-10-1-4-5-20-3-0-0-{started_ms}.log", 20);

@@ -120,23 +120,50 @@ impl Recorder {
             progress.has_read_lag = true;
         }
         progress.pending.retain(|(cut, _)| cut.lineage == cluster.owner.lineage);
+        if matches!(cut, Ok(true)) {
+            self.archive_documents(&archive, progress)?;
+        }
         while let Some((cut, at_us)) = progress.pending.front().cloned() {
             if !self.record(&archive, &cut, at_us, progress).await? {
                 break;
             }
             progress.pending.pop_front();
         }
-        cut.map_err(io::Error::other)
+        cut.map(drop).map_err(io::Error::other)
     }
 
+    /// Archives the documents of a new cut before it waits for its log, unless an earlier cut has yet to do so.
+    fn archive_documents(&self, archive: &Archive<'_>, progress: &mut Progress) -> io::Result<()> {
+        let mut waiting = progress.pending.iter_mut().filter(|it| it.0.document_changes.is_none());
+        let (Some(documents), Some((cut, _)), None) =
+            (&self.settings.documents, waiting.next(), waiting.next())
+        else {
+            return Ok(());
+        };
+        let Some((base, chain)) = progress.documents.take() else { return Ok(()) };
+        let chain = chain.extend(archive, (documents, &cut.documents), &self.stem(base, cut))?;
+        if chain.missed > 0 {
+            // They were deleted before this time.
+            cut.at_ms = self.settings.clock.now_ms();
+        }
+        cut.document_changes = Some((base, chain.head.clone()));
+        progress.documents = Some((base, chain));
+        Ok(())
+    }
+
+    fn stem(&self, base: BackupId, cut: &Cut) -> String {
+        format!("{base}-{}-{}", cut.checkpoint, self.settings.incarnation)
+    }
+
+    /// Returns whether it has made a cut.
     async fn cut_if_due(
         &self,
         cluster: &ClusterFacts,
         progress: &mut Progress,
-    ) -> Result<(), BackupError> {
+    ) -> Result<bool, BackupError> {
         let (now_us, last) = (self.now_us(), (self.settings.local)().checkpoint);
         if now_us < progress.next_cut_us {
-            return Ok(());
+            return Ok(false);
         }
         if !is_marker(last) && last != 0 {
             if progress.full.0 != last {
@@ -152,7 +179,7 @@ impl Recorder {
                     && own.iter().any(|it| it.state == BackupState::InProgress)
                 {
                     progress.next_cut_us = now_us + 1_000 * self.settings.poll_ms();
-                    return Ok(());
+                    return Ok(false);
                 }
             }
         }
@@ -173,7 +200,7 @@ impl Recorder {
             });
         }
         progress.pending.push_back((cut, now_us));
-        Ok(())
+        Ok(true)
     }
 
     /// Writes the restore point of a cut, and requests a full backup if one is needed. Returns false if the cut has to
@@ -255,7 +282,9 @@ impl Recorder {
         })?;
         self.settings.check_base(&manifest)?;
         let mut point = archive.extend(&manifest, cut)?;
-        if let Some(documents) = &self.settings.documents {
+        if let Some((_, head)) = cut.document_changes.as_ref().filter(|it| it.0 == base) {
+            point.document_changes.clone_from(head);
+        } else if let Some(documents) = &self.settings.documents {
             let chain = match progress.documents.take().filter(|it| it.0 == base) {
                 Some((_, chain)) => chain,
                 None => {
@@ -272,8 +301,8 @@ impl Recorder {
                     )?
                 }
             };
-            let stem = format!("{base}-{}-{}", cut.checkpoint, self.settings.incarnation);
-            let chain = chain.extend(archive, (documents, &cut.documents), &stem)?;
+            let chain =
+                chain.extend(archive, (documents, &cut.documents), &self.stem(base, cut))?;
             point.document_changes.clone_from(&chain.head);
             if progress.documents.insert((base, chain)).1.missed > 0 {
                 return Ok(None);
