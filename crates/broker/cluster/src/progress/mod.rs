@@ -45,6 +45,10 @@ struct State {
     stored: Stored,
     /// The folder had no history when this process first used it.
     began_empty: bool,
+    /// This process has found a rollback, so its history is the latest, whatever branches the peers know.
+    has_rolled_forward: bool,
+    /// This process has met a broker on the other side of a rollback.
+    has_conflict: bool,
     /// Counts the changes of `stored` that a concurrent flush must not undo.
     version: u64,
     /// The file lacks some of the peers' progress.
@@ -170,6 +174,17 @@ impl ProgressRecord {
 
     /// Compares a peer's histories with this broker's, and adopts those that are newer.
     pub(crate) fn check(&self, peer: u32, theirs: &Histories) -> Result<(), Obstacle> {
+        let compared = self.compare(peer, theirs);
+        self.state().has_conflict |= matches!(compared, Err(Obstacle::Conflict(_)));
+        compared
+    }
+
+    /// Whether another broker may have acknowledged data that this one's logs lack, although they look intact.
+    pub fn has_conflict(&self) -> bool {
+        self.state().has_conflict
+    }
+
+    fn compare(&self, peer: u32, theirs: &Histories) -> Result<(), Obstacle> {
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("rolled-back folders are trusted") {
             return Ok(());
@@ -177,8 +192,8 @@ impl ProgressRecord {
         let mut state = self.state();
         let own = &state.stored.own;
         if let Some(other) = theirs.get(&self.node).filter(|it| own.is_replaced_by(it)) {
-            if state.began_empty {
-                // This is the replacement. Its replicas know that they have lost their data.
+            if state.began_empty || state.has_rolled_forward {
+                // Its replicas know that they have lost data.
                 self.supersede(&mut state, other, false)?;
             } else if state.has_linked {
                 return Err(conflict(self.node, peer, self.node));
@@ -189,6 +204,7 @@ impl ProgressRecord {
         {
             match own.relation_to(witnessed) {
                 Relation::Current => {}
+                _ if state.has_rolled_forward => self.supersede(&mut state, witnessed, false)?,
                 Relation::Older if !state.has_linked => {
                     self.roll_forward(&mut state, peer, witnessed)?
                 }
@@ -232,7 +248,9 @@ impl ProgressRecord {
         witnessed: &FolderHistory,
         is_rolled_back: bool,
     ) -> Result<(), Obstacle> {
-        let own = witnessed.superseded(state.stored.own.folder, &*self.random);
+        let latest = std::cmp::max_by_key(witnessed, &state.stored.own, |it| it.last_tick());
+        let own = latest.superseded(state.stored.own.folder, &*self.random);
+        self.changed.notify_one();
         let stored = self.store(state, |it| {
             (it.own, it.is_rolled_back) = (own, it.is_rolled_back || is_rolled_back)
         });
@@ -254,8 +272,7 @@ impl ProgressRecord {
             "this data folder is older than a peer has seen it, as after a snapshot or a copy was put back. Its replicas \
              do not vote until they have caught up"
         );
-        state.needs_restart = true;
-        self.changed.notify_one();
+        (state.needs_restart, state.has_rolled_forward) = (true, true);
         Ok(())
     }
 
@@ -332,7 +349,10 @@ impl ProgressRecord {
     /// # Errors
     /// When the disk fails.
     pub fn caught_up(&self) -> io::Result<()> {
-        self.store(&mut self.state(), |it| it.is_rolled_back = false)
+        let mut state = self.state();
+        // From here on the machine may be copied and put back with this process in it.
+        state.has_rolled_forward = false;
+        self.store(&mut state, |it| it.is_rolled_back = false)
     }
 }
 
@@ -355,6 +375,6 @@ fn conflict(rolled_back: u32, peer: u32, node: u32) -> Obstacle {
     Obstacle::Conflict(format!(
         "acknowledged data may be missing: broker {rolled_back} was started on an older copy of its data folder, and has \
          gone on from there. The brokers {node} and {peer} are on different sides of that, so they do not connect, and \
-         nothing was changed. Choose a side; empty the other brokers, or stop them and run `skep recover`"
+         nothing was changed. Choose a side and empty the other brokers; if that side has no quorum, see `skep recover --dry-run`"
     ))
 }

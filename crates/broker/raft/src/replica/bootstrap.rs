@@ -106,6 +106,8 @@ impl Core {
         &self,
         first: &FirstMembers,
     ) -> Result<(), BootstrapError> {
+        // Durable, so that a forced reconfiguration or a backup does not count this log as intact.
+        self.admission.recover().await?;
         self.recover(first).await?;
         let last = self.raft.with_raft_state(|state| state.log_ids.last().copied()).await;
         if let Some(complete) = last.ok().and_then(|last| self.admission.stored(last)) {

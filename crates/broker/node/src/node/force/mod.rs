@@ -15,7 +15,7 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 use skep_broker_api::LossKind;
-use skep_cluster::TakeoverPlan;
+use skep_cluster::{ProgressRecord, TakeoverPlan};
 use skep_partition::Store;
 use skep_protocol::{PartitionId, codec};
 use skep_raft::{LogTail, read_tail};
@@ -47,9 +47,14 @@ pub(super) enum Progress {
 }
 
 impl ReplicaLog {
-    fn read(stream: &StreamHandle, store: &Store) -> io::Result<Self> {
+    fn read(
+        stream: &StreamHandle,
+        store: &Store,
+        progress: Option<&ProgressRecord>,
+    ) -> io::Result<Self> {
         let meta = store.stored_meta().map_err(io::Error::other)?;
-        let (tail, batch) = read_tail(stream, meta.as_ref().map(|meta| &*meta.replication))?;
+        let (mut tail, batch) = read_tail(stream, meta.as_ref().map(|meta| &*meta.replication))?;
+        tail.is_intact &= !progress.is_some_and(ProgressRecord::has_conflict);
         let records = batch.map(codec::decode_entries).transpose().map_err(io::Error::other)?;
         let last = records.as_ref().and_then(|records| records.last());
         let stored = || skep_engine::position_of_meta(&meta?.engine);

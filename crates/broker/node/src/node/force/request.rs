@@ -220,7 +220,7 @@ impl NodeState {
                     member.id
                 )));
             };
-            let log = ReplicaLog::read(&stream, &store).map_err(|error| {
+            let log = ReplicaLog::read(&stream, &store, self.progress()).map_err(|error| {
                 RpcError::refused(format!("partition {}: {error}; try again", member.id))
             })?;
             logs.insert(member.id, ReplicaLog { lacks: self.not_yet_copied(&member), ..log });

@@ -93,7 +93,10 @@ impl NodeState {
             };
             store.recover().map_err(failed)?;
             flush(&stream).await.map_err(failed)?;
-            logs.insert(partition, ReplicaLog::read(&stream, &store).map_err(failed)?);
+            logs.insert(
+                partition,
+                ReplicaLog::read(&stream, &store, self.progress()).map_err(failed)?,
+            );
         }
         Ok(logs)
     }
