@@ -239,8 +239,10 @@ impl Feeds {
         running.positions.take_over(&positions);
         let as_of = running.log.head().borrow().end;
         let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
+        // An exporter may return after this start.
+        let is_exported = running.has_exporters || !positions.is_empty() || !rows.is_empty();
         let mut values = ReaderValues { as_of, rows, exported, proposed: None };
-        if let Some(restart) = restart.filter(|_| running.has_exporters) {
+        if let Some(restart) = restart.filter(|_| is_exported) {
             // The readers meet the same error, and do not start.
             values.proposed =
                 after_restart(&values, &running.store, running.epoch, restart).unwrap_or_default();
