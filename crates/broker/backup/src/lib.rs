@@ -54,5 +54,5 @@ pub use restore::{
     DocumentTarget, OnlineRestore, RestoreSettings, RestoreTarget, Restored, restore,
     restore_documents, restore_manifest, select_source, stage, verify, verify_files,
 };
-pub use settings::BackupSettings;
+pub use settings::{BackupSettings, LocalDocuments};
 pub use stopped::{StoppedSettings, back_up_stopped};

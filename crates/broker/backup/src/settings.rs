@@ -1,10 +1,29 @@
 //! The backup settings of a node.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use skep_broker_api::{Archiving, BackupStore, Retention, Schedule};
+use skep_documents::{Documents, Folder};
 
 use crate::owner::ClusterSource;
+
+/// The folder of a broker's own document store.
+#[derive(Clone, Debug)]
+pub enum LocalDocuments {
+    /// This broker uses it, and no other can.
+    Served(PathBuf),
+    /// The broker uses another store, which lacks some of its documents.
+    Unserved(PathBuf),
+}
+
+impl LocalDocuments {
+    /// Whether a folder has documents, or cannot be read.
+    #[must_use]
+    pub fn exist_in(folder: &Path) -> bool {
+        !Documents::new(Folder(folder.to_owned())).snapshot().is_ok_and(|it| it.count() == 0)
+    }
+}
 
 /// The backup settings besides the folder.
 #[derive(Clone, Debug, Default)]
@@ -12,9 +31,9 @@ pub struct BackupSettings {
     /// A store that replaces the folder.
     pub store: Option<Arc<dyn BackupStore>>,
     /// The documents that backups include.
-    pub documents: Option<skep_documents::Documents>,
-    /// The folder of documents that only this broker can read.
-    pub local_documents: Option<std::path::PathBuf>,
+    pub documents: Option<Documents>,
+    /// The store in the broker's data folder, if backups of the cluster may lack its documents.
+    pub local_documents: Option<LocalDocuments>,
     /// When backups are taken automatically.
     pub schedule: Option<Schedule>,
     /// Which backups are kept; all by default.

@@ -43,7 +43,7 @@ mod rpc;
 
 pub use config::BrokerConfig;
 pub use node::{ExporterControl, RunningNode};
-pub use skep_backup::BackupSettings;
+pub use skep_backup::{BackupSettings, LocalDocuments};
 pub use skep_data_folder::{DataLocation, OpenState, finish_switch};
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;

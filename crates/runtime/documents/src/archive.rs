@@ -44,6 +44,12 @@ impl Snapshot {
         self.0.len()
     }
 
+    /// Whether it has a document under each name that another has.
+    #[must_use]
+    pub fn covers(&self, other: &Self) -> bool {
+        other.0.iter().all(|(name, _)| self.0.binary_search_by_key(name, |it| it.0).is_ok())
+    }
+
     /// The hash of a document's version.
     fn version(&self, name: &str) -> Option<u64> {
         self.0.binary_search_by_key(&hash(name), |it| it.0).ok().map(|at| self.0[at].1)

@@ -6,6 +6,7 @@ use skep_broker_api::owning_folder;
 use skep_config::{CommonConfig, DocumentLocation, ServerConfig};
 use skep_documents::{DOCUMENTS_FOLDER, Documents, Folder, Memory};
 use skep_gateway::DocumentSettings;
+use skep_node::LocalDocuments;
 use skep_object_storage::Bucket;
 use skep_terminal::failure::Failure;
 
@@ -24,12 +25,28 @@ pub fn open_documents(location: &DocumentLocation) -> Result<Documents, Failure>
 
 /// The folder of a broker's own store, if it has to use it: that of a standalone broker, which a cluster that has grown
 /// from one keeps while it has documents.
-pub(crate) fn local_folder(broker: &ServerConfig) -> Option<PathBuf> {
+fn local_folder(broker: &ServerConfig) -> Option<PathBuf> {
     let own = own_folder(broker).filter(|_| broker.common.documents.location.is_none())?;
     let Some(cluster) = &broker.cluster else { return Some(own) };
-    let is_empty =
-        || Documents::new(Folder(own.clone())).snapshot().is_ok_and(|it| it.count() == 0);
-    (own.exists() && (cluster.peers.len() <= 1 || !is_empty())).then_some(own)
+
+    (own.exists() && (cluster.peers.len() <= 1 || LocalDocuments::exist_in(&own))).then_some(own)
+}
+
+/// The state of a broker's own store. The configured one is listed only if the own one has documents.
+pub(crate) async fn local(
+    broker: &ServerConfig,
+    used: Option<&DocumentSettings>,
+) -> Option<LocalDocuments> {
+    if broker.common.documents.location.is_none() {
+        return local_folder(broker).map(LocalDocuments::Served);
+    }
+    let (own, used) = (own_folder(broker).filter(|it| it.exists())?, used?.store.clone());
+    let compare = move || {
+        let local =
+            Documents::new(Folder(own.clone())).snapshot().ok().filter(|it| it.count() > 0)?;
+        (!used.snapshot().ok()?.covers(&local)).then_some(LocalDocuments::Unserved(own))
+    };
+    tokio::task::spawn_blocking(compare).await.ok()?
 }
 
 fn own_folder(broker: &ServerConfig) -> Option<PathBuf> {

@@ -109,7 +109,7 @@ impl Server {
             .as_ref()
             .filter(|_| config.common.documents.is_backed_up)
             .map(|it| it.store.clone());
-        broker.backups.local_documents = documents::local_folder(config);
+        broker.backups.local_documents = documents::local(config, documents.as_ref()).await;
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
         protection::admit(policy, &node).await?;
         let records = exporters.records();

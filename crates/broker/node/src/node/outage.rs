@@ -1,7 +1,8 @@
 //! Explains why the cluster does not serve its data, with the remedy.
 
+use skep_backup::LocalDocuments;
 use skep_broker_api::ClusterConfig;
-use skep_cluster::{Cluster, PROGRESS_FILE, ProgressRecord};
+use skep_cluster::{Cluster, ProgressRecord};
 use skep_protocol::PartitionId;
 
 use crate::node::{NodeState, RunningNode};
@@ -17,32 +18,23 @@ impl RunningNode {
     /// Why acknowledged data may not be served, as this node sees it; empty if all of it is.
     #[must_use]
     pub fn outages(&self) -> Vec<String> {
-        let Some(cluster) = &self.0.cluster else { return Vec::new() };
+        let stranded = self
+            .0
+            .stranded_documents(self.0.current_config().is_some_and(|it| it.brokers.len() > 1));
+        let Some(cluster) = &self.0.cluster else { return stranded.into_iter().collect() };
         if let Some(reason) = self.0.inactive_because() {
             return vec![reason];
         }
         let mut outages = cluster.conflicts();
+        outages.extend(stranded);
         if self.0.progress().is_some_and(ProgressRecord::is_rolled_back) {
-            outages.push(format!(
-                "this broker runs on an older copy of its data folder, and its replicas do not vote until they have \
-                 caught up. If too few others have the later data, run `skep recover` without it; or stop all brokers \
-                 and delete {PROGRESS_FILE} in each folder, which accepts the loss"
-            ));
+            outages.push(
+"this broker runs on an older copy of its data folder, and its replicas do not vote until they have \
+                 caught up. Start the other brokers; if too few have the later data, see `skep recover --dry-run`"
+.to_owned(),
+);
         }
         if let Some(config) = cluster.config() {
-            let local = self
-                .0
-                .replicas
-                .lock()
-                .as_ref()
-                .and_then(|it| it.parts.config.backups.local_documents.clone());
-            if let Some(folder) = local.filter(|_| config.brokers.len() > 1) {
-                outages.push(format!(
-"the other brokers can neither serve nor back up the documents in {}; move its contents to a store \
- that all share, and set --documents-url or --documents-dir",
-folder.display()
-));
-            }
             let leaderless =
                 (1..=config.partition_count).filter(|it| cluster.view.leader(*it).is_none());
             outages.extend(leaderless.map(|it| self.0.explain(cluster, &config, it)));
@@ -52,6 +44,22 @@ folder.display()
 }
 
 impl NodeState {
+    /// Why documents in this broker's folder are not served and backed up, given whether there are other brokers.
+    pub(super) fn stranded_documents(&self, has_peers: bool) -> Option<String> {
+        let local = self.replicas.lock().as_ref()?.parts.config.backups.local_documents.clone()?;
+        let (cause, folder) = match local {
+            LocalDocuments::Served(folder) if has_peers && LocalDocuments::exist_in(&folder) => {
+                ("other brokers can neither serve nor back up", folder)
+            }
+            LocalDocuments::Served(_) => return None,
+            LocalDocuments::Unserved(folder) => ("the configured store lacks", folder),
+        };
+        Some(format!(
+            "{cause} the documents in {}; move its contents to the store of --documents-url or --documents-dir, which all \
+             nodes must share, and restart",
+            folder.display()
+        ))
+    }
     /// Why this broker runs no replicas.
     pub(super) fn inactive_because(&self) -> Option<String> {
         let (cluster, node) = (self.cluster.as_ref()?, self.layout.node_id?);

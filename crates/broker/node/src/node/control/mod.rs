@@ -24,7 +24,7 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use skep_broker_api::{
     ClusterConfig, METADATA_PARTITION, ManageRequest, ManageResult, Member, PartitionHealth,
-    PartitionRole, PartitionStatus, Refusal, RpcError,
+    PartitionRole, PartitionStatus, Refusal, RpcError, TopologyChange,
 };
 use skep_cluster::{
     Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, ProgressRecord,
@@ -327,6 +327,17 @@ impl NodeState {
                 return self.cancel_recovery().await;
             }
             ManageRequest::Purge { .. } => self.check_purge_allowed()?,
+            ManageRequest::Change {
+                wanted:
+                    TopologyChange::AddBroker(_) | TopologyChange::Shape { brokers: Some(_), .. },
+                force: false,
+                ..
+            } => {
+                let is_alone = self.current_config().is_some_and(|it| it.brokers.len() == 1);
+                if let Some(reason) = self.stranded_documents(true).filter(|_| is_alone) {
+                    return Err(Refusal::conflict(reason));
+                }
+            }
             _ => {}
         }
         let Some(coordinator) = self.control.coordinator() else {

@@ -129,6 +129,17 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         let name = format!("divergence-{}", replica.status.id);
         add_component(&mut components, &name, divergence.is_repaired, Some(&divergence.reason));
     }
+    for view in management.gateway().node().views() {
+        if let skep_view::Phase::Stopped(reason) = &view.phase {
+            up = false;
+            add_component(
+                &mut components,
+                &format!("view-{}", view.partition),
+                false,
+                Some(reason),
+            );
+        }
+    }
     let outages = management.gateway().node().outages();
     if !outages.is_empty() {
         up = false;
