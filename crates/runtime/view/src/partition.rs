@@ -356,6 +356,15 @@ impl Partition {
         Ok(())
     }
 
+    /// Has the log up to a position written without a pause.
+    pub(crate) fn want(&self, position: u64) {
+        self.wanted.send_if_modified(|wanted| {
+            let is_more = position > *wanted;
+            *wanted = (*wanted).max(position);
+            is_more
+        });
+    }
+
     /// Waits until everything up to a position can be searched.
     pub(crate) async fn reach(&self, position: u64, patience: Duration) -> Result<(), ViewError> {
         let has = |written: &Option<u64>| written.is_some_and(|written| written >= position);
@@ -367,11 +376,7 @@ impl Partition {
         if self.is_blocked() {
             return Err(ViewError::NoSpace);
         }
-        self.wanted.send_if_modified(|wanted| {
-            let is_more = position > *wanted;
-            *wanted = (*wanted).max(position);
-            is_more
-        });
+        self.want(position);
         let mut has_gap = self.has_gap.subscribe();
         let written = async {
             tokio::select! {

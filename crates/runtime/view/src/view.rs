@@ -414,7 +414,11 @@ impl View {
     ) -> Result<ViewResponse, ViewError> {
         let partition = self.seat(number)?;
         let position = match &asked.question {
-            Some(ViewQuery::Inventory(())) => return Ok(partition.inventory()),
+            Some(ViewQuery::Inventory(())) => {
+                // A replica that wants a copy waits for this position, and a deferred write could outlast it every time.
+                partition.want(asked.position);
+                return Ok(partition.inventory());
+            }
             Some(ViewQuery::Copy(copying)) => {
                 let (copying, position) = (*copying, asked.position);
                 return blocking::run(move || partition.copy(copying, position)).await;
