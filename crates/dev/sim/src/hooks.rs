@@ -1,8 +1,8 @@
-//! The simulator's side of `skep_env::simulation`: serves knobs and dispatches probes.
+//! The simulator's side of `skep_env::simulation`: serves knobs, dispatches probes and triggers failpoints.
 
 use std::cell::{RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use skep_env::simulation::Simulator;
 use tokio::sync::oneshot;
@@ -23,6 +23,8 @@ pub(crate) struct Hooks {
     knobs_read: RefCell<BTreeSet<&'static str>>,
     listeners: RefCell<Vec<Listener>>,
     overlaps: RefCell<Overlaps>,
+    /// For each node and failpoint: which of the next operations fail, counted from 0.
+    failures: RefCell<BTreeMap<(u32, &'static str), Range<u64>>>,
 }
 
 impl Hooks {
@@ -63,6 +65,16 @@ impl Hooks {
         }
     }
 
+    /// Makes these of a node's next operations fail, counted from 0.
+    pub(crate) fn fail(&self, node: NodeId, failpoint: &'static str, operations: Range<u64>) {
+        self.failures.borrow_mut().insert((node.0, failpoint), operations);
+    }
+
+    /// Disarms all failpoints.
+    pub(crate) fn heal(&self) {
+        self.failures.take();
+    }
+
     /// Drops all listeners: they may own the world that owns them.
     pub(crate) fn clear(&self) {
         drop(self.listeners.take());
@@ -74,6 +86,16 @@ impl Simulator for Hooks {
         let value = *self.knobs.borrow().get(name)?;
         self.knobs_read.borrow_mut().insert(name);
         Some(value)
+    }
+
+    fn fails(&self, failpoint: &'static str) -> bool {
+        let mut failures = self.failures.borrow_mut();
+        let Some(next) = acting_node().and_then(|node| failures.get_mut(&(node, failpoint))) else {
+            return false;
+        };
+        let fails = next.contains(&0);
+        *next = next.start.saturating_sub(1)..next.end.saturating_sub(1);
+        fails
     }
 
     fn probe(&self, name: &'static str, partition: u32, value: u64) {

@@ -188,6 +188,7 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
         checkpoint_log_bytes: shape.checkpoint_log_bytes,
         backups: scenario.faults.iter().any(takes),
         view: shape.view,
+        retention: tuning.retention_ms.map_or(default.retention, Duration::from_millis),
         checkpoint_interval: interval.unwrap_or(default.checkpoint_interval),
         memory_bytes: tuning.memory_bytes.unwrap_or(default.memory_bytes),
         timeouts: tuning.timeouts(),
@@ -399,6 +400,7 @@ impl Run<'_> {
         self.outages.end_all();
         self.sink.heal();
         self.cluster.world().hooks().overlaps().heal();
+        self.cluster.world().hooks().heal();
         self.cluster.disk(SHARE_NODE).heal();
         for node in self.cluster.nodes() {
             self.cluster.disk(node).heal();
@@ -525,7 +527,8 @@ impl Run<'_> {
         let mut violations = Vec::new();
         if shape.view && is_healed {
             let seeds = self.seeds.part("searches");
-            violations = truth::check_views(cluster, seeds, recorder, replicas).await;
+            let expires = self.scenario.tuning.retention_ms.is_some();
+            violations = truth::check_views(cluster, seeds, recorder, replicas, expires).await;
         }
         if is_healed {
             violations.extend(truth::identity::check(cluster, recorder).await);

@@ -73,6 +73,9 @@ const PURGE_KNOBS: [&str; 2] = ["ACKNOWLEDGE_PAUSE", "FEED_TELL_MS"];
 /// Chance that a run overrides one of those, in percent.
 const PURGE_OVERRIDE_PERCENT: usize = 85;
 
+/// Chance that history expires during a run, in percent.
+const RETENTION_PERCENT: usize = 15;
+
 /// The tuning of a run. The default overrides nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -87,6 +90,8 @@ pub struct Tuning {
     pub timeouts_ms: Option<[u64; 3]>,
     /// Time between two comparisons of replicas, in milliseconds.
     pub state_check_interval_ms: Option<u64>,
+    /// Retention period of the history, in milliseconds; by default nothing expires.
+    pub retention_ms: Option<u64>,
     /// Latencies during the fault phase.
     pub latency: Latency,
 }
@@ -142,6 +147,9 @@ impl Tuning {
                 Some([200, 1_000, 3_000]),
             ]),
             state_check_interval_ms: chance.pick(&[None, Some(300), Some(2_000)]),
+            retention_ms: chance
+                .percent(RETENTION_PERCENT)
+                .then(|| chance.pick(&[500, 2_000, 6_000, 15_000])),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Hooks for the deterministic simulator: knobs that it overrides, probes that it observes.
+//! Hooks for the deterministic simulator: knobs that it overrides, probes that it observes, failpoints that it triggers.
 //!
 //! A simulation runs on one thread, so the hooks are thread-local. Without a simulator a hook
 //! costs one thread-local read.
@@ -14,6 +14,11 @@ pub trait Simulator {
 
     /// The running node has reached a named point. The point defines `subject` and `value`.
     fn probe(&self, name: &'static str, subject: u32, value: u64);
+
+    /// Whether the operation that the running node has reached fails.
+    fn fails(&self, _failpoint: &'static str) -> bool {
+        false
+    }
 }
 
 thread_local! {
@@ -42,6 +47,13 @@ pub fn probe(name: &'static str, subject: u32, value: u64) {
     if let Some(simulator) = current() {
         simulator.probe(name, subject, value);
     }
+}
+
+/// Whether the simulator fails this operation. For IO that cannot go through [`crate::Disk`].
+#[inline]
+#[must_use]
+pub fn fails(failpoint: &'static str) -> bool {
+    current().is_some_and(|simulator| simulator.fails(failpoint))
 }
 
 /// A type that tuning constants have.

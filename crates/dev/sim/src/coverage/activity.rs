@@ -76,7 +76,7 @@ impl Activity {
             Fault::Reset { .. } => Self::ConnectionReset,
             Fault::SlowDisk { .. } => Self::SlowDisk,
             Fault::FullDisk { .. } => Self::FullDisk,
-            Fault::FailDisk { .. } => Self::DiskError,
+            Fault::FailDisk { .. } | Fault::FailView { .. } => Self::DiskError,
             Fault::FlipBit { .. }
             | Fault::Wipe { .. }
             | Fault::Rollback { .. }

@@ -33,6 +33,8 @@ const SCALING_PERCENT: usize = 35;
 const SINGLE_REPLICA_SCALING_PERCENT: usize = 85;
 /// Runs in which backups are taken, in percent.
 const BACKUPS_PERCENT: usize = 16;
+/// Runs with a view in which SQLite gets IO errors, in percent.
+const VIEW_ERRORS_PERCENT: usize = 20;
 /// Faults that wait for a probe, in percent.
 const AIMED_PERCENT: usize = 35;
 /// Faults that begin together with an earlier one, in percent. Independent times rarely overlap.
@@ -109,6 +111,9 @@ pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
     if !chance.percent(CALM_PERCENT) {
         let mut maker = Maker { chance, shape: *shape, duration_ms, victim, planned };
         maker.add_faults();
+        if shape.view && maker.chance.percent(VIEW_ERRORS_PERCENT) {
+            maker.add_view_errors();
+        }
         planned = maker.planned;
     }
     planned.sort_by_key(|planned| planned.at_ms);
@@ -164,6 +169,21 @@ impl Maker {
             if let Some(fault) = self.chance.pick_any(enabled.iter()).and_then(|kind| kind(self)) {
                 self.schedule(fault);
             }
+        }
+    }
+
+    /// They damage no data, so they may hit every replica.
+    fn add_view_errors(&mut self) {
+        for _ in 0..self.up_to(4) {
+            let (after, count) =
+                (self.chance.pick(&[0, 1, 4, 16]), self.chance.pick(&[1, 2, 8, 1_000]));
+            let fault = Fault::FailView {
+                node: self.broker(),
+                after,
+                count,
+                write: self.chance.percent(40),
+            };
+            self.schedule(fault);
         }
     }
 
@@ -269,7 +289,7 @@ mod tests {
                 }
             }
         }
-        assert_eq!(kinds.len(), 30, "{kinds:?}");
+        assert_eq!(kinds.len(), 31, "{kinds:?}");
         use Probe::{BackupCut, CheckpointStored, MembershipCommitted, SnapshotInstalled};
         let aimed = [CheckpointStored, MembershipCommitted, SnapshotInstalled, BackupCut];
         assert!(crashes.is_superset(&aimed.into()), "{crashes:?}");

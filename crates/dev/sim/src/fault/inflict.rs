@@ -110,6 +110,7 @@ pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
         | Fault::FailDisk { .. }
         | Fault::FlipBit { .. }
         | Fault::DamageView { .. }
+        | Fault::FailView { .. }
         | Fault::Wipe { .. }) => disks(injector, &fault, lasting).await,
         Fault::Rollback { node } => roll_back(cluster, outages, NodeId(node), lasting).await,
         Fault::ClockJump { node, by_ms } => {
@@ -228,6 +229,13 @@ async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
         Fault::DamageView { node } => {
             crash(cluster, outages, NodeId(*node), Crash::Kill, Instant::now() + lasting);
             cluster.node(NodeId(*node)).view.damage();
+        }
+        Fault::FailView { node, after, count, write } => {
+            let hooks = cluster.world().hooks();
+            let failpoint = if *write { "view.write" } else { "view.read" };
+            hooks.fail(NodeId(*node), failpoint, *after..after.saturating_add(*count));
+            tokio::time::sleep(lasting).await;
+            hooks.fail(NodeId(*node), failpoint, 0..0);
         }
         Fault::Wipe { node } => {
             outages.damage(NodeId(*node));

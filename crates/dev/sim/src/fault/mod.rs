@@ -159,6 +159,17 @@ pub enum Fault {
         /// The broker.
         node: u32,
     },
+    /// SQLite's reads or writes of a broker's view fail with EIO.
+    FailView {
+        /// The broker.
+        node: u32,
+        /// Operations that succeed first.
+        after: u64,
+        /// Operations that fail, unless the fault ends earlier.
+        count: u64,
+        /// Writes instead of reads.
+        write: bool,
+    },
     /// The wall clock of a node jumps, and is corrected at the end.
     ClockJump {
         /// The node.
@@ -241,6 +252,7 @@ impl Fault {
             Self::Wipe { .. } => "data loss",
             Self::Rollback { .. } => "rollback",
             Self::DamageView { .. } => "damaged view",
+            Self::FailView { .. } => "view IO error",
             Self::ClockJump { .. } => "clock jump",
             Self::ClockDrift { .. } => "clock drift",
             Self::RollingRestart => "rolling restart",
@@ -297,6 +309,7 @@ impl Fault {
             | Self::Wipe { node }
             | Self::Rollback { node }
             | Self::DamageView { node }
+            | Self::FailView { node, .. }
             | Self::RemoveBroker { node }
             | Self::ClockJump { node, .. }
             | Self::ClockDrift { node, .. } => vec![*node],

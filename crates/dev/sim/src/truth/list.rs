@@ -36,6 +36,8 @@ impl Fields for Numbered<'_> {
 #[derive(Default)]
 pub(super) struct List {
     pub(super) rows: BTreeMap<&'static str, BTreeMap<Key, Row>>,
+    /// When each process instance has ended.
+    ended_ms: BTreeMap<Key, i64>,
 }
 
 impl List {
@@ -43,6 +45,19 @@ impl List {
         let mut list = Self::default();
         records.iter().for_each(|record| list.note(record));
         list
+    }
+
+    /// When the root process instance of a row has ended.
+    pub(super) fn root_ended_ms(&self, row: &Row) -> Option<i64> {
+        let key = |row: &Row, field: &str| match row.fields.get(field)?.cell() {
+            Cell::Number(key) => Some(key.cast_unsigned()),
+            _ => None,
+        };
+        let parent = |child: &Key| {
+            key(self.rows.get("process-instances")?.get(child)?, "parentProcessInstanceKey")
+        };
+        let root = std::iter::successors(key(row, "processInstanceKey"), parent).last()?;
+        self.ended_ms.get(&root).copied()
     }
 
     fn row(&mut self, kind: &'static str, key: Key) -> &mut Row {
@@ -85,6 +100,9 @@ impl List {
             ProcessInstanceIntent::ElementTerminated => "TERMINATED",
             _ => return,
         };
+        if is_process && matches!(state, "COMPLETED" | "TERMINATED") {
+            self.ended_ms.insert(key, record.timestamp_ms);
+        }
         let row = self.row(kind, key);
         row.fields.insert("state", state.into());
         if intent == ProcessInstanceIntent::ElementActivating {

@@ -10,6 +10,7 @@ mod searches;
 mod views;
 
 use skep_check::check::Violation;
+use skep_protocol::PartitionId;
 
 use crate::cluster::{NodeId, SimCluster};
 use crate::evidence::{FinalState, Recorder};
@@ -34,12 +35,14 @@ pub(crate) const REPORTED: &str = "data is served or reported";
 /// Comparisons of one partition, at most: a late command or a timer may still add records.
 const ATTEMPTS_MAX: u32 = 4;
 
-/// Checks the view of each of these replicas, and searches through every broker.
+/// Checks the view of each of these replicas, and searches through every broker. If history expires within a run, the
+/// views are checked again once it must be gone, instead of the searches.
 pub(crate) async fn check_views(
     cluster: &SimCluster,
     seeds: Seeds,
     recorder: &Recorder,
     replicas: &[FinalState],
+    expires: bool,
 ) -> Vec<Violation> {
     let replicas: Vec<_> = replicas.iter().map(|it| (NodeId(it.node), it.partition)).collect();
     views::await_repairs(cluster, &replicas).await;
@@ -48,15 +51,35 @@ pub(crate) async fn check_views(
         violations.extend(views::catch_up(cluster, *replica, recorder.position(replica.1)).await);
     }
     views::await_repairs(cluster, &replicas).await;
+    let searches = Some(seeds).filter(|_| !expires);
+    violations.extend(compare(cluster, recorder, &replicas, searches, i64::MIN).await);
+    if expires {
+        let expired_ms = views::await_expiry(cluster).await;
+        violations.extend(compare(cluster, recorder, &replicas, None, expired_ms).await);
+    }
+    violations
+}
+
+/// Compares the views with the log, and random searches if they have seeds.
+async fn compare(
+    cluster: &SimCluster,
+    recorder: &Recorder,
+    replicas: &[(NodeId, PartitionId)],
+    searches: Option<Seeds>,
+    expired_ms: i64,
+) -> Vec<Violation> {
+    let mut violations = Vec::new();
     for partition in 1..=cluster.partitions() {
         for attempt in 1..=ATTEMPTS_MAX {
             let position = recorder.position(partition);
             let list = List::of(recorder.0.lock().records(partition));
             let mut found = Vec::new();
             for replica in replicas.iter().filter(|(_, of)| *of == partition) {
-                found.extend(views::check(cluster, *replica, position, &list).await);
+                found.extend(views::check(cluster, *replica, position, &list, expired_ms).await);
             }
-            found.extend(searches::check(cluster, seeds, (partition, position), &list).await);
+            if let Some(seeds) = searches {
+                found.extend(searches::check(cluster, seeds, (partition, position), &list).await);
+            }
             // When the log has grown meanwhile, views may be ahead of the list.
             if found.is_empty()
                 || recorder.position(partition) == position

@@ -1,8 +1,8 @@
-//! Invariant: the view of every replica contains all that was committed, also what has ended.
+//! Invariant: the view of every replica contains all that was committed, also what has ended, until it expires.
 //!
 //! Each view is queried directly. A search through a broker would fall back to another replica.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use skep_check::check::Violation;
@@ -12,6 +12,7 @@ use skep_view::{Entity, Phase, ProblemKind, SearchQuery, View, ViewError, ViewQu
 
 use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
+use crate::clock::EPOCH_MS;
 use crate::cluster::{NodeId, SimCluster};
 
 /// How long a view of a healed cluster may take to fetch missing history, in simulated time: longer
@@ -20,6 +21,24 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 
 /// How long a view may take to write what is committed, in simulated time.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long a view may keep history that has expired, in simulated time: a few passes of its maintenance.
+const EXPIRY_DELAY_MAX: Duration = Duration::from_secs(5);
+
+fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}
+
+fn now_ms(cluster: &SimCluster) -> i64 {
+    EPOCH_MS + millis(cluster.world().elapsed())
+}
+
+/// Waits until all instances that have ended by now must have expired, and returns the time at which it began.
+pub(super) async fn await_expiry(cluster: &SimCluster) -> i64 {
+    let began_ms = now_ms(cluster);
+    tokio::time::sleep(cluster.config().retention + EXPIRY_DELAY_MAX).await;
+    began_ms
+}
 
 /// Makes a view read the log up to a position. It finds a gap only when it gets there, and reports none before, so
 /// [`await_repairs`] has to follow. This is the only query that it may refuse, and only while it fetches the missing history.
@@ -56,15 +75,16 @@ pub(super) async fn await_repairs(cluster: &SimCluster, replicas: &[(NodeId, Par
     cluster.wait_until(REPAIR_MAX, |_| replicas.iter().all(is_repaired)).await;
 }
 
-/// Checks the view of one replica against the records up to a position.
+/// Checks the view of one replica against the records up to a position. What has ended by `expired_ms` must be gone.
 pub(super) async fn check(
     cluster: &SimCluster,
     (node, partition): (NodeId, PartitionId),
     position: u64,
     list: &List,
+    expired_ms: i64,
 ) -> Option<Violation> {
     let compared = match cluster.view(node) {
-        Some(view) => compare(&view, partition, position, list).await,
+        Some(view) => compare(cluster, &view, (partition, position), list, expired_ms).await,
         None => Err("there is no view".to_owned()),
     };
     let what = format!("node {} on partition {partition}: {}", node.0, compared.err()?);
@@ -73,10 +93,11 @@ pub(super) async fn check(
 
 /// Compares all keys of each kind, and those of the rows that are active.
 async fn compare(
+    cluster: &SimCluster,
     view: &View,
-    partition: PartitionId,
-    position: u64,
+    (partition, position): (PartitionId, u64),
     list: &List,
+    expired_ms: i64,
 ) -> Result<(), String> {
     for kind in KINDS {
         let fields = Entity::named(kind).ok_or_else(|| format!("no {kind}"))?.fields();
@@ -93,7 +114,10 @@ async fn compare(
         for (filter, conditions) in filters {
             let search = Search { conditions, limit: u32::MAX, ..Search::default() };
             let expected = rows().filter(|(_, row)| search.matches(&Numbered(&fields, row)));
-            let expected: BTreeSet<Key> = expected.map(|(key, _)| *key).collect();
+            let expected =
+                expected.map(|(key, row)| (*key, list.root_ended_ms(row).unwrap_or(i64::MAX)));
+            let expected: BTreeMap<Key, i64> =
+                expected.filter(|(_, ended_ms)| *ended_ms > expired_ms).collect();
             let searched =
                 SearchQuery { entity: kind.to_owned(), search, ..SearchQuery::default() };
             let asked = ViewRequest { position, question: Some(ViewQuery::Keys(searched)) };
@@ -102,7 +126,12 @@ async fn compare(
                 return Err(problem.reason);
             }
             let found: BTreeSet<Key> = answer.keys.into_iter().collect();
-            if let Some(key) = expected.symmetric_difference(&found).next() {
+            let retained_ms = now_ms(cluster) - millis(cluster.config().retention);
+            let retained = expected.iter().filter(|(_, ended_ms)| **ended_ms > retained_ms);
+            let missing = retained.map(|(key, _)| key).find(|key| !found.contains(key));
+            if let Some(key) =
+                missing.or_else(|| found.iter().find(|key| !expected.contains_key(key)))
+            {
                 let (found, expected) = (found.len(), expected.len());
                 return Err(format!(
                     "{found} {filter}{kind} instead of {expected}, first at {key}"

@@ -22,7 +22,7 @@ use std::{ptr, slice};
 
 use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_vfs};
 use rusqlite::{Connection, OpenFlags};
-use skep_env::IncrementalSync;
+use skep_env::{IncrementalSync, simulation};
 
 use super::buffers::{FrameHeaders, IoResult, WriteBuffer};
 use super::{
@@ -268,6 +268,9 @@ unsafe extern "C" fn read(
     length: c_int,
     offset: i64,
 ) -> c_int {
+    if simulation::fails("view.read") {
+        return ffi::SQLITE_IOERR_READ;
+    }
     // SAFETY: SQLite passes a file from `open_file`, and a buffer of this length.
     let code = unsafe {
         if (*write_buffer(file)).affects((offset + i64::from(length)).cast_unsigned())
@@ -417,6 +420,9 @@ unsafe fn flush(file: *mut sqlite3_file) -> IoResult {
 }
 
 unsafe fn write_through(file: *mut sqlite3_file, at: u64, bytes: &[u8]) -> IoResult {
+    if simulation::fails("view.write") {
+        return Err(ffi::SQLITE_IOERR_WRITE);
+    }
     let checked = |code: Option<c_int>| match code {
         Some(SQLITE_OK) => Ok(()),
         code => Err(code.unwrap_or(ffi::SQLITE_IOERR)),
