@@ -96,7 +96,26 @@ impl Inventory {
     }
 }
 
+/// Writes a document to an archive, and verifies it.
+pub(crate) fn append(mut stored: Stored, archive: &mut dyn Write) -> io::Result<()> {
+    archive.write_all(&stored.header.line()?)?;
+    io::copy(&mut stored, archive).map(drop)
+}
+
 impl Documents {
+    /// Whether there is no document. The listing ends at the first.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub fn is_empty(&self) -> io::Result<bool> {
+        let mut is_found = false;
+        let listed = self.visit(&mut |_, _| {
+            is_found = true;
+            Err(ErrorKind::Interrupted.into())
+        });
+        if is_found { Ok(false) } else { listed.map(|()| true) }
+    }
+
     /// Lists the documents.
     ///
     /// # Errors
@@ -155,16 +174,14 @@ impl Documents {
     pub fn export(&self, archive: &mut dyn Write) -> io::Result<u64> {
         let mut count = 0;
         self.visit(&mut |name, _| {
-            let Some(mut stored) = self.read(name)? else { return Ok(()) };
-            archive.write_all(&stored.header.line()?)?;
-            io::copy(&mut stored, archive)?;
+            let Some(stored) = self.read(name)? else { return Ok(()) };
             count += 1;
-            Ok(())
+            append(stored, archive)
         })?;
         Ok(count)
     }
 
-    fn visit(&self, copy: &mut VersionVisitor<'_>) -> io::Result<()> {
+    pub(crate) fn visit(&self, copy: &mut VersionVisitor<'_>) -> io::Result<()> {
         self.objects.list_versions(CONTENT, &mut |name, version| match is_name(name)
             .then(|| copy(name, version))
         {
@@ -190,7 +207,7 @@ impl Documents {
     /// Adds the documents that this store lacks, and returns the number in the archive. Several processes may do so at once.
     ///
     /// # Errors
-    /// When the archive is damaged, an id belongs to other content, or the store fails.
+    /// `InvalidData` when the archive is damaged, `AlreadyExists` when an id belongs to other content, or the error of a store.
     pub fn import(&self, archive: &mut dyn Read) -> io::Result<u64> {
         self.import_some(archive, None, false)
     }
@@ -227,12 +244,15 @@ impl Documents {
                         || header.tenants.is_empty())
             };
             if !is_written && self.read(&name)?.is_none_or(|it| !is_same(&it.header)) {
-                return Err(io::Error::other(format!(
-                    "the document store has other content, another tenant's document or an unfinished upload under the \
+                return Err(io::Error::new(
+                    ErrorKind::AlreadyExists,
+                    format!(
+                        "the document store has other content, another tenant's document or an unfinished upload under the \
                      id '{}'; wait for other restores, remove {}, or restore into an empty store",
-                    header.id,
-                    key_of(&name)
-                )));
+                        header.id,
+                        key_of(&name)
+                    ),
+                ));
             }
             io::copy(&mut stored, &mut io::sink())?;
             count += 1;

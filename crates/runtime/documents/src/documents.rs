@@ -74,7 +74,7 @@ pub(crate) fn key_of(name: &str) -> String {
     format!("{CONTENT}/{name}")
 }
 
-fn random<const N: usize>() -> io::Result<[u8; N]> {
+pub(crate) fn random<const N: usize>() -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     SystemRandom::new()
         .fill(&mut bytes)

@@ -9,7 +9,7 @@ use crate::limits::ABANDONED_AFTER_MS;
 const EXPIRY: &str = "expiry";
 
 /// A time that sorts as text.
-fn sortable(time_ms: i64) -> String {
+pub(crate) fn sortable(time_ms: i64) -> String {
     format!("{:019}", time_ms.max(0))
 }
 
@@ -56,6 +56,7 @@ impl Documents {
             }
             self.objects.delete(&format!("{EXPIRY}/{marker}"))
         })?;
+        self.sweep_holds(now_ms)?;
         self.objects.clean()
     }
 }

@@ -8,6 +8,7 @@
 //! | `spool` | holds an upload until it is complete |
 //! | `expiry` | finds and deletes expired documents |
 //! | `archive` | all documents as one stream, for backups |
+//! | `hold` | keeps deleted documents until a running backup has them |
 //! | `objects` | the storage trait, with a folder and memory; `skep-object-storage` adds buckets |
 //!
 //! Every call may block.
@@ -19,6 +20,7 @@ mod archive;
 mod documents;
 mod expiry;
 mod format;
+mod hold;
 pub mod limits;
 mod objects;
 mod spool;
@@ -29,6 +31,7 @@ mod tests;
 pub use archive::{Changes, Inventory, Snapshot};
 pub use documents::{Documents, Error, check_id};
 pub use format::{Header, Metadata, Stored};
+pub use hold::Hold;
 pub use objects::{Folder, Memory, Objects, VersionVisitor, Visitor};
 pub use spool::{Content, Spool};
 pub use tenants::{Owner, Tenants};

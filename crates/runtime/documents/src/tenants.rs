@@ -113,6 +113,7 @@ impl Documents {
         if self.read(&name)?.is_none_or(|it| it.header.link_key != header.link_key) {
             return Err(Error::NotFound(header.id.clone()));
         }
+        self.keep_for_holds(&name, header.line()?.len() as u64 + header.size)?;
         Ok(self.objects.delete(&key_of(&name))?)
     }
 

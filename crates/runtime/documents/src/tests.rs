@@ -288,3 +288,63 @@ fn the_tenants_are_within_the_fields_that_a_release_keeps() {
         Owner { tenants: (0..20_000).map(|it| format!("t{it}")).collect(), may_overflow: true };
     assert!(matches!(put_for(&documents, many, b"", 0), Err(Error::Invalid(_))));
 }
+
+fn held_copies(documents: &Documents) -> usize {
+    let mut count = 0;
+    let mut visit = |_: &str| {
+        count += 1;
+        Ok(())
+    };
+    documents.objects.list("held", None, &mut visit).unwrap();
+    count
+}
+
+#[test]
+fn a_hold_exports_the_documents_that_were_deleted_or_replaced_meanwhile() {
+    with_each_store(|documents| {
+        for id in ["deleted", "replaced", "kept"] {
+            put(&documents, id, b"old", None, 0).unwrap();
+        }
+        let mut hold = Hold::new(documents.clone(), 100);
+        hold.place().unwrap();
+        documents.delete("deleted", 0).unwrap();
+        for content in [b"new", b"end"] {
+            documents.delete("replaced", 0).unwrap();
+            put(&documents, "replaced", content, None, 0).unwrap();
+        }
+        documents.sweep(99, || false).unwrap();
+        assert!(matches!(get(&documents, "deleted", 0), Err(Error::NotFound(_))));
+
+        let (mut archive, restored) = (Vec::new(), Documents::new(Memory::default()));
+        assert_eq!(hold.export(&mut archive).unwrap(), 3);
+        assert_eq!(restored.import(&mut archive.as_slice()).unwrap(), 3);
+        for id in ["deleted", "replaced", "kept"] {
+            assert_eq!(get(&restored, id, 0).unwrap(), b"old", "{id}");
+        }
+
+        assert_eq!(held_copies(&documents), 2);
+        drop(hold);
+        documents.delete("kept", 0).unwrap();
+        assert_eq!(held_copies(&documents), 0);
+    });
+}
+
+#[test]
+fn a_sweep_ends_an_expired_hold_and_its_export_fails() {
+    with_each_store(|documents| {
+        put(&documents, "a", b"old", None, 0).unwrap();
+        let mut hold = Hold::new(documents.clone(), 100);
+        hold.place().unwrap();
+        documents.delete("a", 0).unwrap();
+        documents.sweep(101, || false).unwrap();
+        assert_eq!(held_copies(&documents), 0);
+        assert!(hold.export(&mut Vec::new()).unwrap_err().to_string().contains("may be missing"));
+    });
+}
+
+#[test]
+fn a_hold_does_not_create_a_store() {
+    let folder = tempfile::tempdir().unwrap();
+    Hold::new(Documents::new(Folder(folder.path().join("store"))), 100).place().unwrap();
+    assert!(!folder.path().join("store").exists());
+}

@@ -18,6 +18,7 @@ use tokio::time::MissedTickBehavior;
 
 use crate::archive::{prune, ranges};
 use crate::coordinator::catalog::{Catalog, Summary};
+use crate::coordinator::documents::Archive;
 use crate::coordinator::failures::{Failure, Failures, supersedes};
 use crate::coordinator::handle::{DriverRequest, TakeRequest};
 use crate::coordinator::running::{PartFailures, Progress, RunningBackup};
@@ -70,6 +71,11 @@ impl DriverSettings {
             Some(_) => limits::BACKUP_REMOTE_POLL_MS,
             None => skep_env::knob!(limits::BACKUP_POLL_MS),
         }
+    }
+
+    /// The timeout of a backup, in microseconds.
+    pub(crate) fn timeout_us(&self) -> u64 {
+        self.store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX)
     }
 
     /// Whether backups may be incremental, and odd checkpoints are markers.
@@ -381,6 +387,7 @@ impl Driver {
         request: BackupRequest,
         cluster: ClusterFacts,
     ) -> Result<(), BackupError> {
+        let archive = Archive::begin(&self.settings);
         let created = async {
             // Partition 1 arbitrates between nodes that start a backup concurrently.
             let checkpoint = request.checkpoint_id.unwrap_or(id);
@@ -399,7 +406,7 @@ impl Driver {
             return Err(error);
         }
         tracing::info!(backup = id, partitions = cluster.partition_count, "taking a backup");
-        self.running = Some(RunningBackup::full(id, request, cluster, &self.settings));
+        self.running = Some(RunningBackup::full(id, request, cluster, archive, &self.settings));
         Ok(())
     }
 

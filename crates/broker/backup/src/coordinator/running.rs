@@ -15,7 +15,7 @@ use skep_engine::checkpoint_order::is_after;
 use skep_protocol::{FeatureLevel, PartitionId, Payload};
 
 use crate::coordinator::cut::create_command;
-use crate::coordinator::documents;
+use crate::coordinator::documents::{self, Archive};
 use crate::coordinator::driver::DriverSettings;
 use crate::coordinator::failures::Failure;
 use crate::coordinator::increment::{Incremented, start_increment};
@@ -55,13 +55,6 @@ enum CheckpointResponse {
     Incremented(Box<Incremented>),
 }
 
-/// The progress of the document archive.
-enum Archive {
-    Due(skep_documents::Documents),
-    Writing,
-    Done(Archived),
-}
-
 fn last_checkpoint(response: &Response) -> Option<u64> {
     let Response::Accepted { payload, .. } = response else { return None };
     let Payload::Checkpoint(_, record) = &**payload else { return None };
@@ -94,9 +87,12 @@ impl RunningBackup {
         id: BackupId,
         request: BackupRequest,
         cluster: ClusterFacts,
+        archive: Archive,
         settings: &DriverSettings,
     ) -> Self {
-        let mut running = Self::new(id, request, cluster, settings);
+        // The first document may have been uploaded since the archive began.
+        let mut running =
+            Self { archive: archive.hold(), ..Self::new(id, request, cluster, settings) };
         running.request_checkpoints(settings, running.started_us);
         running
     }
@@ -139,7 +135,7 @@ impl RunningBackup {
             partitions,
             responses: FuturesUnordered::new(),
             received: Vec::new(),
-            archive: settings.documents.clone().map_or(Archive::Done(Ok(None)), Archive::Due),
+            archive: Archive::Done(Ok(None)),
             increment: None,
             reported: Vec::new(),
             reported_us: Some(now_us),
@@ -270,7 +266,7 @@ impl RunningBackup {
             let reason = "a later backup has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
-        if let Some(reason) = self.timeout_or_silence(&*settings.store, now_us) {
+        if let Some(reason) = self.timeout_or_silence(settings, now_us) {
             return Ok(Progress::Failed(reason));
         }
         self.request_checkpoints(settings, now_us);
@@ -289,7 +285,9 @@ impl RunningBackup {
             Some(Err(reason)) => return Ok(Progress::NeedsFull(reason.clone())),
             None => {
                 self.renew(store, settings.clock.now_ms(), now_us)?;
-                return Ok(self.timeout(store, now_us).map_or(Progress::Running, Progress::Failed));
+                return Ok(self
+                    .timeout(settings, now_us)
+                    .map_or(Progress::Running, Progress::Failed));
             }
         };
         let manifest = Manifest {
@@ -307,20 +305,21 @@ impl RunningBackup {
 
     /// Writes the documents and then the manifest, once all parts exist. `None` while the documents are being written.
     fn complete(&mut self, settings: &DriverSettings) -> io::Result<Option<Progress>> {
-        let documents = match &self.archive {
-            Archive::Due(documents) => {
-                let archived = documents::archive(settings, documents.clone(), self.id);
+        let documents = match std::mem::replace(&mut self.archive, Archive::Writing) {
+            Archive::Due(hold) => {
+                let archived = documents::archive(settings, hold, self.id);
                 self.responses
                     .push(Box::pin(async move { CheckpointResponse::Archived(archived.await) }));
-                self.archive = Archive::Writing;
                 return Ok(None);
             }
             Archive::Writing => return Ok(None),
             Archive::Done(Err(failure)) => {
                 return Ok(Some(Progress::Failed(format!("documents: {failure}"))));
             }
-            Archive::Done(Ok(file)) => file.clone(),
+            Archive::Done(Ok(file)) => file,
         };
+        // A failure of the store repeats this step.
+        self.archive = Archive::Done(Ok(documents.clone()));
         if let Some(name) = self.missing_file(&*settings.store)? {
             return Ok(Some(Progress::Failed(format!("its file {name} was deleted"))));
         }
@@ -399,15 +398,14 @@ impl RunningBackup {
         refused
     }
 
-    fn timeout(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
-        let timeout_us =
-            store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX);
+    fn timeout(&self, settings: &DriverSettings, now_us: u64) -> Option<String> {
+        let timeout_us = settings.timeout_us();
         (now_us.saturating_sub(self.started_us) > timeout_us)
             .then(|| format!("timed out after {} s", timeout_us / 1_000_000))
     }
 
-    fn timeout_or_silence(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
-        if let Some(reason) = self.timeout(store, now_us) {
+    fn timeout_or_silence(&self, settings: &DriverSettings, now_us: u64) -> Option<String> {
+        if let Some(reason) = self.timeout(settings, now_us) {
             return Some(reason);
         }
         let silent = |progress: &&PartProgress| {
@@ -538,7 +536,13 @@ mod tests {
             message_partitions: source.message_partitions,
             replication_factor: source.replication_factor,
         };
-        let mut running = RunningBackup::full(7, BackupRequest::default(), cluster, &settings);
+        let mut running = RunningBackup::full(
+            7,
+            BackupRequest::default(),
+            cluster,
+            Archive::begin(&settings),
+            &settings,
+        );
         let reason = match running.advance(&settings) {
             Progress::Completed(_) => None,
             Progress::Failed(reason) => Some(reason),

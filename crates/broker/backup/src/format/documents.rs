@@ -1,13 +1,13 @@
 //! The documents of a backup, as one archive.
 //!
-//! It is written after all parts. An upload precedes the variable that refers to it, so the archive has every document
-//! that the cut refers to, unless one is deleted in between.
+//! It is written after all parts. An upload precedes the variable that refers to it, and a [`Hold`] keeps what is deleted
+//! after the cut, so the archive has every document that the cut refers to.
 
 use std::io;
 use std::io::{BufWriter, Write};
 
 use skep_broker_api::{BackupId, BackupStore, DOCUMENTS, StoredFile};
-use skep_documents::Documents;
+use skep_documents::Hold;
 use skep_documents::limits::CHUNK_BYTES;
 use skep_partition::PartFailure;
 
@@ -20,7 +20,7 @@ pub(crate) type Archived = Result<Option<StoredFile>, PartFailure>;
 pub(crate) fn write_documents(
     store: &dyn BackupStore,
     id: BackupId,
-    documents: &Documents,
+    documents: &Hold,
     is_cancelled: &dyn Fn() -> bool,
 ) -> Archived {
     Archive { store, id, file: None, is_cancelled }.fill(documents)
@@ -35,7 +35,7 @@ struct Archive<'a> {
 }
 
 impl Archive<'_> {
-    fn fill(mut self, documents: &Documents) -> Archived {
+    fn fill(mut self, documents: &Hold) -> Archived {
         let mut writer = BufWriter::with_capacity(CHUNK_BYTES, &mut self);
         documents.export(&mut writer).and_then(|_| writer.flush()).map_err(PartFailure::new)?;
         drop(writer);

@@ -119,6 +119,11 @@ impl Folders {
         Ok(Self { by_node, cluster, documents, config, _locks: locks })
     }
 
+    /// Whether the cluster has several brokers, which cannot share the store in a data folder.
+    pub(super) fn has_peers(&self) -> bool {
+        self.config.as_ref().is_some_and(|it| it.brokers.len() > 1)
+    }
+
     /// The brokers that have a replica of a partition.
     pub(super) fn members(&self, partition: PartitionId) -> Vec<u32> {
         match &self.config {

@@ -11,7 +11,7 @@ use std::io;
 use std::path::PathBuf;
 
 use skep_broker_api::{BackupError, BackupId, BackupStore, Environment, MANIFEST};
-use skep_documents::Documents;
+use skep_documents::{Documents, Hold};
 use skep_engine::checkpoint_order::rank;
 use skep_protocol::PartitionId;
 
@@ -80,7 +80,9 @@ pub fn back_up_stopped(
             replicas.iter().map(|it| it.write(store, id, checkpoint, request.created_at_ms));
         let partitions = parts.collect::<io::Result<_>>()?;
         let documents = match settings.documents.as_ref().or(folders.documents.as_ref()) {
-            Some(it) => write_documents(store, id, it, &|| false).map_err(io::Error::other)?,
+            // Nothing is deleted in a stopped cluster, so the hold is not placed.
+            Some(it) => write_documents(store, id, &Hold::new(it.clone(), 0), &|| false)
+                .map_err(io::Error::other)?,
             None => None,
         };
         let manifest = Manifest {
@@ -118,7 +120,8 @@ pub fn back_up_stopped(
                 .filter(|it| !it.has_whole_history())
                 .map(|it| it.partition)
                 .collect(),
-            lacks_documents: settings.documents.is_none() && folders.documents.is_none(),
+            lacks_documents: settings.documents.is_none()
+                && (folders.documents.is_none() || folders.has_peers()),
         }),
         Err(error) => {
             if BackupRequest::read_intact(store, id).is_ok_and(|it| it.as_ref() == Some(&request)) {

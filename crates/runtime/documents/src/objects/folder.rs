@@ -27,7 +27,10 @@ impl Folder {
 impl Objects for Folder {
     fn create(&self, key: &str, size: u64, content: &mut dyn Read) -> io::Result<()> {
         let (path, unfinished) = (self.0.join(key), self.spool_folder()?);
-        check_space(&unfinished, size)?;
+        // A marker needs no reserve: a nearly full disk must not prevent a backup.
+        if size > 0 {
+            check_space(&unfinished, size)?;
+        }
         let file = tempfile::NamedTempFile::new_in(unfinished)?;
         {
             let mut writer = BufWriter::with_capacity(CHUNK_BYTES, file.as_file());

@@ -93,7 +93,7 @@ impl StoppedArgs {
         }
         if taken.lacks_documents {
             eprintln!(
-                "warning: the backup has no documents; name the cluster's store with --documents-url or --documents-dir"
+                "warning: the backup has no documents from a shared store; name the cluster's store with --documents-url or --documents-dir"
             );
         }
         let sentence = format!(
