@@ -15,13 +15,15 @@ pub enum LocalDocuments {
     Served(PathBuf),
     /// The broker uses another store, which lacks some of its documents.
     Unserved(PathBuf),
+    /// The broker uses another store, and could not compare the two, for this reason.
+    Unchecked(PathBuf, String),
 }
 
 impl LocalDocuments {
     /// Whether a folder has documents, or cannot be read.
     #[must_use]
     pub fn exist_in(folder: &Path) -> bool {
-        !Documents::new(Folder(folder.to_owned())).snapshot().is_ok_and(|it| it.count() == 0)
+        !Documents::new(Folder(folder.to_owned())).is_empty().unwrap_or(false)
     }
 }
 

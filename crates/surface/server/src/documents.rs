@@ -41,12 +41,16 @@ pub(crate) async fn local(
         return local_folder(broker).map(LocalDocuments::Served);
     }
     let (own, used) = (own_folder(broker).filter(|it| it.exists())?, used?.store.clone());
-    let compare = move || {
-        let local =
-            Documents::new(Folder(own.clone())).snapshot().ok().filter(|it| it.count() > 0)?;
-        (!used.snapshot().ok()?.covers(&local)).then_some(LocalDocuments::Unserved(own))
-    };
-    tokio::task::spawn_blocking(compare).await.ok()?
+    let folder = own.clone();
+    let is_covered = tokio::task::spawn_blocking(move || {
+        let local = Documents::new(Folder(folder)).snapshot()?;
+        Ok(local.count() == 0 || used.snapshot()?.covers(&local))
+    });
+    match is_covered.await.unwrap_or_else(|error| Err(std::io::Error::other(error))) {
+        Ok(true) => None,
+        Ok(false) => Some(LocalDocuments::Unserved(own)),
+        Err(error) => Some(LocalDocuments::Unchecked(own, error.to_string())),
+    }
 }
 
 fn own_folder(broker: &ServerConfig) -> Option<PathBuf> {

@@ -1,5 +1,6 @@
 //! Verifies and restores the documents of a backup.
 
+use std::io::ErrorKind;
 use std::path::Path;
 
 use skep_broker_api::{BackupError, BackupStore, DOCUMENTS};
@@ -94,7 +95,16 @@ impl Plan {
                 }
             }
         };
-        restored
-            .map_err(|error| BackupError::target(format!("cannot restore the documents: {error}")))
+        restored.map_err(|error| {
+            let reason = format!("cannot restore the documents: {error}");
+            match error.kind() {
+                ErrorKind::AlreadyExists
+                | ErrorKind::InvalidData
+                | ErrorKind::PermissionDenied
+                | ErrorKind::StorageFull => BackupError::Target { reason },
+                // An online restore waits for the end of an outage.
+                _ => BackupError::Store { reason },
+            }
+        })
     }
 }

@@ -53,6 +53,13 @@ impl NodeState {
             }
             LocalDocuments::Served(_) => return None,
             LocalDocuments::Unserved(folder) => ("the configured store lacks", folder),
+            LocalDocuments::Unchecked(folder, error) => {
+                return Some(format!(
+                    "cannot check that the configured store has the documents in {}: {error}; repair that and restart. If they \
+                     were copied, delete the folder first",
+                    folder.display()
+                ));
+            }
         };
         Some(format!(
             "{cause} the documents in {}; move its contents to the store of --documents-url or --documents-dir, which all \
