@@ -1,6 +1,6 @@
 //! Propagates the feature level and the protection over links, and rejects nodes that do not support the level.
 
-use skep_broker_api::Protection;
+use skep_broker_api::{NodeName, Protection};
 use skep_engine::Response;
 use skep_partition::CommandResult;
 use skep_protocol::{Command, FeatureLevel, Rejection, RejectionType};
@@ -50,6 +50,11 @@ impl Cluster {
         if let Some(reason) = self.unsupported(&link.peer) {
             link.close(&reason);
         }
+    }
+
+    /// The highest level that the release of a connected broker supports.
+    pub fn supported_level(&self, node: u32) -> Option<FeatureLevel> {
+        self.link(NodeName::Broker(node)).map(|link| link.peer.levels.supported)
     }
 
     fn unsupported(&self, peer: &Hello) -> Option<String> {

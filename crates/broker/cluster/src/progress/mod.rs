@@ -132,7 +132,7 @@ impl ProgressRecord {
         if (state.stored.incarnation, state.stored.own.folder) != (claim.id(), claim.folder) {
             let own = FolderHistory::new(claim.folder);
             state.stored = Stored { incarnation: claim.id(), own, ..Stored::default() };
-            (state.has_linked, state.began_empty) = (false, true);
+            (state.has_linked, state.has_conflict, state.began_empty) = (false, false, true);
             state.version += 1;
         }
         state

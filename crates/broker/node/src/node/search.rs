@@ -7,7 +7,7 @@ use prost::Message;
 use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 use skep_view::{Problem, ProblemKind, Report, View, ViewQuery, ViewRequest, ViewResponse};
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -81,6 +81,10 @@ impl NodeState {
         }
         let cluster = self.cluster.as_ref()?;
         let leader = cluster.view.leader(partition)?;
+        if cluster.supported_level(leader) == Some(FeatureLevel::V1) {
+            // That release cannot tell. Until it is upgraded, a search sees the position that its request names, as it did there.
+            return Some(0);
+        }
         let request = encode(&NodeRequest::Committed { partition }).ok()?;
         decode(&cluster.manage(leader, request, COMMIT_POSITION_TIMEOUT).await.ok()?).ok()
     }
