@@ -149,4 +149,6 @@ pub struct Restorability {
     pub verified_ms: Option<i64>,
     /// Why a newer backup or restore point is not known to be restorable.
     pub problem: Option<String>,
+    /// The store has data that the log lacks, so the cluster runs on an older copy: cause and remedy.
+    pub rollback: Option<String>,
 }

@@ -1,6 +1,7 @@
 //! Verifies the newest restore point or backup periodically, on the leader of partition 1 (ADR 69).
 //!
-//! Every round checks that all of its files are listed, and reads those that it has not read for a day.
+//! Every round checks that all of its files are listed, and reads those that it has not read for a day. The first one
+//! also checks that the log is not behind the store.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -43,6 +44,10 @@ struct Progress {
     predecessors: BTreeMap<String, Option<String>>,
     /// When the next damaged backup may be replaced.
     next_replacement: Option<Instant>,
+    /// The log has been compared with the store.
+    is_compared: bool,
+    /// The result of that, if the log was behind.
+    rollback: Option<String>,
 }
 
 impl Progress {
@@ -67,6 +72,21 @@ impl Progress {
 async fn throttle(bytes: u64) {
     sleep(Duration::from_micros(bytes.saturating_mul(1_000_000) / limits::VERIFY_BYTES_PER_SECOND))
         .await;
+}
+
+/// Cause and remedy, if a manifest of this incarnation has a later checkpoint than the leader of partition 1.
+fn rollback(manifest: &Manifest, owner: &Owner, last_checkpoint: u64) -> Option<String> {
+    // The checkpoint of an offline backup is in no log.
+    let is_witness = manifest.lineage == Some(owner.lineage) && !manifest.is_offline;
+    let is_ahead = manifest.partitions.iter().any(|it| is_after(it.checkpoint_id, last_checkpoint));
+    (is_witness && is_ahead).then(|| {
+        let at = skep_env::rfc3339(manifest.created_at_ms);
+        format!(
+            "this cluster runs on an older copy of its data, or a copy of it uses the same backup store: the store has a \
+             later state, of {at}. To get that back, stop the clients and restore that time. Otherwise a restart after \
+             the next backup ends this warning"
+        )
+    })
 }
 
 impl Verifier {
@@ -108,10 +128,23 @@ impl Verifier {
         let mut own = self.backups.summaries().await.ok()?;
         own.retain(Summary::is_completed);
         let newest = own.last()?;
+        let point = self.newest_point(owner, &own);
+        if let (Ok(point), false) = (&point, progress.is_compared)
+            && let Ok(manifest) =
+                point.clone().map_or_else(|| read_manifest(&*self.settings.store, newest.id), Ok)
+        {
+            // The log is read after the store, so a leader cannot be behind by a race.
+            progress.rollback = rollback(&manifest, owner, (self.settings.local)().checkpoint);
+            progress.is_compared = true;
+            progress.rollback.iter().for_each(|reason| tracing::error!("{reason}"));
+        }
         let backups = own.iter().rev().take(limits::VERIFY_BACKUPS_MAX);
         let backups = backups.map(|it| read_manifest(&*self.settings.store, it.id));
-        let (mut result, mut is_damaged) = (Restorability::default(), false);
-        for manifest in self.newest_point(owner, &own).transpose().into_iter().chain(backups) {
+        let (mut result, mut is_damaged) = (
+            Restorability { rollback: progress.rollback.clone(), ..Restorability::default() },
+            false,
+        );
+        for manifest in point.transpose().into_iter().chain(backups) {
             let verified = async {
                 let manifest = manifest?;
                 self.verify(&manifest, progress).await.map(|()| manifest.created_at_ms)
@@ -238,5 +271,24 @@ impl Verifier {
             measured = (measured.0 + bytes, crc);
             throttle(bytes).await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_broker_api::Lineage;
+
+    use super::*;
+    use crate::format::test_manifest;
+
+    #[test]
+    fn only_a_later_online_checkpoint_of_this_incarnation_proves_a_rollback() {
+        let manifest = Manifest { lineage: Some(Lineage::default()), ..test_manifest(8) };
+        let owner = manifest.owner();
+        assert!(rollback(&manifest, &owner, 7).unwrap().contains("older copy"));
+        assert_eq!(rollback(&manifest, &owner, 8), None);
+        assert_eq!(rollback(&Manifest { is_offline: true, ..manifest.clone() }, &owner, 7), None);
+        let recovered = Owner { lineage: Lineage { started_ms: 1, ..owner.lineage }, ..owner };
+        assert_eq!(rollback(&manifest, &recovered, 7), None);
     }
 }

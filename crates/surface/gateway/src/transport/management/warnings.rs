@@ -25,7 +25,7 @@ pub(super) fn add_components(management: &Management, components: &mut Component
         );
         components.push(("links".to_owned(), warning(reason)));
     }
-    if let Some(Restorability { verified_ms, problem }) = node.restorability() {
+    if let Some(Restorability { verified_ms, problem, rollback }) = node.restorability() {
         let mut reason = match verified_ms {
             Some(at_ms) => format!(
                 "the newest time that is known to be restorable is {}",
@@ -35,6 +35,7 @@ pub(super) fn add_components(management: &Management, components: &mut Component
         };
         reason.extend(problem.map(|it| format!(": {it}")));
         components.push(("backup".to_owned(), warning(reason)));
+        components.extend(rollback.map(|it| ("rollback".to_owned(), warning(it))));
     }
     if management.gateway().is_recovering() {
         let reason = "the cluster is in recovery mode; restore with POST /v2/restore, or leave the mode with PATCH \
