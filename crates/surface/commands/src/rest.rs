@@ -24,7 +24,7 @@ const GRPC_PORT_DEFAULT: u16 = 26_500;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct RestArgs {
-    /// REST address of the gateway [default: ZEEBE_REST_ADDRESS, else the REST port that the gateway at --address reports, else its port 8080]
+    /// REST address of the gateway [default: ZEEBE_REST_ADDRESS, else the REST port that the gateway at --address reports, else 8080 beside 26500]
     #[arg(long, env = "SKEP_REST_ADDRESS", value_name = "HOST:PORT")]
     rest_address: Option<String>,
 }
@@ -49,6 +49,10 @@ impl RestArgs {
                 let gateway = connection.gateway()?;
                 // Forgetting --tls must not redirect the command to whatever is on the default port.
                 gateway.check_plaintext(timeout)?;
+                // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
+                if gateway.port() != GRPC_PORT_DEFAULT {
+                    return Err(unknown_rest_port(&gateway));
+                }
                 let (scheme, host) = (gateway.scheme(), gateway.host());
                 connection.rest(&format!("{scheme}://{host}:{PORT_DEFAULT}"))?
             }
@@ -120,17 +124,27 @@ fn discover(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failu
         let probe = node.clone().with_credentials(Credentials::default());
         match probe.send(("GET", "/v2/topology"), None, timeout)? {
             Ok(response) => {
-                return Ok(rest_port(&response, node.port()).map(|port| node.with_port(port)));
+                return match rest_port(&response, node.port()) {
+                    // Its gRPC port is mapped, so its REST port probably is too.
+                    None if response.status == 421 => Err(unknown_rest_port(gateway)),
+                    port => Ok(port.map(|port| node.with_port(port))),
+                };
             }
             Err(error) if error.is_unsent() => {}
             Err(_) => return Ok(None),
         }
     }
-    // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
     if gateway.port() != GRPC_PORT_DEFAULT {
         return Err(Failure::Unreachable(format!("cannot connect to the gateway at {gateway}")));
     }
     Ok(None)
+}
+
+fn unknown_rest_port(gateway: &Server) -> Failure {
+    Failure::Unreachable(format!(
+        "this command needs the REST API, and its address does not follow from {gateway}, as behind a port mapping; set \
+         --rest-address. Nothing was sent"
+    ))
 }
 
 /// From the header `skep-ports: grpc=N, rest=N, management=N`, or from the text of earlier releases.
