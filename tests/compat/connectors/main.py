@@ -13,6 +13,7 @@ from checks import (
     agent,
     agent_example,
     authentication,
+    bedrock,
     egress,
     email,
     example,
@@ -47,6 +48,7 @@ MODULES = [
     webhook,
     webhook_security,
     agent,
+    bedrock,
     mcp_client,
 ]
 CONCURRENT_CHECKS = 5

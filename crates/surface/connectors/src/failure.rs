@@ -19,6 +19,8 @@ pub(crate) struct Failure {
     pub(crate) is_permanent: bool,
     /// The least backoff, whatever the model sets.
     pub(crate) retry_after: Duration,
+    /// The endpoint has done nothing, and asks to try later. The job waits, and keeps its retries.
+    pub(crate) is_throttled: bool,
 }
 
 impl Failure {
@@ -30,6 +32,7 @@ impl Failure {
             variables: None,
             is_permanent: false,
             retry_after: Duration::ZERO,
+            is_throttled: false,
         }
     }
 
@@ -62,6 +65,7 @@ impl From<String> for Failure {
             variables: None,
             is_permanent: true,
             retry_after: Duration::ZERO,
+            is_throttled: false,
         }
     }
 }

@@ -232,3 +232,16 @@ pub(crate) const TOKEN_LEASE: Duration = Duration::from_secs(20);
 
 /// Pause between two reads of a leased token; a token request usually takes about as long.
 pub(crate) const TOKEN_POLL_PAUSE: Duration = Duration::from_millis(200);
+
+/// Waits of a job for an endpoint that asks for patience, before it uses a retry: about an hour.
+pub(crate) const WAITS_MAX: u32 = 16;
+
+/// Longest of those waits, unless the endpoint asks for more. They double from [`OVERLOAD_BACKOFF`].
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// Further model calls of one job, in which the model may correct a tool call. With the default timeout they fit into
+/// [`CALL_TIMEOUT`].
+pub(crate) const CORRECTIONS_MAX: usize = 2;
+
+/// Tags of an HTML mail that is converted to text. Parsing takes quadratic time in their depth.
+pub(crate) const MAIL_HTML_TAGS_MAX: usize = 20_000;

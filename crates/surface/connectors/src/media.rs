@@ -44,6 +44,30 @@ pub(crate) fn text<'a>(headers: &HeaderMap, body: &'a [u8]) -> Cow<'a, str> {
     decode(body, charset(headers))
 }
 
+/// Decodes a field of a form in the charset that `Content-Type` names, by default UTF-8; `None` if it is not valid there.
+pub(crate) fn field_text(headers: &HeaderMap, bytes: &[u8]) -> Option<String> {
+    let encoding =
+        encoding_rs::Encoding::for_label(charset(headers).as_bytes()).unwrap_or(encoding_rs::UTF_8);
+    encoding
+        .output_encoding()
+        .decode_without_bom_handling_and_without_replacement(bytes)
+        .map(Cow::into_owned)
+}
+
+/// The names and values of a form; `None` if one is not valid in its charset.
+pub(crate) fn decode_form(headers: &HeaderMap, body: &[u8]) -> Option<Vec<(String, String)>> {
+    let text = |escaped: &[u8]| {
+        let spaced: Vec<u8> =
+            escaped.iter().map(|it| if *it == b'+' { b' ' } else { *it }).collect();
+        field_text(headers, &Cow::from(percent_encoding::percent_decode(&spaced)))
+    };
+    let pair = |field: &[u8]| {
+        let mut parts = field.splitn(2, |it| *it == b'=');
+        Some((text(parts.next()?)?, text(parts.next().unwrap_or_default())?))
+    };
+    body.split(|it| *it == b'&').filter(|it| !it.is_empty()).map(pair).collect()
+}
+
 /// Encodes text in the charset that `Content-Type` names, by default UTF-8.
 pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String> {
     let label = charset(headers).to_ascii_lowercase();

@@ -113,13 +113,13 @@ def check_anthropic_gets_its_reasoning_back(world):
 
 
 def check_agent_instance_has_each_item_once(world):
-    model = Model(world.httpbin, [Call("missing", {})], BOTH, "5")
+    model = Model(world.httpbin, " ", BOTH, "5")
     instance = world.skep.run(model.sub_process(ADD, ECHO, version=2, retries=2, **SYSTEM))
     instance.completed()
     agent, items = history(instance)
     roles = ["CONFIGURATION", "USER", "ASSISTANT", "TOOL_RESULT", "TOOL_RESULT", "ASSISTANT"]
     equal([it["role"] for it in items], roles)
-    equal([it["loopIteration"] for it in items], [1, 1, 1, 2, 2, 2])
+    equal([it["loopIteration"] for it in items], [2, 2, 2, 3, 3, 3])
     call = {"toolCallId": "id-add", "toolName": "add", "elementId": "add"}
     equal(items[2]["toolCalls"][0], call | {"arguments": {"a": 2, "b": 3}})
     equal(items[4]["content"], [{"contentType": "OBJECT", "object": {"said": "hi"}}])
@@ -144,12 +144,12 @@ def check_secret_references_reach_only_the_model(world):
     equal(contents(model.requests[1])[0], ("system", f"Say {TOKEN}"))
 
 
-def check_a_secret_that_the_model_repeats_is_masked(world):
+def check_a_secret_that_the_model_repeats_is_rejected(world):
     say = script("say", "=text", text="=fromAi(toolCall.text)")
     model = Model(world.httpbin, [Call("say", {"text": TOKEN})], f"It is {TOKEN}")
     system = {"data.systemPrompt.prompt": "The pin is {{secrets.TOKEN}}"}
     instance = world.skep.run(model.sub_process(say, version=2, **system))
-    equal(instance.completed()["agent"]["responseText"], "It is ***")
+    contains(instance.incident(), "SECRET_IN_RESULT")
     assert "tok3n" not in str((instance.search("variables"), history(instance)))
 
 
@@ -246,15 +246,39 @@ def check_timeout(world):
     model.route.release()
 
 
-def check_rate_limit_backs_off_and_uses_a_retry(world):
+def check_rate_limit_uses_neither_a_retry_nor_a_call(world):
     limited = reply({"error": {"message": "Slow down"}}, 429)
-    limited.headers["Retry-After"] = "300"
-    model = Model(world.httpbin, limited)
-    instance = world.skep.run(model.task(retries=2))
-    job = instance.first("jobs", retries=1)
-    contains(job["errorMessage"], "429 Too Many Requests: Slow down")
+    task = Model(world.httpbin, limited, "ok").task(**{"data.limits.maxModelCalls": 1})
+    equal(world.skep.run(task).completed()["agent"]["context"]["metrics"]["modelCalls"], 1)
+    unpaid = reply({"error": {"message": "Pay", "code": "insufficient_quota"}}, 429)
+    contains(world.skep.run(Model(world.httpbin, unpaid).task()).incident(), "Requests: Pay")
+
+
+def check_the_model_is_told_of_a_wrong_call(world):
+    model = Model(world.httpbin, [BOTH[0], Call("echo", {"text": "bye"})], BOTH, "5")
+    instance = world.skep.run(model.sub_process(ADD, ECHO, version=2))
+    equal(instance.completed()["agent"]["context"]["metrics"]["modelCalls"], 3)
+    valid, invalid = contents(model.requests[1])[2:]
+    contains(valid[1], "not run: another call is wrong")
+    contains(invalid[1], "violate its schema: at '/text'")
+    equal(len(instance.search("element-instances", elementId="add")), 1)
+    equal([it["role"] for it in history(instance)[1]].count("TOOL_RESULT"), 4)
+
+
+def check_a_call_counts_although_an_event_replaces_its_job(world):
+    model, limit = Model(world.httpbin, "late", held=True), {"data.limits.maxModelCalls": 1}
+    agent, name = listening(model, **limit)
+    instance = world.skep.run(agent)
+    until("the call", lambda: model.requests)
+    world.skep.api("POST", "signals/broadcast", {"signalName": name})
+    contains(instance.incident(), "its limit of 1 model calls")
+    model.route.release()
     equal(len(model.requests), 1)
-    contains(world.skep.run(model.task()).incident(), "Slow down")
+
+
+def check_leftovers_of_a_template_are_harmless(world):
+    leftovers = {"provider.bedrock.model.parameters.seed": 1, "data.memory.maxMessages": 20}
+    world.skep.run(Model(world.httpbin, "ok").task(**leftovers)).completed()
 
 
 def check_call_limit_as_a_bpmn_error(world):
@@ -278,7 +302,7 @@ def check_ignored_error_completes_the_sub_process(world):
 def check_invalid_settings(world):
     model, unlisted = Model(world.httpbin, "unused"), f"http://127.0.0.1:{world.workspace.port()}"
     for settings, cause in [
-        ({"provider.type": "bedrock"}, "Skep has no model provider 'bedrock'"),
+        ({"provider.type": "azureOpenAi"}, "Skep has no model provider 'azureOpenAi'"),
         ({"provider.openaiCompatible.endpoint": unlisted}, "--connectors-allow"),
         ({"data.userPrompt.prompt": "=null"}, "NO_USER_MESSAGE_CONTENT"),
         ({"data.userPrompt.prompt": "Use {{secrets.TOKEN}}"}, "secret in the user prompt"),
@@ -339,9 +363,9 @@ def check_tool_cannot_change_the_agent(world):
     equal((len(second["tools"]), other.requests), (2, []))
 
 
-def with_event(world, behavior):
-    """An agent whose call of `ask` runs, and whose event sub-process has ended."""
-    model, name = Model(world.httpbin, [BOTH[0], Call("ask", {})], "Done"), bpmn.unique()
+def listening(model, **settings):
+    """An agent with an event sub-process, and the name of its signal."""
+    name = bpmn.unique()
     signal = bpmn.signal(name)
     event = tag(
         "subProcess",
@@ -351,8 +375,15 @@ def with_event(world, behavior):
         id="event",
         triggeredByEvent=True,
     )
-    agent = model.sub_process(ADD, ASK, event, **{"data.events.behavior": behavior})
+    agent = model.sub_process(ADD, ASK, event, **settings)
     agent.root = signal.root
+    return agent, name
+
+
+def with_event(world, behavior):
+    """An agent whose call of `ask` runs, and whose event sub-process has ended."""
+    model = Model(world.httpbin, [BOTH[0], Call("ask", {})], "Done")
+    agent, name = listening(model, **{"data.events.behavior": behavior})
     instance = world.skep.run(agent)
     instance.first("user-tasks")
     world.skep.api("POST", "signals/broadcast", {"signalName": name})

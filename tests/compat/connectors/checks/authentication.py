@@ -2,7 +2,7 @@
 
 from urllib.parse import unquote_plus
 
-from support.bpmn import authentication, prefixed
+from support.bpmn import REST, authentication, prefixed, task, unique
 from support.expect import contains, equal
 from support.httpbin_server import reply
 from support.world import TOKEN
@@ -24,6 +24,19 @@ def oauth(issuer, kind="oauth-client-credentials-flow", **entries):
 
 def token(value, **fields):
     return reply({"access_token": value, "expires_in": 3600} | fields)
+
+
+def check_reusable_credential(world):
+    route, name = world.httpbin.route(), unique()
+    value = {"authentication": {"type": "bearer", "token": "abc"}, "url": route.url}
+    world.skep.api("POST", "cluster-variables/global", {"name": name, "value": value})
+    bound = {"authenticationConfiguration": f"=camunda.vars.env.{name}"}
+    world.skep.run(task(REST, method="GET", **bound)).completed()
+    contains(world.skep.call(route.url + "/other", **bound).incident(), "only for its own URL")
+    missing = world.skep.call(route.url, authenticationConfiguration="=camunda.vars.env.absent")
+    contains(missing.incident(), "'authenticationConfiguration' is null")
+    world.skep.call(route.url, authenticationConfiguration="=null").completed()
+    equal([it.headers.get("Authorization") for it in route.requests], ["Bearer abc", None])
 
 
 def check_basic(world):

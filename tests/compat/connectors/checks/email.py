@@ -352,3 +352,10 @@ def check_a_mail_too_large_for_variables_stays_and_is_reported(world: MailWorld)
     contains(skep.download(odd["attachments"][0]), b"K\xf6ln")
     await_status(skep, definition, "cannot deliver the mail with UID 1")
     all_read(account, left=1)
+
+
+def check_a_null_is_not_sent_as_an_empty_mail(world: MailWorld) -> None:
+    account, port = world.greenmail.account(), world.workspace.port()
+    for name in ["subject", "body", "attachments"]:
+        instance = world.skep.run(send(account, port, **{name: "=missing"}))
+        contains(instance.incident(), f"'data.smtpAction.{name}' is null")

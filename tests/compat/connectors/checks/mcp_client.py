@@ -51,11 +51,24 @@ def check_argument_that_is_also_a_header(world):
     )
 
 
-def check_a_secret_in_a_result_is_masked(world):
+def check_a_secret_in_a_result_is_rejected(world):
     arguments = {"name": "{{secrets.TOKEN}}"}
     url = world.mcp.url("mcp")
     instance = standalone(world, url, "prompts/get", promptName="greet", promptArguments=arguments)
-    equal(instance.result()["messages"][0]["content"]["text"], "Greet ***")
+    contains(instance.incident(), "SECRET_IN_RESULT")
+    assert "tok3n" not in str(instance.variables())
+
+
+def check_a_tool_that_may_have_run_is_called_again_only_by_an_operator(world):
+    check = bpmn.unique()
+    mode = {"type": "standalone"} | prefixed("operation", type="tools/call", toolName="hang")
+    transport = {"timeout": "PT5S", "headers": {"X-Check": check}}
+    instance = world.skep.run(mcp_task(world.mcp.url("mcp"), mode, transport, retries=3))
+    contains(instance.incident(), "The tool may have run")
+    once = len(world.mcp.requests(check))
+    instance.resolve()
+    contains(instance.incident(), "timed out")
+    assert len(world.mcp.requests(check)) > once
 
 
 def check_image_becomes_a_document(world):
@@ -97,7 +110,7 @@ def check_failures_name_their_cause(world):
     transport = bpmn.authentication("bearer", token="{{secrets.TOKEN}}")
     for url, cause in [
         (world.httpbin.route(reply({"bad": TOKEN}, 401)).url, '401 Unauthorized: {"bad": "***"}'),
-        (world.httpbin.route(Response(status=429)).url, "429 Too Many Requests"),
+        (world.httpbin.route(Response(status=503)).url, "503 Service Unavailable"),
         (world.httpbin.route(Response("<html>")).url, "malformed: <html>"),
         (world.httpbin.route(elsewhere, path=f"/{bpmn.unique()}/sse").url, "another origin"),
         (f"http://{world.refusing}/mcp", "refused"),

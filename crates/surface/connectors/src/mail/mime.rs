@@ -4,13 +4,15 @@
 //! number or depth, which any sender controls, and it converts the bytes of text attachments.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
 use bytes::Bytes;
-use data_encoding::BASE64_MIME_PERMISSIVE;
+use data_encoding::{BASE64_MIME_PERMISSIVE, HEXUPPER_PERMISSIVE};
 use mail_parser::decoders::charsets::map::charset_decoder;
 use mail_parser::decoders::quoted_printable::quoted_printable_decode;
 use mail_parser::parsers::MessageStream;
 use mail_parser::{MessageParser, MimeHeaders};
+use regex::bytes::{Captures, Regex};
 
 use crate::documents::File;
 use crate::limits::{MAIL_DEPTH_MAX, MAIL_HEAD_BYTES_MAX, MAIL_PARTS_MAX};
@@ -38,6 +40,17 @@ pub(super) struct Head {
 fn guess(bytes: &[u8]) -> Cow<'_, str> {
     let latin = |_| encoding_rs::WINDOWS_1252.decode_without_bom_handling(bytes).0;
     str::from_utf8(bytes).map_or_else(latin, Cow::Borrowed)
+}
+
+/// Decodes malformed quoted-printable: an `=` that starts no escape stays (RFC 2045, section 6.7).
+fn unescaped(body: &[u8]) -> Vec<u8> {
+    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"=(?:([0-9A-Fa-f]{2})|[ \t]*(?:\r?\n|\z))").expect("a valid pattern")
+    });
+    let byte = |escape: &Captures<'_>| {
+        escape.get(1).and_then(|it| HEXUPPER_PERMISSIVE.decode(it.as_bytes()).ok())
+    };
+    ESCAPE.replace_all(body, |escape: &Captures<'_>| byte(escape).unwrap_or_default()).into_owned()
 }
 
 fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
@@ -163,7 +176,10 @@ impl Content {
     fn decode<'a>(&mut self, body: &'a [u8], encoding: &str) -> Cow<'a, [u8]> {
         let decoded = match encoding.to_lowercase().as_str() {
             "" | "7bit" | "8bit" | "binary" => return body.into(),
-            "quoted-printable" => quoted_printable_decode(body),
+            "quoted-printable" => quoted_printable_decode(body).or_else(|| {
+                self.is_damaged = true;
+                Some(unescaped(body))
+            }),
             "base64" => {
                 let mut symbols: Vec<u8> =
                     body.iter().copied().filter(|it| !it.is_ascii_whitespace()).collect();

@@ -1,18 +1,32 @@
 //! A received mail as the value that expressions see.
 
-use mail_parser::decoders::html::html_to_text;
 use serde_json::{Value, json};
 
 use super::{Summary, mime};
 use crate::api::{Api, ApiError};
 use crate::documents::{self, File};
 use crate::failure::Failure;
+use crate::limits::MAIL_HTML_TAGS_MAX;
 use crate::media;
 
 pub(crate) struct Received {
     /// Until [`Self::store_attachments`], its `attachments` have only their metadata.
     pub(crate) json: Value,
     files: Vec<File>,
+}
+
+/// The text of HTML, with a line for each table cell; `None` if it is too complex.
+fn text_of(html: &str) -> Option<String> {
+    if html.matches('<').count() > MAIL_HTML_TAGS_MAX {
+        return None;
+    }
+    let config = html2text::config::plain_no_decorate()
+        .raw_mode(true)
+        .link_footnotes(false)
+        .allow_width_overflow();
+    // No line is wrapped.
+    let text = config.string_from_read(html.as_bytes(), html.len() + 1).ok()?;
+    Some(text.trim_end().to_owned())
 }
 
 impl Received {
@@ -27,7 +41,7 @@ impl Received {
         let (head, content) = mime::parse(source.into());
         let joined = |parts: Vec<String>| (!parts.is_empty()).then(|| parts.join("\r\n"));
         let html = joined(content.html);
-        let plain = joined(content.plain).or_else(|| html.as_deref().map(html_to_text));
+        let plain = joined(content.plain).or_else(|| html.as_deref().and_then(text_of));
         let headers = head.fields.iter().map(|(key, value)| json!({"key": key, "value": value}));
         let json = json!({
             "messageId": head.get("Message-ID"), "fromAddress": head.from, "subject": head.get("Subject"),
@@ -63,5 +77,27 @@ impl Received {
     /// Deletes the attachments that were stored last, if nothing refers to them.
     pub(crate) async fn delete_attachments(&self, api: &Api) {
         documents::delete(api, media::items(&self.json["attachments"])).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn html_becomes_text_with_separate_cells() {
+        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b>da</p><table><tr><td>2</td><td>15.00</td></tr></table>";
+        assert_eq!(
+            text_of(html).unwrap().split_whitespace().collect::<Vec<_>>(),
+            ["Grüße,", "Ada", "2", "15.00"]
+        );
+    }
+
+    #[test]
+    fn deep_or_excessive_html_is_harmless() {
+        for tag in ["<div>", "<blockquote>", "<table><tr><td>"] {
+            assert!(text_of(&format!("{}x", tag.repeat(1_500))).unwrap().ends_with('x'), "{tag}");
+        }
+        assert_eq!(text_of(&"<b>".repeat(MAIL_HTML_TAGS_MAX + 1)), None);
     }
 }

@@ -39,7 +39,10 @@ pub(crate) async fn send(
 fn failure(error: Error) -> Failure {
     let message = format!("SMTP failed: {error}");
     match error.status() {
-        Some(code) => Failure::retryable(&code.to_string(), message),
+        Some(code) => Failure {
+            is_throttled: error.is_transient(),
+            ..Failure::retryable(&code.to_string(), message)
+        },
         None if error.is_client() => message.into(),
         None => Failure::retryable(NO_RESPONSE, message),
     }

@@ -1,6 +1,6 @@
 //! The AI agent, as a task and as an ad-hoc sub-process. See ADR 58.
 //!
-//! A job makes at most one model call, and runs no tool: its completion stores the conversation in a variable and names
+//! A job gets one valid response of the model, and runs no tool: its completion stores the conversation in a variable and names
 //! the elements to activate. The engine runs them, and the next job brings their results.
 //!
 //! | module | job |
@@ -45,6 +45,7 @@ use super::{Call, Connector, Input};
 use crate::api::Retry;
 use crate::failure::Failure;
 use crate::feel;
+use crate::limits::CORRECTIONS_MAX;
 use crate::secrets::Mask;
 
 const INVALID_RESPONSE: &str = "FAILED_TO_PARSE_RESPONSE_CONTENT";
@@ -97,7 +98,8 @@ impl Connector for Agent {
 
     fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
         provider::check(mappings)?;
-        self.known.check_mappings(mappings)
+        let chosen = mappings.get("provider.type").map_or("", |it| it.trim());
+        self.known.check_mappings(mappings, &|path| provider::is_leftover(chosen, path))
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
@@ -152,7 +154,7 @@ impl Agent {
             .map_err(|error| format!("the input cannot be read: {error}"))?;
         settings::reject_secret_in_prompt(&job.custom_headers, &variables, &input)?;
         let (provider, settings) = (Provider::read(&input)?, Settings::read(&input)?);
-        self.known.check_input(&input)?;
+        self.known.check_input(&input, &|path| provider::is_leftover(&provider.name, path))?;
         let (context, results, tools) = if self.is_sub_process {
             let elements = variables.get("adHocSubProcessElements");
             ("agentContext", "toolCallResults", Tools::read(elements)?)
@@ -211,47 +213,63 @@ impl Agent {
         Ok(FeelValue::Null)
     }
 
-    /// Discovers tools or calls the model. The messages from `known` on are new in this job.
+    /// Discovers tools, or calls the model until its tool calls are valid. The messages from `known` on are new in this job.
     async fn advance(
         &self,
         call: &mut Call<'_>,
         turn: &mut Turn,
-        known: usize,
+        mut known: usize,
     ) -> Result<(Map<String, Value>, Vec<Activation>), Failure> {
         let discovery = turn.context.discover(&turn.tools);
         turn.tools.add_discovered(&turn.context.tool_definitions)?;
-        let (calls, calls_max) = (turn.context.metrics.model_calls, turn.settings.model_calls_max);
-        let mut reporter = Reporter::new(call, calls + 1);
-        if calls >= calls_max {
-            reporter.begin(turn, known, Status::Idle, &call.mask).await;
-            return Err(Failure::permanent(
-                "MAXIMUM_NUMBER_OF_MODEL_CALLS_REACHED",
-                format!(
-                    "the agent has reached its limit of {calls_max} model calls; raise the input \
-                     'data.limits.maxModelCalls'"
-                ),
-            ));
-        }
-        if !discovery.is_empty() {
-            reporter.begin(turn, known, Status::ToolDiscovery, &call.mask).await;
-            return Ok((Map::new(), discovery));
-        }
-        reporter.begin(turn, known, Status::Thinking, &call.mask).await;
-        let reply = match Box::pin(provider::complete(call, &self.authenticator, turn)).await {
-            Ok(reply) => reply,
-            Err(failure) => {
-                reporter.end(None, &turn.tools, Status::Idle).await;
-                return Err(failure);
+        let (mut reporter, mut corrections) = (Reporter::new(call), 0);
+        loop {
+            let calls = turn.context.metrics.model_calls.max(call.attempts.model_calls);
+            let calls_max = turn.settings.model_calls_max;
+            reporter.iteration = calls.saturating_add(1);
+            if calls >= calls_max {
+                reporter.begin(turn, known, Status::Idle, &call.mask).await;
+                return Err(Failure::permanent(
+                    "MAXIMUM_NUMBER_OF_MODEL_CALLS_REACHED",
+                    format!(
+                        "the agent has reached its limit of {calls_max} model calls; raise the input \
+                         'data.limits.maxModelCalls'"
+                    ),
+                ));
             }
-        };
-        let decided = decide(&reply, turn, &call.mask);
-        let calls_tools = decided.as_ref().is_ok_and(|(_, activations)| !activations.is_empty());
-        // A rejected reply is reported too, because its tokens are spent.
-        let status = if calls_tools { Status::ToolCalling } else { Status::Idle };
-        reporter.end(Some(&reply), &turn.tools, status).await;
-        turn.context.metrics.add(&reply);
-        turn.messages.push(reply.message);
-        decided
+            if !discovery.is_empty() {
+                reporter.begin(turn, known, Status::ToolDiscovery, &call.mask).await;
+                return Ok((Map::new(), discovery));
+            }
+            // An event may replace this job during the call, which is paid for all the same.
+            (call.attempts.model_calls, turn.context.metrics.model_calls) = (calls + 1, calls + 1);
+            call.attempts.store(&call.shared.api).await?;
+            reporter.begin(turn, known, Status::Thinking, &call.mask).await;
+            let mut reply =
+                match Box::pin(provider::complete(call, &self.authenticator, turn)).await {
+                    Ok(reply) => reply,
+                    Err(failure) => {
+                        reporter.end(None, &turn.tools, Status::Idle).await;
+                        return Err(failure);
+                    }
+                };
+            let decided = decide(&reply, turn, &call.mask);
+            let calls_tools =
+                decided.as_ref().is_ok_and(|(_, activations)| !activations.is_empty());
+            // A rejected reply is reported too, because its tokens are spent.
+            let status = if calls_tools { Status::ToolCalling } else { Status::Idle };
+            reporter.end(Some(&reply), &turn.tools, status).await;
+            turn.context.metrics.add(&reply);
+            let may_correct =
+                decided.is_err() && reply.check().is_ok() && corrections < CORRECTIONS_MAX;
+            let rejections = may_correct
+                .then(|| turn.tools.rejections(&mut reply.message, &call.mask))
+                .flatten();
+            turn.messages.push(reply.message);
+            let Some(rejections) = rejections else { return decided };
+            (known, corrections) = (turn.messages.len(), corrections + 1);
+            turn.messages.push(rejections);
+        }
     }
 }
 

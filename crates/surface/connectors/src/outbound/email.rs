@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 use self::actions::Action;
 use super::input::invalid;
 use super::known::{Known, Names};
-use super::{Call, Connector, Input};
+use super::{Call, Connector, Input, Job};
 use crate::failure::Failure;
 use crate::limits::{CACHE_ENTRIES_MAX, MAIL_CONNECTIONS_MAX};
 use crate::mail::{Account, IMAP, SMTP, Session, smtp};
@@ -49,6 +49,14 @@ impl Default for Email {
     }
 }
 
+/// Whether an input belongs to another protocol than this one.
+fn is_leftover(protocol: &str, path: &[&str]) -> bool {
+    let ["data", group, ..] = path else { return false };
+    let protocol = protocol.trim().to_lowercase();
+    ["smtp", "imap"].contains(&&*protocol)
+        && ["smtp", "imap", "pop3"].iter().any(|it| *it != protocol && group.starts_with(it))
+}
+
 /// The account, and whether it is one for SMTP.
 fn account(input: &Input) -> Result<(Account, bool), String> {
     let is_smtp = match input.required("protocol")?.trim().to_lowercase().as_str() {
@@ -78,7 +86,12 @@ impl Connector for Email {
         if mappings.get("protocol").is_some_and(|it| it.trim().eq_ignore_ascii_case("pop3")) {
             return Err(NO_POP3.to_owned());
         }
-        KNOWN.check_mappings(mappings)
+        let protocol = mappings.get("protocol").map_or("", String::as_str);
+        KNOWN.check_mappings(mappings, &|path| is_leftover(protocol, path))
+    }
+
+    fn reads_model(&self, _job: &Job) -> bool {
+        true
     }
 
     async fn execute(
@@ -87,7 +100,9 @@ impl Connector for Email {
         input: Input,
     ) -> Result<skep_feel::Value, Failure> {
         let (account, is_smtp) = account(&input)?;
-        KNOWN.check_input(&input)?;
+        KNOWN.check_input(&input, &|path| {
+            is_leftover(if is_smtp { "smtp" } else { "imap" }, path)
+        })?;
         if let Some((username, password)) = &account.login {
             // As AUTH PLAIN sends them.
             call.mask.base64(&format!("\0{username}\0{password}"));
@@ -113,6 +128,9 @@ async fn send(call: &mut Call<'_>, account: &Account, input: &Input) -> Result<V
     if input.text("data.smtpActionDiscriminator")?.is_some_and(|it| it != "sendEmailSmtp") {
         return Err(invalid("data.smtpActionDiscriminator", "sendEmailSmtp").into());
     }
+    for name in compose::content_inputs(input)? {
+        call.reject_null(input, &name)?;
+    }
     let mut files = Vec::new();
     let attachments = Some(input.get("data.smtpAction.attachments")).filter(|it| !it.is_null());
     for reference in attachments.map(media::items).unwrap_or_default() {
@@ -120,7 +138,8 @@ async fn send(call: &mut Call<'_>, account: &Account, input: &Input) -> Result<V
     }
     let message = compose::message(input, files)?;
     let header = |name| message.headers().get_raw(name);
-    let subject = header("Subject").map(|it| call.mask.text(it));
+    let subject = header("Subject");
+    call.mask.reject_credential("the subject, which is part of the result,", &json!(subject))?;
     let result = json!({"subject": subject, "sent": true, "messageId": header("Message-ID")});
     let (envelope, source) = (message.envelope().clone(), message.formatted());
     drop(message);

@@ -13,10 +13,11 @@ use tokio::sync::OnceCell;
 
 use super::ad_hoc::Step;
 use super::agent::Agents;
+use super::attempts::{self, Attempts};
 use super::model::Model;
 use super::outcome::{Expressions, Outcome};
 use super::slots::Slots;
-use super::{Connector, FUNCTION_KEY, Input, functions};
+use super::{Connector, FUNCTION_KEY, Input, functions, known};
 use crate::api::{ApiError, Retry};
 use crate::documents::{DOCUMENT_KEY, File};
 use crate::egress::NO_RESPONSE;
@@ -30,7 +31,7 @@ pub(crate) use skep_bpmn::connectors::WORKER_NAME;
 /// An activated job.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Job {
+pub(crate) struct Job {
     pub(super) job_key: String,
     pub(super) tenant_id: String,
     pub(super) process_definition_id: String,
@@ -81,10 +82,27 @@ pub(crate) struct Call<'a> {
     pub(super) agents: Arc<Agents>,
     /// What an ad-hoc sub-process does after a successful call.
     pub(super) step: Option<Step>,
+    pub(super) attempts: Attempts,
     document_bytes: usize,
 }
 
 impl Call<'_> {
+    /// Rejects an input that is present but null, as a failed expression leaves it. A model may still leave a field empty.
+    pub(super) fn reject_null(&self, input: &Input, path: &str) -> Result<(), String> {
+        let mappings = self.agents.mappings_of(&self.job.element_id);
+        let source = mappings.iter().rfind(|(target, _)| target.trim() == path);
+        let is_empty = source.is_some_and(|(_, it)| {
+            ["", "null"].contains(&it.trim().trim_start_matches('=').trim())
+        });
+        if input.0.pointer(&format!("/{}", path.replace('.', "/"))) == Some(&Value::Null)
+            && !is_empty
+        {
+            return Err(format!(
+                "the input '{path}' is null; check that its expression finds its variables and joins only text, or remove it"
+            ));
+        }
+        Ok(())
+    }
     pub(super) async fn document(&mut self, reference: &Value) -> Result<File, Failure> {
         let file = File::load(self.shared, &self.job.tenant_id, reference).await?;
         self.document_bytes += file.content.len();
@@ -130,6 +148,13 @@ impl Executor {
             }
             Err(error) => return Outcome::incident(format!("cannot read the model: {error}")),
         };
+        let mappings = model.agents.mappings_of(&job.element_id);
+        let before = known::reject_unread_credential(self.connector.inputs(), mappings)
+            .and_then(|()| Attempts::of(job));
+        let before = match before {
+            Ok(attempts) => attempts,
+            Err(message) => return Outcome::incident(message),
+        };
         let grants = model.grants.get(&job.element_id).filter(|_| job.needs_grants());
         let (grants, spellings) = (grants.cloned().unwrap_or_default(), model.spellings.clone());
         let mut call = Call {
@@ -139,12 +164,21 @@ impl Executor {
             spellings,
             agents: model.agents.clone(),
             step: None,
+            attempts: before.clone(),
             document_bytes: 0,
         };
         let decide = |call: &mut Call<'_>, result| {
-            let (step, mask) = (call.step.take(), &call.mask);
-            let decide = || expressions.decide(result, job.retries, mask);
-            if job.is_ad_hoc() { Step::outcome(step, decide) } else { decide() }
+            let (step, mask, attempts) = (call.step.take(), &call.mask, &mut call.attempts);
+            let (is_stored, waits) = (*attempts != before, &mut attempts.waits);
+            let decide = || expressions.decide(result, (job.retries, waits), mask);
+            let mut outcome = if job.is_ad_hoc() { Step::outcome(step, decide) } else { decide() };
+            attempts.is_calling_tool = false;
+            if let Outcome::Fail { variables, .. } = &mut outcome
+                && (is_stored || *attempts != before || self.connector.is_agent())
+            {
+                variables.insert(attempts::VARIABLE.to_owned(), serde_json::json!(attempts));
+            }
+            outcome
         };
         let mut input = match self.input(&mut call, grants) {
             Ok(input) => input,
@@ -178,20 +212,24 @@ impl Executor {
         if grants.has_secrets() || !call.mask.is_empty() {
             inputs.retain(|name, _| grants.sets(name) || name == "body");
         }
+        inputs.remove(attempts::VARIABLE);
         let mut input = Value::Object(inputs);
         for pointer in self.connector.data_inputs() {
             drop(input.pointer_mut(pointer).map(Value::take));
         }
         let (secrets, tenant) = (&self.shared.settings.secrets, &*call.job.tenant_id);
         grants.apply(&mut input, &mut Substitution { secrets, tenant, mask: &mut call.mask })?;
-        Ok(Input(input))
+        call.mask.note_identifiers(&input);
+        self.connector.resolve(call, Input(input))
     }
 
     /// An empty model for a job that needs none.
     async fn model(&self, job: &Job) -> Result<Arc<Model>, ApiError> {
         let (is_required, key) = (job.needs_grants(), &job.process_definition_key);
-        let has_agents = self.connector.reads_model();
-        if !(is_required || has_agents || (self.connector.has_headers() && job.stores_response())) {
+        if !(is_required
+            || self.connector.reads_model(job)
+            || (self.connector.has_headers() && job.stores_response()))
+        {
             return Ok(Arc::default());
         }
         let model = self.models.lock().get_or_insert(key.clone(), Arc::default).clone();
@@ -200,7 +238,6 @@ impl Executor {
             Ok::<_, ApiError>(Arc::new(Model::read(
                 &api.model(key).await?,
                 &job.process_definition_id,
-                has_agents,
             )))
         };
         match model.get_or_try_init(load).await {

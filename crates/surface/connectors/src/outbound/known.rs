@@ -26,6 +26,30 @@ fn depth(input: &[&str], path: &[&str]) -> usize {
     input.iter().zip(path).take_while(|(segment, name)| is_match(segment, name)).count()
 }
 
+/// Rejects a reusable credential that neither the connector nor another mapping reads: the call would go without it.
+pub(super) fn reject_unread_credential(
+    inputs: &[&str],
+    mappings: &[(String, String)],
+) -> Result<(), String> {
+    let is_unread = |(target, source): &&(String, String)| {
+        let name = target.trim();
+        ["Configuration", "Credential"].iter().any(|it| name.ends_with(it))
+            && source.contains("camunda.vars.")
+            && !name.contains('.')
+            && !inputs.contains(&name)
+            && mappings.iter().all(|(other, source)| other == target || !source.contains(name))
+    };
+    mappings.iter().find(is_unread).map_or(Ok(()), |(target, _)| {
+        Err(format!(
+            "this connector does not support the reusable credential in the input '{target}'; map its members to the \
+             connector's own inputs"
+        ))
+    })
+}
+
+/// Whether the input at a path belongs to another alternative than the chosen one. Templates leave those behind.
+pub(super) type IsLeftover<'a> = &'a dyn Fn(&[&str]) -> bool;
+
 impl Known {
     pub(super) fn new(tables: &[Names]) -> Self {
         let mut inputs = Vec::new();
@@ -38,26 +62,43 @@ impl Known {
     }
 
     /// Checks the input of a job. Null and empty text are absent.
-    pub(super) fn check_input(&self, input: &Input) -> Result<(), String> {
-        self.visit(&input.0, &mut Vec::new())
+    pub(super) fn check_input(
+        &self,
+        input: &Input,
+        is_leftover: IsLeftover<'_>,
+    ) -> Result<(), String> {
+        self.visit(&input.0, &mut Vec::new(), is_leftover)
     }
 
     /// Checks the sources of a model's input mappings, by target.
-    pub(super) fn check_mappings(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+    pub(super) fn check_mappings(
+        &self,
+        mappings: &BTreeMap<String, String>,
+        is_leftover: IsLeftover<'_>,
+    ) -> Result<(), String> {
         for (target, _) in mappings.iter().filter(|it| !it.1.trim().is_empty()) {
-            self.is_input(&target.trim().split('.').collect::<Vec<_>>())?;
+            let path: Vec<_> = target.trim().split('.').collect();
+            if !is_leftover(&path) {
+                self.is_input(&path)?;
+            }
         }
         Ok(())
     }
 
-    fn visit<'a>(&self, value: &'a Value, path: &mut Vec<&'a str>) -> Result<(), String> {
+    fn visit<'a>(
+        &self,
+        value: &'a Value,
+        path: &mut Vec<&'a str>,
+        is_leftover: IsLeftover<'_>,
+    ) -> Result<(), String> {
         match (value, self.is_input(path)) {
+            _ if is_leftover(path) => Ok(()),
             (_, Ok(true)) | (Value::Null, _) => Ok(()),
             (Value::String(text), _) if text.is_empty() => Ok(()),
             (Value::Object(members), _) => {
                 for (name, member) in members {
                     path.push(name);
-                    self.visit(member, path)?;
+                    self.visit(member, path, is_leftover)?;
                     path.pop();
                 }
                 Ok(())
@@ -99,7 +140,8 @@ mod tests {
     #[test]
     fn only_an_unknown_input_with_a_value_is_rejected() {
         let check = |data: Value| {
-            Known::new(&[NAMES]).check_input(&Input(json!({"data": data, "other": {"a": 1}})))
+            Known::new(&[NAMES])
+                .check_input(&Input(json!({"data": data, "other": {"a": 1}})), &|_| false)
         };
         let valid = json!({
             "type": {"any": 1}, "sse": {"url": "u", "myLogin": {"key": "k"}}, "old": {"a": null, "b": ""},
@@ -119,10 +161,23 @@ mod tests {
     }
 
     #[test]
+    fn a_credential_has_to_be_read() {
+        let check = |mappings: &[(&str, &str)]| {
+            let mappings =
+                mappings.iter().map(|(target, source)| (target.to_string(), source.to_string()));
+            reject_unread_credential(&["data"], &mappings.collect::<Vec<_>>()).is_ok()
+        };
+        let credential = ("mailCredential", "=camunda.vars.env.MAIL");
+        assert!(!check(&[credential]));
+        assert!(check(&[credential, ("data.password", "=mailCredential.password")]));
+        assert!(check(&[("mailCredential", "")]));
+    }
+
+    #[test]
     fn a_mapping_may_set_a_group_or_a_helper() {
         let is_valid = |(target, source): (&str, &str)| {
             Known::new(&[NAMES])
-                .check_mappings(&[(target.to_owned(), source.to_owned())].into())
+                .check_mappings(&[(target.to_owned(), source.to_owned())].into(), &|_| false)
                 .is_ok()
         };
         let mappings = [("data.limits", "=a"), ("helper", "1"), ("data.a", ""), ("data.a", "=a")];

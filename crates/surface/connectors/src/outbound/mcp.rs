@@ -28,7 +28,8 @@ use self::operation::Operation;
 use super::input::invalid;
 use super::known::{Known, Names};
 use super::rest::Authenticator;
-use super::{Call, Connector, Input, upstream};
+use super::{Call, Connector, Input, Job, upstream};
+use crate::egress::NO_RESPONSE;
 use crate::failure::Failure;
 use crate::limits::{MCP_CLOSE_TIMEOUT, MCP_TIMEOUT_DEFAULT};
 use crate::{egress, feel, media};
@@ -109,17 +110,23 @@ impl Connector for McpClient {
         Some(Server::read(input).map(|it| it.request.endpoint.to_string()).unwrap_or_default())
     }
 
-    fn reads_model(&self) -> bool {
+    fn reads_model(&self, _job: &Job) -> bool {
         true
     }
 
     fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
-        KNOWN.check_mappings(mappings)?;
+        KNOWN.check_mappings(mappings, &|_| false)?;
         filter::reject_misplaced(&Vec::from_iter(mappings.clone()))
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
-        KNOWN.check_input(&input)?;
+        if call.attempts.is_calling_tool {
+            return Err(may_have_run(Failure::retryable(
+                NO_RESPONSE,
+                "the worker stopped during the tool call",
+            )));
+        }
+        KNOWN.check_input(&input, &|_| false)?;
         filter::reject_misplaced(call.agents.mappings_of(&call.job.element_id))?;
         let (mut server, operation) = (Server::read(&input)?, Operation::read(&input)?);
         let mut rejected = None;
@@ -130,7 +137,7 @@ impl Connector for McpClient {
                 .apply(call, authentication, request, rejected.as_deref())
                 .await?;
             let link = Link::new(call.shared.clone(), request.clone());
-            match Box::pin(run(&link, &server, &operation)).await {
+            match Box::pin(run(call, &link, &server, &operation)).await {
                 // A cached token may have been revoked.
                 Err(it)
                     if it.code.as_deref() == Some("401")
@@ -140,21 +147,50 @@ impl Connector for McpClient {
                     rejected = cached;
                 }
                 Err(it) => {
-                    return Err(Failure {
-                        message: upstream::quote(&it.message, &call.mask),
-                        ..it
+                    let failure =
+                        Failure { message: upstream::quote(&it.message, &call.mask), ..it };
+                    return Err(if call.attempts.is_calling_tool && !is_refusal(&failure) {
+                        may_have_run(failure)
+                    } else {
+                        failure
                     });
                 }
                 Ok(result) => break result,
             }
         };
-        Box::pin(operation::mask_and_store_binaries(call, &mut result)).await?;
+        let stored = Box::pin(operation::store_binaries(call, &mut result)).await;
+        stored.map_err(|it| if operation.calls_tool() { may_have_run(it) } else { it })?;
         Ok(feel::from_json(&result))
     }
 }
 
-async fn run(link: &Link, server: &Server, operation: &Operation) -> Result<Value, Failure> {
+/// Whether the server has rejected the request before it ran anything.
+fn is_refusal(failure: &Failure) -> bool {
+    failure.is_throttled
+        || failure.code.as_deref().is_some_and(|it| it.starts_with('4') && it != NO_RESPONSE)
+}
+
+/// A tool may have side effects, so only an operator repeats its call.
+fn may_have_run(failure: Failure) -> Failure {
+    let message = format!(
+        "{}. The tool may have run; resolving this incident calls it again",
+        failure.message
+    );
+    Failure { message, is_permanent: true, ..failure }
+}
+
+async fn run(
+    call: &mut Call<'_>,
+    link: &Link,
+    server: &Server,
+    operation: &Operation,
+) -> Result<Value, Failure> {
     let mut session = link.within(server.timeout, Box::pin(connect(link, server.is_sse))).await?;
+    if operation.calls_tool() {
+        let attempts = call.attempts.calling_tool();
+        attempts.store(&call.shared.api).await?;
+        call.attempts = attempts;
+    }
     let result = link.within(server.timeout, Box::pin(operation.perform(&session))).await;
     let _ = session.close_with_timeout(MCP_CLOSE_TIMEOUT).await;
     result

@@ -2,6 +2,7 @@
 
 mod ad_hoc;
 mod agent;
+mod attempts;
 mod email;
 mod functions;
 mod input;
@@ -23,8 +24,8 @@ use skep_feel::Value;
 
 pub(crate) use self::functions::FUNCTION_KEY;
 use self::input::Input;
-use self::job::Call;
 pub(crate) use self::job::WORKER_NAME;
+use self::job::{Call, Job};
 pub(crate) use self::worker::work;
 use crate::failure::Failure;
 
@@ -35,6 +36,11 @@ pub(crate) trait Connector: Send + Sync {
 
     /// The variables that it reads.
     fn inputs(&self) -> &'static [&'static str];
+
+    /// The input that the other methods get.
+    fn resolve(&self, _call: &Call<'_>, input: Input) -> Result<Input, String> {
+        Ok(input)
+    }
 
     /// The endpoint that a job calls. No endpoint gets all slots.
     fn endpoint(&self, _input: &Input) -> Option<String> {
@@ -51,8 +57,8 @@ pub(crate) trait Connector: Send + Sync {
         false
     }
 
-    /// Whether its jobs get the agents and the input mappings of their process.
-    fn reads_model(&self) -> bool {
+    /// Whether a job gets the agents and the input mappings of its process.
+    fn reads_model(&self, _job: &Job) -> bool {
         self.is_agent()
     }
 
@@ -91,6 +97,7 @@ pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> 
     if let Some(connector) = all().iter().find(|it| it.job_type() == usage.connector_type) {
         outcome::Expressions::read(&usage.headers)?;
         connector.check(&usage.inputs)?;
+        known::reject_unread_credential(connector.inputs(), &Vec::from_iter(usage.inputs.clone()))?;
     }
     Ok(())
 }

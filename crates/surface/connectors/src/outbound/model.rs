@@ -14,22 +14,18 @@ pub(super) struct Model {
     pub(super) grants: BTreeMap<String, Grants>,
     /// The header names that its output mappings, conditions and other expressions may read.
     pub(super) spellings: Arc<BTreeSet<String>>,
-    /// Only read for the agent and the MCP client.
+
     pub(super) agents: Arc<Agents>,
 }
 
 impl Model {
-    pub(super) fn read(xml: &str, process_id: &str, has_agents: bool) -> Self {
+    pub(super) fn read(xml: &str, process_id: &str) -> Self {
         let mappings = skep_bpmn::connectors::input_mappings(xml).into_iter();
         let own = mappings.filter(|((process, _), _)| process == process_id);
         Self {
             grants: own.map(|((_, element), mappings)| (element, Grants::of(&mappings))).collect(),
             spellings: Arc::new(spellings(xml).map(str::to_owned).collect()),
-            agents: Arc::new(if has_agents {
-                Agents::read(xml, process_id)
-            } else {
-                Agents::default()
-            }),
+            agents: Arc::new(Agents::read(xml, process_id)),
         }
     }
 }

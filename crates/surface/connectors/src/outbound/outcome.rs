@@ -5,12 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Map, Value, json};
+use skep_env::{OsRandom, Random};
 use skep_feel::{EvaluationError, Function, NativeFunction, Session, Value as FeelValue};
 
 use super::ad_hoc::Step;
 use crate::failure::Failure;
 use crate::feel::{self, Feel, ResultMapping, Scope, from_json};
-use crate::limits::ERROR_VARIABLE_BYTES_MAX;
+use crate::limits::{ERROR_VARIABLE_BYTES_MAX, OVERLOAD_BACKOFF, WAIT_MAX, WAITS_MAX};
 use crate::media::plain;
 use crate::secrets::Mask;
 
@@ -55,6 +56,20 @@ impl Outcome {
         let retries = if failure.is_permanent { 0 } else { retries.max(0) };
         let backoff = backoff.max(failure.retry_after);
         Self::Fail { retries, backoff, message: failure.message + &code, variables }
+    }
+
+    /// The default outcome of a failure. `waits` counts how often the job has been throttled since its last retry.
+    fn retried(mut failure: Failure, retries: i64, backoff: Duration, waits: &mut u32) -> Self {
+        if !failure.is_throttled || *waits >= WAITS_MAX {
+            *waits = 0;
+            return Self::failed(failure, retries - 1, backoff);
+        }
+        // Jitter keeps the jobs that were throttled together from returning together.
+        let wait = (OVERLOAD_BACKOFF * (1 << *waits)).min(WAIT_MAX);
+        let wait = wait / 2 + wait * u32::from(OsRandom.next_u64().to_le_bytes()[0]) / 256;
+        *waits += 1;
+        failure.message.insert_str(0, "waiting without using a retry: ");
+        Self::failed(failure, retries.max(1), backoff.max(wait))
     }
 
     /// An error expression may quote a successful response, which is not masked.
@@ -152,7 +167,7 @@ impl Expressions {
     pub(super) fn decide(
         &self,
         result: Result<FeelValue, Failure>,
-        retries: i64,
+        (retries, waits): (i64, &mut u32),
         mask: &Mask,
     ) -> Outcome {
         let select = |response: FeelValue| {
@@ -175,7 +190,7 @@ impl Expressions {
                 let failure = Failure { message: mask.text(&failure.message), ..failure };
                 (
                     feel::context([("error", failure.value())]),
-                    Outcome::failed(failure, retries - 1, self.backoff),
+                    Outcome::retried(failure, retries, self.backoff, waits),
                 )
             }
         };
@@ -249,6 +264,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_throttled_job_waits_longer_each_time_and_then_uses_a_retry() {
+        let failure = Failure { is_throttled: true, ..Failure::retryable("429", "Slow down") };
+        let mut waits = 0;
+        let attempts = (0..=WAITS_MAX).map(|_| {
+            match Outcome::retried(failure.clone(), 3, Duration::ZERO, &mut waits) {
+                Outcome::Fail { retries, backoff, .. } => (retries, backoff),
+                other => panic!("{other:?}"),
+            }
+        });
+        let (retries, backoffs): (Vec<_>, Vec<_>) = attempts.unzip();
+        assert_eq!((retries, waits), ([vec![3; WAITS_MAX as usize], vec![2]].concat(), 0));
+        assert!(
+            backoffs[0] >= OVERLOAD_BACKOFF / 2
+                && backoffs[0] < backoffs[3]
+                && backoffs[15] >= WAIT_MAX / 2
+        );
+    }
+
+    #[test]
     fn the_error_expression_chooses_the_command() {
         let command = |expression: &str, succeeds: bool| {
             let headers = [
@@ -262,7 +296,8 @@ mod tests {
             let result = succeeds
                 .then(|| from_json(&json!({"body": {"n": 1}})))
                 .ok_or(Failure::retryable("404", "Not Found"));
-            let (_, route, body) = expressions.decide(result, 3, &Mask::default()).into_command(3);
+            let (_, route, body) =
+                expressions.decide(result, (3, &mut 0), &Mask::default()).into_command(3);
             format!("{route} {body}")
         };
         for (expression, succeeds, expected) in [

@@ -3,7 +3,11 @@
 mod authentication;
 mod authenticator;
 mod body;
+mod credential;
 mod oauth;
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use async_trait::async_trait;
 use http::{HeaderMap, Method, StatusCode, header};
@@ -14,8 +18,9 @@ use skep_http::{Request, Response};
 pub(super) use self::authenticator::Authenticator;
 use self::oauth::Tokens;
 use super::input::invalid;
+use super::known::{Known, Names};
 use super::model::spellings;
-use super::{Call, Connector, Input};
+use super::{Call, Connector, Input, Job};
 use crate::api::Retry;
 use crate::documents::File;
 use crate::egress::{self, Connection};
@@ -34,6 +39,11 @@ const METHODS: [Method; 7] = [
     Method::OPTIONS,
 ];
 
+/// Templates that are built on this connector have helper inputs of their own, also under `authentication`.
+const TLS_INPUTS: Names = &[("clientTls", "clientCertificate clientPrivateKey trustedCertificate")];
+
+static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[TLS_INPUTS]));
+
 #[derive(Default)]
 pub(super) struct Rest {
     tokens: Tokens,
@@ -50,7 +60,23 @@ impl Connector for Rest {
         &[
             "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
             "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "skipEncoding",
+            credential::INPUT,
         ]
+    }
+
+    fn reads_model(&self, job: &Job) -> bool {
+        job.variables.get().contains(credential::INPUT)
+    }
+
+    fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
+        KNOWN.check_mappings(mappings, &|_| false)
+    }
+
+    fn resolve(&self, call: &Call<'_>, mut input: Input) -> Result<Input, String> {
+        KNOWN.check_input(&input, &|_| false)?;
+        call.reject_null(&input, credential::INPUT)?;
+        credential::resolve(&mut input)?;
+        Ok(input)
     }
 
     fn has_headers(&self) -> bool {

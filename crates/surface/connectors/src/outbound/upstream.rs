@@ -23,6 +23,11 @@ pub(super) fn backoff(response: &Response) -> Duration {
     response.retry_after().or(is_overloaded.then_some(OVERLOAD_BACKOFF)).unwrap_or_default()
 }
 
+/// Whether a response is that of a rate limit, or Anthropic's "overloaded".
+pub(super) fn is_throttled(response: &Response) -> bool {
+    matches!(response.status.as_u16(), 429 | 529)
+}
+
 /// A status, with its reason phrase if it has one. Anthropic's 529 has none.
 pub(super) fn status_text(status: StatusCode) -> String {
     status.canonical_reason().map_or_else(|| status.as_str().to_owned(), |_| status.to_string())

@@ -13,9 +13,9 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::Connector;
 use super::job::{Executor, Job, WORKER_NAME};
 use super::outcome::Outcome;
+use super::{Connector, attempts};
 use crate::api::{ApiError, Retry};
 use crate::limits::{
     API_BACKOFF_MAX, COMMANDS_MAX, JOB_LEASE, JOB_RENEWAL, POLL_JOBS_MAX, POLL_TIMEOUT,
@@ -80,8 +80,9 @@ impl Worker {
             jobs: Vec<Job>,
         }
         let Executor { shared, connector, .. } = &self.executor;
+        let variables = [connector.inputs(), &[attempts::VARIABLE]].concat();
         let request = json!({
-            "type": connector.job_type(), "worker": WORKER_NAME, "fetchVariable": connector.inputs(),
+            "type": connector.job_type(), "worker": WORKER_NAME, "fetchVariable": variables,
             "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),
             "tenantFilter": "ASSIGNED", "withLease": connector.is_agent(),
         });

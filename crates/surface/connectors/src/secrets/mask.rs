@@ -1,5 +1,5 @@
-//! Removes secrets from errors and logs, where endpoints echo their requests, and from the responses of models and MCP
-//! servers. Other results are never masked.
+//! Removes secrets from errors and logs, where endpoints echo their requests. A result is never masked: that of a model or
+//! an MCP server is rejected if it has a credential.
 
 use std::collections::BTreeSet;
 
@@ -7,15 +7,35 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 
+use crate::failure::Failure;
 use crate::limits::SECRET_DISTINCT_BYTES;
 
 const MASK: &str = "***";
+
+/// Inputs that are no credentials, although a secret may provide them.
+const IDENTIFIERS: [&str; 6] =
+    ["username", "clientId", "organizationId", "projectId", "region", "model"];
+
+/// Inputs that are credentials, whatever else has their value.
+const CREDENTIALS: [&str; 6] =
+    ["password", "token", "value", "apiKey", "clientSecret", "secretKey"];
+
+/// The texts in the members with one of these names, at any depth.
+fn texts_under<'a>(value: &'a Value, names: &[&str]) -> Vec<&'a str> {
+    let texts = |(name, member): (&String, &'a Value)| match member {
+        Value::String(text) if names.contains(&name.as_str()) => vec![text.trim()],
+        other => texts_under(other, names),
+    };
+    value.as_object().into_iter().flatten().flat_map(texts).collect()
+}
 
 /// The secrets of one job or webhook request.
 #[derive(Clone, Default)]
 pub(crate) struct Mask {
     /// Also in base64, and in lower case, as a host name or header name has them.
     values: BTreeSet<String>,
+    /// Those of them that a result may have.
+    identifiers: BTreeSet<String>,
 }
 
 /// The bytes at the start of `text` that spell a character: percent-encoded, escaped for JSON or HTML, or plain.
@@ -63,6 +83,34 @@ impl Mask {
             self.values.extend([secret.to_lowercase(), BASE64_STANDARD.encode(secret)]);
         }
         self.values.extend(Some(secret.to_owned()).filter(|it| !it.is_empty()));
+    }
+
+    /// Notes which secrets in a job's input are only names.
+    pub(crate) fn note_identifiers(&mut self, input: &Value) {
+        if self.is_empty() {
+            return;
+        }
+        let (credentials, mut identifiers) = (texts_under(input, &CREDENTIALS), Self::default());
+        let names = texts_under(input, &IDENTIFIERS).into_iter();
+        names.filter(|it| !credentials.contains(it)).for_each(|it| identifiers.add(it));
+        self.identifiers = identifiers.values;
+    }
+
+    pub(crate) fn has_credential(&self, value: &Value) -> bool {
+        let credentials = Self { values: &self.values - &self.identifiers, ..Self::default() };
+        !credentials.is_empty() && credentials.value(value.clone()) != *value
+    }
+
+    /// Fails if a value that would be stored has a credential. `subject` names it.
+    pub(crate) fn reject_credential(&self, subject: &str, value: &Value) -> Result<(), Failure> {
+        if !self.has_credential(value) {
+            return Ok(());
+        }
+        let message = format!(
+            "{subject} contains a secret of this task, so it is not stored; pass secrets only as credentials, and \
+             write other values into the model"
+        );
+        Err(Failure::permanent("SECRET_IN_RESULT", message))
     }
 
     /// Encodes a text as base64, which is masked too if the text contains a secret.

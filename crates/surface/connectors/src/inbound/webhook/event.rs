@@ -62,7 +62,10 @@ impl Delivery {
         match media::parse(&self.head.headers, &self.body) {
             _ if self.body.is_empty() => Ok(json!({})),
             Ok(Value::String(_)) if media::essence(&self.head.headers) == FORM => {
-                Ok(fields(url::form_urlencoded::parse(&self.body).into_owned()))
+                media::decode_form(&self.head.headers, &self.body).map(fields).ok_or_else(|| {
+                    let detail = "The form is not valid in its charset, by default UTF-8; name the right one in Content-Type";
+                    Rejection::new(StatusCode::BAD_REQUEST, detail)
+                })
             }
             other => other.map_err(|_| invalid("JSON")),
         }
@@ -156,11 +159,12 @@ async fn parts(delivery: &Delivery) -> Result<(Value, Vec<File>), Rejection> {
         let (name, file_name) =
             (part.name().unwrap_or_default().to_owned(), part.file_name().map(str::to_owned));
         let media_type = media::content_type(part.headers()).to_owned();
-        let content = part.bytes().await.map_err(invalid)?;
-        match (file_name, str::from_utf8(&content)) {
-            (None, Ok(text)) => texts.push((name, text.to_owned())),
+        let (headers, content) = (part.headers().clone(), part.bytes().await.map_err(invalid)?);
+        let text = file_name.is_none().then(|| media::field_text(&headers, &content)).flatten();
+        match (file_name, text) {
+            (_, Some(text)) => texts.push((name, text)),
             // A browser's file input without a file.
-            (Some(file_name), Ok("")) if file_name.is_empty() => {}
+            (Some(file_name), _) if file_name.is_empty() && content.is_empty() => {}
             (file_name, _) => {
                 files.push(File::new(&file_name.unwrap_or(name), &media_type, content))
             }

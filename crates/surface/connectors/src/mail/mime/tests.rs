@@ -60,6 +60,10 @@ fn a_damaged_mail_has_what_can_be_read_and_its_source() {
         (b"Content-Transfer-Encoding: base64\r\n\r\n?!", "?!"),
         (b"Content-Transfer-Encoding: x-uuencode\r\n\r\nbegin", "begin"),
         (b"Content-Type: multipart/mixed\r\n\r\nno parts", ""),
+        (
+            b"Content-Transfer-Encoding: quoted-printable\r\n\r\n=C3=BC 1=\r\n2 ?list=news",
+            "ü 12 ?list=news",
+        ),
         (truncated.as_bytes(), "cut"),
     ] {
         let content = content(source);

@@ -111,7 +111,6 @@ impl Metrics {
     pub(super) fn add(&mut self, reply: &Reply) {
         let TokenUsage { input_token_count, output_token_count } = &mut self.token_usage;
         for (total, count) in [
-            (&mut self.model_calls, 1),
             (&mut self.tool_calls, reply.message.tool_calls.len() as u64),
             (input_token_count, reply.usage.input_tokens.unwrap_or(0)),
             (output_token_count, reply.usage.output_tokens.unwrap_or(0)),

@@ -141,6 +141,11 @@ impl ToolResult {
         Self { is_error: true, ..Self::new(call, content) }
     }
 
+    /// The result of a call that was not run, for the model to correct.
+    pub(super) fn rejected(call: &ToolCall, cause: &str) -> Self {
+        Self { is_error: true, ..Self::new(call, format!("The call was not run: {cause}").into()) }
+    }
+
     /// Providers reject an empty result.
     pub(super) fn text(&self) -> String {
         text_of(&self.content).unwrap_or("The tool succeeded, and has no result.".to_owned())

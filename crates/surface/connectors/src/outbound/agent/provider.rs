@@ -1,10 +1,13 @@
 //! The model call: its request, its failures, and its reply.
 
 mod anthropic;
+mod aws;
 mod completions;
+mod converse;
 mod numbers;
 mod responses;
 mod settings;
+mod structured;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,7 +20,7 @@ use serde_json::{Value, json};
 use skep_http::Response;
 use tokio::time::Instant;
 
-pub(super) use self::settings::{INPUTS, Provider, check};
+pub(super) use self::settings::{INPUTS, Provider, check, is_leftover};
 use super::Turn;
 use super::conversation::{self, Block, Medium, Message, Native, Role, ToolCall};
 use super::settings::Format;
@@ -43,6 +46,7 @@ enum Wire {
     Completions,
     Responses,
     Anthropic,
+    Converse,
 }
 
 impl Wire {
@@ -51,6 +55,7 @@ impl Wire {
             Self::Completions => "openai-completions",
             Self::Responses => "openai-responses",
             Self::Anthropic => "anthropic-messages",
+            Self::Converse => "bedrock-converse",
         }
     }
 }
@@ -91,24 +96,15 @@ struct Decoded {
 }
 
 impl Decoded {
-    /// Masks the secrets that the model repeats. Reasoning is signed, so it is dropped instead of changed.
-    fn masked(mut self, mask: &Mask) -> Self {
-        if mask.is_empty() {
-            return self;
-        }
-        let written = json!([self.text, self.calls]);
-        self.text = self.text.as_deref().map(|it| mask.text(it));
-        for call in &mut self.calls {
-            (call.id, call.name) = (mask.text(&call.id), mask.text(&call.name));
-            call.arguments = mask.value(call.arguments.take());
-        }
-        let is_unchanged = written == json!([self.text, self.calls]);
-        self.native = self.native.take().filter(|it| is_unchanged && mask.value(it.clone()) == *it);
-        self
+    /// Rejects a response that repeats a credential. Reasoning is not part of the result, so it is only dropped.
+    fn without(mut self, secrets: &Mask) -> Result<Self, Failure> {
+        secrets.reject_credential("the model's response", &json!([self.text, self.calls]))?;
+        self.native.take_if(|it| secrets.has_credential(it));
+        Ok(self)
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub(super) enum Finish {
     Stop,
@@ -116,6 +112,8 @@ pub(super) enum Finish {
     Length,
     ContentFilter,
     ContextWindowExceeded,
+    /// An error, or an unknown reason. The response may be broken off.
+    Other(String),
 }
 
 /// In the form of the agent instance API. The input includes cached tokens.
@@ -167,7 +165,14 @@ impl Reply {
     pub(super) fn check(&self) -> Result<(), Failure> {
         let calls = self.message.tool_calls.len();
         let is_blank = self.message.text().trim().is_empty();
-        Err(match self.finish {
+        Err(match &self.finish {
+            Finish::Other(reason) => Failure::retryable(
+                FAILED_MODEL_CALL,
+                format!(
+                    "the model's response has ended with the reason '{}', so it may be incomplete",
+                    quote(reason, &Mask::default())
+                ),
+            ),
             Finish::ContentFilter => Failure::permanent(
                 "MODEL_RESPONSE_CONTENT_FILTERED",
                 "the model or its provider refused to respond; change the prompt",
@@ -225,6 +230,7 @@ pub(super) async fn complete(
         Wire::Completions => completions::encode(&prompt),
         Wire::Responses => responses::encode(&prompt),
         Wire::Anthropic => anthropic::encode(&prompt),
+        Wire::Converse => converse::encode(&prompt),
     };
     drop(prompt);
     // Sending adds credentials that are no secrets. A local server's API key is often a word, such as "none".
@@ -232,6 +238,10 @@ pub(super) async fn complete(
     let start = Instant::now();
     let sent =
         tokio::time::timeout(provider.timeout, send(call, authenticator, provider, body)).await;
+    if sent.as_ref().is_ok_and(|it| !it.as_ref().is_ok_and(|it| it.status.is_success())) {
+        // The provider has rejected the call, or has not got it.
+        call.attempts.model_calls -= 1;
+    }
     let response = sent.unwrap_or_else(|_| {
         let message = format!(
             "the model call timed out after {:?}; raise the input 'provider.{}.timeouts.timeout'",
@@ -239,7 +249,7 @@ pub(super) async fn complete(
         );
         Err(Failure::retryable(FAILED_MODEL_CALL, message))
     })?;
-    let decoded = decode(provider.wire, &response, &call.mask)?.masked(&secrets);
+    let decoded = decode(provider.wire, &response, &call.mask)?.without(&secrets)?;
     Ok(Reply::new(decoded, provider.wire, &call.job.job_key, start.elapsed()))
 }
 
@@ -302,7 +312,10 @@ async fn send(
 fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failure> {
     let text = media::text(&response.headers, &response.body);
     let body: Value = serde_json::from_str(&media::well_formed(&text)).unwrap_or_default();
-    let error = [&body["error"]["message"], &body["error"]].into_iter().find_map(Value::as_str);
+    let errors =
+        [&body["error"]["message"], &body["error"], &body["choices"][0]["error"]["message"]];
+    let bedrock = Some(&body["message"]).filter(|_| !response.status.is_success());
+    let error = errors.into_iter().chain(bedrock).find_map(Value::as_str);
     // Some proxies send an error with status 200.
     if !response.status.is_success() || error.is_some() {
         return Err(rejection(response, &body, quote(error.unwrap_or(&text), mask), mask));
@@ -319,6 +332,7 @@ fn decode(wire: Wire, response: &Response, mask: &Mask) -> Result<Decoded, Failu
         Wire::Completions => completions::decode(&body),
         Wire::Responses => responses::decode(&body),
         Wire::Anthropic => anthropic::decode(&body),
+        Wire::Converse => converse::decode(&body),
     };
     let is_usable =
         |it: &Decoded| it.text.is_some() || !it.calls.is_empty() || it.finish != Finish::Stop;
@@ -338,7 +352,7 @@ fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> F
         format!("the model's endpoint responded with {}: {cause}", upstream::status_text(status));
     let exceeds_window = body["error"]["code"] == "context_length_exceeded"
         || body["error"]["type"] == "exceed_context_size_error"
-        || cause.starts_with("prompt is too long");
+        || ["prompt is too long", "Input is too long"].iter().any(|it| cause.contains(it));
     let failure = if exceeds_window {
         Failure::permanent(CONTEXT_WINDOW_EXCEEDED, format!("{message}; {WINDOW_ADVICE}"))
     } else {
@@ -349,7 +363,10 @@ fn rejection(response: &Response, body: &Value, cause: String, mask: &Mask) -> F
         ("body", packed::parse(&response.headers, &response.body, mask)),
     ]);
     let variables = Some(feel::context([("response", details)]));
-    Failure { variables, retry_after: upstream::backoff(response), ..failure }
+    // OpenAI also responds with 429 to an account without credit.
+    let is_throttled =
+        upstream::is_throttled(response) && body["error"]["code"] != "insufficient_quota";
+    Failure { variables, retry_after: upstream::backoff(response), is_throttled, ..failure }
 }
 
 /// A call in a response. Arguments that are not valid JSON stay text, which is rejected later.
@@ -378,6 +395,25 @@ fn joined<'a>(blocks: impl IntoIterator<Item = &'a Value>, kind: &str) -> Option
     texts.map(str::to_owned).reduce(|all, next| all + &next)
 }
 
+/// The messages of a wire format whose roles have to alternate, and in which none may be empty.
+fn alternating(
+    prompt: &Prompt<'_>,
+    mut blocks_of: impl FnMut(&Message, &[Part]) -> Vec<Value>,
+) -> Vec<Value> {
+    let mut turns: Vec<(&str, Vec<Value>)> = Vec::new();
+    for (message, parts) in &prompt.messages {
+        let role = if message.role == Role::Assistant { "assistant" } else { "user" };
+        let native = prompt.native(message).and_then(Value::as_array).cloned();
+        let blocks = native.unwrap_or_else(|| blocks_of(message, parts));
+        match turns.last_mut() {
+            _ if blocks.is_empty() => {}
+            Some((last, content)) if *last == role => content.extend(blocks),
+            _ => turns.push((role, blocks)),
+        }
+    }
+    turns.into_iter().map(|(role, content)| json!({"role": role, "content": content})).collect()
+}
+
 /// The content of an OpenAI message. Text alone is a string, because some compatible servers accept nothing else.
 fn content_of(parts: &[Part], block: fn(&Part) -> Value) -> Value {
     let texts =
@@ -400,37 +436,69 @@ fn present(mut object: Value) -> Value {
 mod tests {
     use super::*;
 
-    fn reply(content: Value, mask: &Mask) -> Reply {
+    fn reply(content: Value, mask: &Mask) -> Result<Reply, Failure> {
         let decoded = anthropic::decode(&json!({"content": content, "stop_reason": "end_turn"}));
-        Reply::new(decoded.unwrap().masked(mask), Wire::Anthropic, "1", Duration::ZERO)
+        Ok(Reply::new(decoded.unwrap().without(mask)?, Wire::Anthropic, "1", Duration::ZERO))
     }
 
     #[test]
-    fn a_repeated_secret_is_masked_and_reasoning_with_one_is_dropped() {
+    fn a_repeated_credential_is_rejected_and_reasoning_with_one_is_dropped() {
         let mut mask = Mask::default();
-        mask.add("s3cr3t-pin");
+        ["s3cr3t-pin", "support"].iter().for_each(|it| mask.add(it));
+        mask.note_identifiers(&json!({"login": {"username": "support", "password": "s3cr3t-pin"}}));
         let message = |thought: &str, text: &str| {
             let content = json!([
-                {"type": "thinking", "thinking": thought}, {"type": "text", "text": text},
-                {"type": "tool_use", "id": "a", "name": "echo", "input": {"said": [text]}},
+                {"type": "thinking", "thinking": thought}, {"type": "tool_use", "id": "a", "name": "echo", "input": {"said": [text]}},
             ]);
-            reply(content, &mask).message
+            reply(content, &mask).map(|it| it.message)
         };
-        let repeated = message("Hm", "It is s3cr3t-pin.");
-        assert_eq!(repeated.text(), "It is ***.");
-        assert_eq!(repeated.tool_calls[0].arguments, json!({"said": ["It is ***."]}));
-        assert!(repeated.native.is_none() && message("s3cr3t-pin", "No").native.is_none());
-        assert!(message("Hm", "No").native.is_some());
+        assert!(message("Hm", "It is s3cr3t-pin.").unwrap_err().is_permanent);
+        assert!(message("s3cr3t-pin", "No").unwrap().native.is_none());
+        let named = message("Hm", "unsupported").unwrap();
+        assert!(
+            named.native.is_some() && named.tool_calls[0].arguments["said"][0] == "unsupported"
+        );
+    }
+
+    #[test]
+    fn an_unknown_end_is_no_answer() {
+        let chat = |reason: &str| json!({"choices": [{"message": {"content": "1"}, "finish_reason": reason}]});
+        let content = json!([{"type": "text", "text": "1"}]);
+        for (decoded, is_answer) in [
+            (completions::decode(&chat("error")), false),
+            (completions::decode(&chat("STOP")), true),
+            (anthropic::decode(&json!({"content": content, "stop_reason": "new"})), false),
+            (
+                converse::decode(
+                    &json!({"output": {"message": {"content": content}}, "stopReason": "malformed_tool_use"}),
+                ),
+                false,
+            ),
+        ] {
+            let reply = Reply::new(decoded.unwrap(), Wire::Completions, "1", Duration::ZERO);
+            assert_eq!(reply.check().is_ok(), is_answer, "{:?}", reply.finish);
+        }
+    }
+
+    #[test]
+    fn commentary_is_not_the_answer() {
+        let said = |phase: &str| json!({"type": "message", "phase": phase, "content": [{"type": "output_text", "text": phase}]});
+        let text = |output: Value| responses::decode(&json!({"output": output})).unwrap().text;
+        assert_eq!(
+            text(json!([said("commentary"), said("final_answer")])).unwrap(),
+            "final_answer"
+        );
+        assert_eq!(text(json!([said("commentary")])), None);
     }
 
     #[test]
     fn an_empty_response_uses_a_retry() {
         for content in [json!([]), json!([{"type": "text", "text": " \n"}])] {
-            let failure = reply(content, &Mask::default()).check().unwrap_err();
+            let failure = reply(content, &Mask::default()).unwrap().check().unwrap_err();
             assert!(!failure.is_permanent && failure.message.contains("is empty"));
         }
         let call = json!([{"type": "tool_use", "id": "a", "name": "echo"}]);
-        reply(call, &Mask::default()).check().unwrap();
+        reply(call, &Mask::default()).unwrap().check().unwrap();
     }
 
     #[test]

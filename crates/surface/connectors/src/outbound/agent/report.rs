@@ -36,20 +36,20 @@ pub(super) struct Reporter<'a> {
     api: Api,
     job: &'a Job,
     is_enabled: bool,
-    /// The number of this job's model call.
-    iteration: u64,
+    /// The number of the current model call.
+    pub(super) iteration: u64,
     items: usize,
     /// The agent instance that has accepted the first report.
     key: Option<String>,
 }
 
 impl<'a> Reporter<'a> {
-    pub(super) fn new(call: &Call<'a>, iteration: u64) -> Self {
+    pub(super) fn new(call: &Call<'a>) -> Self {
         Self {
             api: call.shared.api.retrying(Retry::Always),
             job: call.job,
             is_enabled: call.agents.is_reported(&call.job.element_id),
-            iteration,
+            iteration: 1,
             items: 0,
             key: None,
         }

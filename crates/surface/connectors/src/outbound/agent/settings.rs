@@ -22,7 +22,7 @@ pub(super) const INPUTS: Names = &[
         "data",
         "systemPrompt.prompt userPrompt.prompt|documents limits.maxModelCalls events.behavior",
     ),
-    ("data.memory", "contextWindowSize storage.type|timeToLive|customProperties"),
+    ("data.memory", "contextWindowSize maxMessages storage.type|timeToLive|customProperties"),
     ("data.response", "includeAssistantMessage includeAgentContext"),
     ("data.response.format", "type parseJson schema schemaName"),
 ];
@@ -84,7 +84,9 @@ impl Settings {
                 return Err(invalid("data.events.behavior", expected));
             }
         };
-        let window = count(input, "data.memory.contextWindowSize")?;
+        // The first template has both names.
+        let window = count(input, "data.memory.contextWindowSize")?
+            .or(count(input, "data.memory.maxMessages")?);
         Ok(Self {
             system_prompt: prose(input.get("data.systemPrompt.prompt")),
             storage: Storage::read(input)?,

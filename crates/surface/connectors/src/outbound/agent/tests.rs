@@ -204,12 +204,23 @@ fn only_a_vendors_own_api_has_a_default_endpoint() {
             "'provider.openai.backend.custom.endpoint' is missing",
         ),
         ("openai", json!({"backend": {"type": "foundry"}}), "no backend 'foundry'"),
-        ("bedrock", json!({}), "no model provider 'bedrock'"),
+        ("google-vertex-ai", json!({}), "no model provider 'google-vertex-ai'"),
+        (
+            "bedrock",
+            json!({"region": "eu-west-1", "authentication": {"type": "apiKey", "apiKey": "k"}}),
+            "bedrock-runtime.eu-west-1.amazonaws.com:443",
+        ),
+        ("bedrock", json!({"region": "evil.test/"}), "'provider.bedrock.region' has to be letters"),
+        (
+            "bedrock",
+            json!({"region": "a", "authentication": {"type": "defaultCredentialsChain"}}),
+            "credentials or apiKey",
+        ),
     ] {
         let found = endpoint(name, settings);
         assert!(found.contains(expected), "{found}");
     }
     let lint =
         |source: &str| check(&[("provider.type".to_owned(), source.to_owned())].into()).is_ok();
-    assert_eq!(["openai", "=chosen", "bedrock"].map(lint), [true, true, false]);
+    assert_eq!(["openai", "=chosen", "azureOpenAi"].map(lint), [true, true, false]);
 }

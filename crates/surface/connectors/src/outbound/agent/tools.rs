@@ -7,7 +7,7 @@ use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::conversation::ToolCall;
+use super::conversation::{Message, ToolCall, ToolResult};
 use super::provider::FAILED_MODEL_CALL;
 use super::schema::violation;
 use crate::failure::Failure;
@@ -152,7 +152,30 @@ impl Tools {
         self.offered.iter().find(|it| it.name == name)
     }
 
-    /// A failure uses a retry, because the model may do better next time.
+    /// The results that tell a model which calls of its message are wrong; `None` if none is. The message is made valid for
+    /// the next request.
+    pub(super) fn rejections(&self, message: &mut Message, mask: &Mask) -> Option<Message> {
+        let failures: Vec<_> =
+            message.tool_calls.iter().map(|it| self.activation(it, mask).err()).collect();
+        if failures.iter().all(Option::is_none)
+            || failures.iter().flatten().any(|it| it.is_permanent)
+        {
+            return None;
+        }
+        let mut results = Vec::new();
+        for (call, failure) in message.tool_calls.iter_mut().zip(failures) {
+            if !call.arguments.is_object() || call.name != valid_name(&call.name) {
+                (call.name, call.arguments, message.native) =
+                    (valid_name(&call.name), json!({}), None);
+            }
+            let cause = failure
+                .map_or("another call is wrong; repeat this one".to_owned(), |it| it.message);
+            results.push(ToolResult::rejected(call, &cause));
+        }
+        Some(Message::of_results(results))
+    }
+
+    /// A failure is permanent unless it is the model's mistake.
     pub(super) fn activation(&self, call: &ToolCall, mask: &Mask) -> Result<Activation, Failure> {
         let Some(tool) = self.find(&call.name) else {
             let names: Vec<_> = self.offered.iter().map(|it| it.name.as_str()).collect();

@@ -22,6 +22,17 @@ fn path(name: &str) -> String {
     format!("data.smtpAction.{name}")
 }
 
+/// The paths of the inputs whose content the recipient would miss.
+pub(super) fn content_inputs(input: &Input) -> Result<Vec<String>, String> {
+    let content_type = input.text(&path("contentType"))?.map(|it| it.trim().to_uppercase());
+    let bodies: &[&str] = match content_type.as_deref() {
+        Some("PLAIN") => &["body"],
+        Some("HTML") if !input.get(&path("htmlBody")).is_null() => &[],
+        _ => &["body", "htmlBody"],
+    };
+    Ok(bodies.iter().chain(&["subject", "attachments"]).map(|it| path(it)).collect())
+}
+
 /// From a list, or a text with commas.
 fn addresses(path: &str, value: &Value) -> Result<Mailboxes, String> {
     let mut all = Mailboxes::new();

@@ -95,6 +95,10 @@ impl Operation {
         Ok(Self { method, filter, is_agent_tool })
     }
 
+    pub(super) fn calls_tool(&self) -> bool {
+        matches!(self.method, Method::CallTool(_))
+    }
+
     /// The protocol's result, with all pages of a list, and the same in every revision.
     pub(super) async fn perform(&self, session: &Session) -> Result<Value, Failure> {
         let result = self.request(session).await;
@@ -184,15 +188,12 @@ fn take_base64(block: &mut Value) -> Option<Value> {
     members.remove("blob").or_else(|| members.remove("data"))
 }
 
-/// Masks the job's secrets, and replaces the base64 of images, audio and binary resources by a member `document`.
-pub(super) async fn mask_and_store_binaries(
-    call: &Call<'_>,
-    result: &mut Value,
-) -> Result<(), Failure> {
+/// Rejects a result with a credential, and replaces the base64 of images, audio and binary resources by a member `document`.
+pub(super) async fn store_binaries(call: &Call<'_>, result: &mut Value) -> Result<(), Failure> {
     let (job, api) = (call.job, call.shared.api.retrying(Retry::Always));
-    // The mask must damage neither the base64 nor the references.
+    const SUBJECT: &str = "the MCP server's result";
     let binaries: Vec<_> = blocks(result).into_iter().map(take_base64).collect();
-    *result = call.mask.value(result.take());
+    call.mask.reject_credential(SUBJECT, result)?;
     for (block, encoded) in blocks(result).into_iter().zip(binaries) {
         let Some(Value::String(encoded)) = encoded else { continue };
         let content = BASE64_STANDARD.decode(encoded).map_err(|_| {
@@ -201,10 +202,7 @@ pub(super) async fn mask_and_store_binaries(
                 "the MCP server's response is malformed: it has invalid base64",
             )
         })?;
-        let content = match String::from_utf8(content) {
-            Ok(text) => call.mask.text(&text).into_bytes(),
-            Err(binary) => binary.into_bytes(),
-        };
+        call.mask.reject_credential(SUBJECT, &json!(str::from_utf8(&content).ok()))?;
         let text = |name| block[name].as_str().unwrap_or_default();
         let name = text("uri").rsplit('/').next().unwrap_or_default();
         let file = File::new(name, text("mimeType"), content.into());

@@ -2,32 +2,22 @@
 
 use serde_json::{Value, json};
 
-use super::{Decoded, Finish, Part, Prompt, Usage, joined, present, tokens, tool_call};
+use super::{
+    Decoded, Finish, Part, Prompt, Usage, alternating, joined, present, structured, tokens,
+    tool_call,
+};
 use crate::limits::OUTPUT_TOKENS_DEFAULT;
-use crate::outbound::agent::conversation::{Message, Role};
+use crate::outbound::agent::conversation::Message;
 use crate::outbound::agent::settings::Format;
 
 pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
-    // Roles have to alternate, and no message may be empty.
-    let mut turns: Vec<(&str, Vec<Value>)> = Vec::new();
-    for (message, parts) in &prompt.messages {
-        let role = if message.role == Role::Assistant { "assistant" } else { "user" };
-        let native = prompt.native(message).and_then(Value::as_array).cloned();
-        let blocks = native.unwrap_or_else(|| blocks(message, parts));
-        match turns.last_mut() {
-            _ if blocks.is_empty() => {}
-            Some((last, content)) if *last == role => content.extend(blocks),
-            _ => turns.push((role, blocks)),
-        }
-    }
-    let messages =
-        turns.into_iter().map(|(role, content)| json!({"role": role, "content": content}));
+    let messages = alternating(prompt, blocks);
     let tools = prompt.tools.iter().map(|it| {
         json!({"name": it.name, "description": it.description, "input_schema": it.input_schema})
     });
     let format = match prompt.format {
         Format::Json { schema: schema @ Value::Object(_), .. } => {
-            Some(json!({"type": "json_schema", "schema": closed(schema.clone())}))
+            Some(json!({"type": "json_schema", "schema": structured::fitted(schema)}))
         }
         _ => None,
     };
@@ -41,7 +31,7 @@ pub(super) fn encode(prompt: &Prompt<'_>) -> Value {
         .then(|| present(json!({"format": format, "effort": parameters.effort})));
     let max_tokens = parameters.max_tokens.or(parameters.max_completion_tokens);
     present(json!({
-        "model": prompt.provider.model, "system": prompt.system, "messages": messages.collect::<Value>(),
+        "model": prompt.provider.model, "system": prompt.system, "messages": messages,
         "tools": tools.collect::<Value>(), "thinking": thinking, "output_config": output,
         "max_tokens": max_tokens.unwrap_or(OUTPUT_TOKENS_DEFAULT + budget.unwrap_or(0)),
         "temperature": parameters.temperature, "top_p": parameters.top_p, "top_k": parameters.top_k,
@@ -71,22 +61,6 @@ fn blocks(message: &Message, parts: &[Part]) -> Vec<Value> {
     results.chain(parts).chain(calls).collect()
 }
 
-/// Structured output requires `additionalProperties: false` on every object.
-fn closed(schema: Value) -> Value {
-    match schema {
-        Value::Array(items) => items.into_iter().map(closed).collect(),
-        Value::Object(members) => {
-            let mut schema: Value =
-                members.into_iter().map(|(name, it)| (name, closed(it))).collect();
-            if schema["type"] == "object" && schema["additionalProperties"].is_null() {
-                schema["additionalProperties"] = false.into();
-            }
-            schema
-        }
-        other => other,
-    }
-}
-
 pub(super) fn decode(body: &Value) -> Option<Decoded> {
     let (blocks, usage) = (body["content"].as_array()?, &body["usage"]);
     let has_reasoning =
@@ -103,7 +77,8 @@ pub(super) fn decode(body: &Value) -> Option<Decoded> {
             Some("max_tokens" | "pause_turn") => Finish::Length,
             Some("refusal") => Finish::ContentFilter,
             Some("model_context_window_exceeded") => Finish::ContextWindowExceeded,
-            _ => Finish::Stop,
+            None | Some("end_turn" | "tool_use" | "stop_sequence") => Finish::Stop,
+            Some(other) => Finish::Other(other.to_owned()),
         },
         usage: Usage {
             input_tokens: tokens(&usage["input_tokens"])

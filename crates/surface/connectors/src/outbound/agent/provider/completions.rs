@@ -85,13 +85,19 @@ pub(super) fn decode(body: &Value) -> Option<Decoded> {
             .iter()
             .map(|it| tool_call(&it["id"], &it["function"]["name"], &it["function"]["arguments"]))
             .collect::<Option<_>>()?,
-        finish: match choice["finish_reason"].as_str() {
+        finish: match choice["finish_reason"].as_str().map(str::to_lowercase).as_deref() {
             _ if message["refusal"].as_str().is_some_and(|it| !it.is_empty()) => {
                 Finish::ContentFilter
             }
             Some("content_filter") => Finish::ContentFilter,
-            Some("length") => Finish::Length,
-            _ => Finish::Stop,
+            Some("length" | "max_tokens" | "model_length") => Finish::Length,
+            // Compatible servers have their own words for it, or none.
+            None
+            | Some(
+                "" | "stop" | "tool_calls" | "tool_use" | "function_call" | "stop_sequence"
+                | "end_turn" | "eos" | "eos_token",
+            ) => Finish::Stop,
+            Some(other) => Finish::Other(other.to_owned()),
         },
         usage: Usage {
             input_tokens: tokens(&usage["prompt_tokens"]),

@@ -69,7 +69,10 @@ fn block(part: &Part) -> Value {
 pub(super) fn decode(body: &Value) -> Option<Decoded> {
     let (items, usage) = (body["output"].as_array()?, &body["usage"]);
     let of_type = |kind: &'static str| items.iter().filter(move |it| it["type"] == kind);
-    let blocks = || of_type("message").filter_map(|it| it["content"].as_array()).flatten();
+    // Commentary may accompany calls, but is no answer.
+    let has_calls = of_type("function_call").next().is_some();
+    let messages = || of_type("message").filter(move |it| has_calls || it["phase"] != "commentary");
+    let blocks = || messages().filter_map(|it| it["content"].as_array()).flatten();
     let has_reasoning = of_type("reasoning").any(|it| it["encrypted_content"].is_string());
     Some(Decoded {
         text: joined(blocks(), "output_text"),

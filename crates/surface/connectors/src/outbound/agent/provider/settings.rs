@@ -8,6 +8,7 @@ use serde_json::{Number, Value, json};
 use skep_http::{Endpoint, Request};
 
 use super::Wire;
+use super::aws::{self, Signer};
 use crate::limits::MODEL_TIMEOUT_DEFAULT;
 use crate::outbound::agent::settings::count;
 use crate::outbound::input::{Input, invalid};
@@ -17,8 +18,9 @@ use crate::outbound::upstream;
 use crate::secrets::Mask;
 use crate::{egress, media};
 
-const ADVICE: &str =
-    "use openai, openaiCompatible or anthropic, with the vendor's API or a compatible endpoint";
+const ADVICE: &str = "use openai, openaiCompatible, anthropic or bedrock, with the vendor's API or a compatible endpoint";
+
+const AWS_TYPES: &str = "credentials or apiKey; no model may use the server's own AWS identity";
 
 const CONNECTION: &str = "endpoint headers queryParameters bodyProperties apiKey organizationId projectId \
                           authentication.type|apiKey|organizationId|projectId";
@@ -45,6 +47,9 @@ pub(in crate::outbound::agent) const INPUTS: Names = &[
     ("provider.anthropic.api.messages", PARAMETERS),
     ("provider.anthropic.api.messages", ANTHROPIC_PARAMETERS),
     ("provider.anthropic.model.parameters", ANTHROPIC_PARAMETERS),
+    ("provider.bedrock", "region endpoint model.model timeouts.timeout *Credential"),
+    ("provider.bedrock.authentication", "type accessKey secretKey apiKey"),
+    ("provider.bedrock.model.parameters", "maxTokens temperature topP promptCaching.enabled"),
 ];
 
 pub(in crate::outbound::agent) struct Provider {
@@ -58,6 +63,7 @@ pub(in crate::outbound::agent) struct Provider {
     pub(super) oauth: Value,
     endpoint: Endpoint,
     api_key: Option<String>,
+    signer: Option<Signer>,
     headers: HeaderMap,
     /// Further members of the body, or null.
     body: Value,
@@ -107,6 +113,16 @@ impl Groups<'_> {
         count(self.input, &self.path(names))
     }
 
+    fn aws_name(&self, name: &str) -> Result<String, String> {
+        let path = self.path(&[name]);
+        let text = self.input.required(&path)?.trim().to_owned();
+        if aws::is_name(&text) {
+            Ok(text)
+        } else {
+            Err(invalid(&path, "letters, digits and hyphens"))
+        }
+    }
+
     fn number(&self, name: &str) -> Result<Option<Number>, String> {
         let path = self.path(&[name]);
         let parse = |text: String| text.trim().parse().map_err(|_| invalid(&path, "a number"));
@@ -121,7 +137,19 @@ pub(in crate::outbound::agent) fn check(inputs: &BTreeMap<String, String>) -> Re
         source.filter(|it| !it.is_empty() && !it.starts_with('=') && !it.contains("secrets."))
     };
     let Some(name) = constant("provider.type") else { return Ok(()) };
+    let aws_type = "provider.bedrock.authentication.type";
+    if name == "bedrock"
+        && constant(aws_type).is_some_and(|it| it != "credentials" && it != "apiKey")
+    {
+        return Err(invalid(aws_type, AWS_TYPES));
+    }
     default_url(name, constant(&format!("provider.{name}.backend.type"))).map(drop)
+}
+
+/// Whether an input belongs to another provider than the chosen one. An expression may choose any.
+pub(in crate::outbound::agent) fn is_leftover(chosen: &str, path: &[&str]) -> bool {
+    default_url(chosen, None).is_ok()
+        && matches!(path, ["provider", name, ..] if *name != "type" && *name != chosen)
 }
 
 /// The URL of the vendor's API; `None` if the model has to name an endpoint.
@@ -129,7 +157,7 @@ fn default_url(name: &str, backend: Option<&str>) -> Result<Option<&'static str>
     let url = match name {
         "openai" => Some("https://api.openai.com/v1"),
         "anthropic" => Some("https://api.anthropic.com"),
-        "openaiCompatible" => None,
+        "openaiCompatible" | "bedrock" => None,
         other => return Err(format!("Skep has no model provider '{other}'; {ADVICE}")),
     };
     let Some(backend) = backend else { return Ok(url) };
@@ -158,6 +186,7 @@ fn connection_groups<'a>(input: &'a Input, root: &str, backend: Option<&str>) ->
     let credentials: Vec<_> =
         prefixes.iter().flat_map(|it| groups_in(it, &is_credential)).collect();
     prefixes.extend(credentials);
+    prefixes.extend(groups_in(root, &is_credential));
     prefixes.push(root.to_owned());
     Groups { input, prefixes }
 }
@@ -169,16 +198,21 @@ impl Provider {
         let backend = input.text(&format!("{root}.backend.type"))?;
         let default_url = default_url(&name, backend.as_deref())?;
         let connection = connection_groups(input, &root, backend.as_deref());
+        let model = input.required(&format!("{root}.model.model"))?;
+        let region = (name == "bedrock").then(|| connection.aws_name("region")).transpose()?;
+        let converse = format!("/model/{}/converse", media::percent_encoded(model.trim()));
         let api_path = format!("{root}.api.type");
         let (wire, api, route) = match input.text(&api_path)?.as_deref() {
             _ if name == "anthropic" => (Wire::Anthropic, "messages", "/v1/messages"),
+            _ if region.is_some() => (Wire::Converse, "converse", &*converse),
             None if backend.is_some() => (Wire::Responses, "responses", "/responses"),
             Some("responses") => (Wire::Responses, "responses", "/responses"),
             None | Some("completions") => (Wire::Completions, "completions", "/chat/completions"),
             Some(_) => return Err(invalid(&api_path, "completions or responses")),
         };
         let url_path = connection.path(&["endpoint"]);
-        let url = match (input.text(&url_path)?, default_url) {
+        let regional_url = region.as_deref().map(aws::default_url);
+        let url = match (input.text(&url_path)?, default_url.or(regional_url.as_deref())) {
             (None, Some(url)) => url.to_owned(),
             _ => input.required(&url_path)?,
         };
@@ -195,13 +229,17 @@ impl Provider {
             "openai-project": connection.text(&["authentication.projectId", "projectId"])?,
         }))?;
         headers.extend(media::headers(&connection.context(&["headers"])?)?);
-        let (api_key, oauth) = credentials(&connection, default_url == Some(&*url))?;
+        let ((api_key, oauth), signer) = match region {
+            Some(region) => aws_credentials(&connection, region)
+                .map(|(key, signer)| ((key, Value::Null), signer))?,
+            None => (credentials(&connection, default_url == Some(&*url))?, None),
+        };
         let prefixes = vec![format!("{root}.api.{api}"), format!("{root}.model.parameters")];
         let parameters = Groups { input, prefixes };
         let mut body = parameters.context(&["customParameters"])?;
         merge(&mut body, &connection.context(&["bodyProperties"])?);
         Ok(Self {
-            model: input.required(&format!("{root}.model.model"))?,
+            model,
             timeout: upstream::timeout(
                 input,
                 &format!("{root}.timeouts.timeout"),
@@ -213,6 +251,7 @@ impl Provider {
             oauth,
             endpoint,
             api_key,
+            signer,
             headers,
             body,
         })
@@ -236,6 +275,7 @@ impl Provider {
         }
         request.headers.extend(self.headers.clone());
         request.body = body.to_string().into();
+        self.signer.iter().try_for_each(|it| it.sign(&mut request))?;
         Ok(request)
     }
 }
@@ -285,6 +325,25 @@ fn credentials(groups: &Groups<'_>, is_vendor: bool) -> Result<(Option<String>, 
         }
     };
     Ok((key, Value::Null))
+}
+
+/// A Bedrock API key, or an access key.
+fn aws_credentials(
+    groups: &Groups<'_>,
+    region: String,
+) -> Result<(Option<String>, Option<Signer>), String> {
+    let required = |name| groups.input.required(&groups.path(&[name]));
+    match required("authentication.type")?.as_str() {
+        "apiKey" => Ok((Some(required("authentication.apiKey")?), None)),
+        "credentials" => {
+            let (id, secret) = (
+                groups.aws_name("authentication.accessKey")?,
+                required("authentication.secretKey")?,
+            );
+            Ok((None, Some(Signer::new(region, id, secret.trim().to_owned()))))
+        }
+        _ => Err(invalid(&groups.path(&["authentication.type"]), AWS_TYPES)),
+    }
 }
 
 /// Sets the members of `from`, which is an object or null.

@@ -1,0 +1,64 @@
+//! What the attempts of a job have done, in a variable that is local to its element. It outlives a crash of the worker, and
+//! a job that an event replaces.
+
+use http::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::job::Job;
+use crate::api::{Api, ApiError, Retry};
+
+pub(super) const VARIABLE: &str = "connectorAttempts";
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct Attempts {
+    /// An element also sees the variable of the sub-process around it.
+    element_instance_key: String,
+    job_key: String,
+    /// The model calls of the conversation, including those whose response was not stored.
+    pub(super) model_calls: u64,
+    /// How often the job has waited for its endpoint since it last used a retry.
+    pub(super) waits: u32,
+    /// The job has begun a tool call, and has not reported its end.
+    pub(super) is_calling_tool: bool,
+}
+
+impl Attempts {
+    /// Those of a job that has done nothing.
+    fn none(job: &Job) -> Self {
+        let (element_instance_key, job_key) =
+            (job.element_instance_key.clone(), job.job_key.clone());
+        Self { element_instance_key, job_key, ..Self::default() }
+    }
+
+    pub(super) fn of(job: &Job) -> Result<Self, String> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Variables {
+            connector_attempts: Option<Attempts>,
+        }
+        let (variables, none) = (job.variables.get(), Self::none(job));
+        if !variables.contains(VARIABLE) {
+            return Ok(none);
+        }
+        let variables: Variables = serde_json::from_str(variables)
+            .map_err(|_| format!("the variable '{VARIABLE}' is reserved for connectors; set it to null, and rename it"))?;
+        Ok(match variables.connector_attempts {
+            Some(it) if it.element_instance_key != none.element_instance_key => none,
+            Some(it) if it.job_key != none.job_key => Self { model_calls: it.model_calls, ..none },
+            stored => stored.unwrap_or(none),
+        })
+    }
+
+    pub(super) fn calling_tool(&self) -> Self {
+        Self { is_calling_tool: true, ..self.clone() }
+    }
+
+    /// Stores them before the effect that they describe.
+    pub(super) async fn store(&self, api: &Api) -> Result<(), ApiError> {
+        let path = format!("/v2/element-instances/{}/variables", self.element_instance_key);
+        let body = json!({"variables": {VARIABLE: self}, "local": true});
+        api.retrying(Retry::Always).json(Method::PUT, &path, &body).await.map(drop)
+    }
+}
