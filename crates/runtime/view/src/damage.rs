@@ -77,7 +77,8 @@ pub(crate) async fn recover(
 }
 
 fn unrecoverable(path: &Path, cause: &ViewError) -> ViewError {
-    ViewError::Unrecoverable { path: path.display().to_string(), cause: cause.to_string() }
+    let file = path.file_name().unwrap_or_default().display().to_string();
+    ViewError::Unrecoverable { file, cause: cause.to_string() }
 }
 
 async fn unless_ended<T>(

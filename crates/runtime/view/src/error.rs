@@ -36,13 +36,13 @@ pub enum ViewError {
     Unreadable,
     /// A damaged database may be the only copy of the history, and nothing can replace it.
     #[error(
-        "{path} may be the only copy of the history, and cannot be recovered ({cause}). It stays in place, and recovery \
-         is retried. Repair the disk, start another replica or restore a backup; or move the file away to continue \
-         without the ended instances"
+        "view/{file} in the data folder may be the only copy of the history, and cannot be recovered ({cause}). It stays \
+         in place, and recovery is retried. Repair the disk, start another replica or restore a backup; or move the \
+         file away to continue without the ended instances"
     )]
     Unrecoverable {
-        /// The file.
-        path: String,
+        /// The file's name.
+        file: String,
         /// Why the last step of the recovery failed.
         cause: String,
     },
