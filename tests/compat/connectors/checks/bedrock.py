@@ -67,7 +67,9 @@ def verify_signature(url, received):
 
 def check_signed_conversation_with_tools_and_documents(world):
     reasoning = {"reasoningContent": {"reasoningText": {"text": "Hm", "signature": "s"}}}
-    uses = [{"toolUse": {"toolUseId": it.id, "name": it.name, "input": it.arguments}} for it in BOTH]
+    uses = [
+        {"toolUse": {"toolUseId": it.id, "name": it.name, "input": it.arguments}} for it in BOTH
+    ]
     turns = response([reasoning, *uses], "tool_use"), response([{"text": "5"}], "end_turn")
     model, skep = Bedrock(world.httpbin, *turns), world.skep
     files = [skep.upload("a.png", b"a", "image/png"), skep.upload("b.pdf", b"b", "application/pdf")]
@@ -80,7 +82,9 @@ def check_signed_conversation_with_tools_and_documents(world):
     equal(first["inferenceConfig"], {"maxTokens": 50, "temperature": 0.5})
     _, assistant, results = second["messages"]
     equal(assistant["content"], [reasoning, *uses])
-    equal(results["content"][0], {"toolResult": {"toolUseId": "id-add", "content": [{"text": "5"}]}})
+    equal(
+        results["content"][0], {"toolResult": {"toolUseId": "id-add", "content": [{"text": "5"}]}}
+    )
     for received in model.route.requests:
         verify_signature(f"{model.url}/model/{MODEL_ID.replace(':', '%3A')}/converse", received)
 
@@ -97,7 +101,10 @@ def check_api_key_and_json_response(world):
 
 def check_failures_name_their_cause(world):
     for turn, cause in [
-        (reply({"message": "No access to the model"}, 403), "403 Forbidden: No access to the model"),
+        (
+            reply({"message": "No access to the model"}, 403),
+            "403 Forbidden: No access to the model",
+        ),
         (response([{"text": "No"}], "guardrail_intervened"), "MODEL_RESPONSE_CONTENT_FILTERED"),
         (response([{"text": "Half"}], "malformed_model_output"), "'malformed_model_output'"),
     ]:

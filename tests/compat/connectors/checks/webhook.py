@@ -178,7 +178,10 @@ def check_oldest_process_owns_a_path_until_it_is_deleted(world):
 def check_a_form_is_read_in_its_charset(world):
     path, _ = world.skep.listen()
     form = "application/x-www-form-urlencoded"
-    latin = {"data": "name=M%FCller+%2B", "headers": {"Content-Type": form + "; charset=ISO-8859-1"}}
+    latin = {
+        "data": "name=M%FCller+%2B",
+        "headers": {"Content-Type": form + "; charset=ISO-8859-1"},
+    }
     event = world.skep.trigger(path, **latin).completed()["event"]
     equal(event["request"]["body"], {"name": "Müller +"})
     world.skep.deliver(path, 400, data="name=M%FCller", headers={"Content-Type": form})
