@@ -20,8 +20,8 @@ use crate::life::Crash;
 /// folder is used.
 const TMPFS: &str = "/dev/shm";
 
-/// Offset of `nBackfill` in SQLite's WAL index: the frames that a checkpoint has copied.
-const BACKFILL_OFFSET: usize = 96;
+/// Offset of `nBackfillAttempted` in SQLite's WAL index: the frames that a checkpoint may have copied, even if it failed.
+const BACKFILL_OFFSET: usize = 128;
 
 /// Offset of the cell count of the schema table in a database.
 const SCHEMA_OFFSET: usize = 104;
@@ -72,7 +72,7 @@ impl ViewFolder {
         let mut files = or_abort(read(mounted.folder.path()));
         let indexes: Files = files.extract_if(.., |name, _| name.ends_with("-shm")).collect();
         for (name, index) in indexes {
-            // SQLite syncs a WAL only when a checkpoint copies from it.
+            // SQLite syncs a WAL only before a checkpoint copies from it.
             let is_synced = index.iter().skip(BACKFILL_OFFSET).take(4).any(|byte| *byte != 0);
             if how == Some(Crash::PowerLoss) && !is_synced {
                 files.remove(&name.replace("-shm", "-wal"));
