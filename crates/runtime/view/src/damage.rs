@@ -4,7 +4,7 @@
 //! The steps, of which the first that succeeds ends the recovery:
 //!
 //! 1. Verify the file again. The error may have been transient.
-//! 2. Rebuild it from the log, if that is still complete.
+//! 2. Rebuild it from the log, if that is still complete, and the file is damaged for certain.
 //! 3. Fetch the database of another replica.
 //! 4. [Salvage](crate::salvage) its readable rows. If any are lost, the file is kept for good.
 //!
@@ -28,6 +28,9 @@ use crate::limits::{CHORES_PAUSE, REVERIFY_PAUSE};
 use crate::view::View;
 use crate::{blocking, salvage};
 
+/// SQLite's integrity check reports a failed read only in its text. 266 is `SQLITE_IOERR_READ`.
+const FAILED_READS: [&str; 3] = ["error code=266", "failed to get page", "Failed to read ptrmap"];
+
 /// Makes the closed database of the feed's partition usable again. `coverage` is what it was last known to lack.
 pub(crate) async fn recover(
     view: &View,
@@ -49,7 +52,8 @@ pub(crate) async fn recover(
             return Ok(());
         }
     };
-    let (source, aside) = if has_whole_log(feed).await? {
+    // The acknowledged log may be only in a cache, or about to be compacted. A file that may be intact is worth more.
+    let (source, aside) = if damage.is_damage() && has_whole_log(feed).await? {
         feed.rewind();
         ("the log", files::set_aside(&path, files::DAMAGED)?)
     } else if let Some(copy) = fetch(view, feed, coverage).await? {
@@ -98,7 +102,11 @@ fn verify(path: &Path, level: FeatureLevel) -> Result<(), ViewError> {
     database.snapshot()?.verify()?;
     let check = "PRAGMA integrity_check(1)";
     let verdict: String = database.change(|it| it.query_row(check, [], |row| row.get(0)))?;
-    if verdict == "ok" { Ok(()) } else { Err(ViewError::Corrupt(verdict)) }
+    match verdict {
+        _ if verdict == "ok" => Ok(()),
+        _ if FAILED_READS.iter().any(|it| verdict.contains(it)) => Err(ViewError::Unreadable),
+        _ => Err(ViewError::Corrupt(verdict)),
+    }
 }
 
 async fn has_whole_log(feed: &mut dyn Feed) -> Result<bool, ViewError> {

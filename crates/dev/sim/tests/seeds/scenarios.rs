@@ -29,6 +29,12 @@ fn lost_acknowledgements_change_nothing() {
     holds("acknowledgements-are-lost");
 }
 
+/// It was replaced by a rebuild from a log that only the cache still had.
+#[test]
+fn an_unreadable_view_is_not_given_up() {
+    holds("reads-of-the-only-view-fail-before-a-crash");
+}
+
 /// A follower stayed behind for five minutes.
 #[test]
 fn a_lost_piece_of_a_snapshot_is_sent_again() {
