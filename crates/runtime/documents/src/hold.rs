@@ -109,7 +109,10 @@ impl Documents {
             match self.objects.create(&format!("{HELD}/{id}-{name}"), bytes, &mut object) {
                 Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(io::Error::new(
                     error.kind(),
-                    format!("cannot keep the document for the running backup ({error}); delete it after the backup"),
+                    format!(
+                        "cannot keep the document for a backup ({error}); delete it after the backup. If none is \
+                         running, remove {HOLDS}/{id} from the document store"
+                    ),
                 )),
                 _ => Ok(()),
             }
