@@ -243,5 +243,5 @@ pub(crate) const WAIT_MAX: Duration = Duration::from_secs(5 * 60);
 /// [`CALL_TIMEOUT`].
 pub(crate) const CORRECTIONS_MAX: usize = 2;
 
-/// Tags of an HTML mail that is converted to text. Parsing takes quadratic time in their depth.
-pub(crate) const MAIL_HTML_TAGS_MAX: usize = 20_000;
+/// Tags times the sum of tags and lines, of an HTML mail that is converted to text. Each level of nesting visits all lines.
+pub(crate) const MAIL_HTML_COMPLEXITY_MAX: usize = 100_000_000;

@@ -1,12 +1,13 @@
 //! A received mail as the value that expressions see.
 
+use html2text::render::TrivialDecorator;
 use serde_json::{Value, json};
 
 use super::{Summary, mime};
 use crate::api::{Api, ApiError};
 use crate::documents::{self, File};
 use crate::failure::Failure;
-use crate::limits::MAIL_HTML_TAGS_MAX;
+use crate::limits::MAIL_HTML_COMPLEXITY_MAX;
 use crate::media;
 
 pub(crate) struct Received {
@@ -17,10 +18,15 @@ pub(crate) struct Received {
 
 /// The text of HTML, with a line for each table cell; `None` if it is too complex.
 fn text_of(html: &str) -> Option<String> {
-    if html.matches('<').count() > MAIL_HTML_TAGS_MAX {
+    let (tags, lines) = (
+        html.matches('<').count(),
+        html.matches(['\n', '\r']).count() + html.matches("&#").count(),
+    );
+    if tags.saturating_mul(tags + lines) > MAIL_HTML_COMPLEXITY_MAX {
         return None;
     }
-    let config = html2text::config::plain_no_decorate()
+    let config = html2text::config::with_decorator(TrivialDecorator::new())
+        .unicode_strikeout(false)
         .raw_mode(true)
         .link_footnotes(false)
         .allow_width_overflow();
@@ -86,7 +92,7 @@ mod tests {
 
     #[test]
     fn html_becomes_text_with_separate_cells() {
-        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b>da</p><table><tr><td>2</td><td>15.00</td></tr></table>";
+        let html = "<style>p {}</style><p>Gr&uuml;&szlig;e, <b>A</b><a href=x>d</a><s>a</s></p><table><tr><td>2</td><td>15.00</td></tr></table>";
         assert_eq!(
             text_of(html).unwrap().split_whitespace().collect::<Vec<_>>(),
             ["Grüße,", "Ada", "2", "15.00"]
@@ -98,6 +104,9 @@ mod tests {
         for tag in ["<div>", "<blockquote>", "<table><tr><td>"] {
             assert!(text_of(&format!("{}x", tag.repeat(1_500))).unwrap().ends_with('x'), "{tag}");
         }
-        assert_eq!(text_of(&"<b>".repeat(MAIL_HTML_TAGS_MAX + 1)), None);
+        assert_eq!(
+            text_of(&format!("{}<pre>{}", "<blockquote>".repeat(1_000), "a\n".repeat(1_000_000))),
+            None
+        );
     }
 }

@@ -241,9 +241,7 @@ impl Agent {
                 reporter.begin(turn, known, Status::ToolDiscovery, &call.mask).await;
                 return Ok((Map::new(), discovery));
             }
-            // An event may replace this job during the call, which is paid for all the same.
-            (call.attempts.model_calls, turn.context.metrics.model_calls) = (calls + 1, calls + 1);
-            call.attempts.store(&call.shared.api).await?;
+            turn.context.metrics.model_calls = calls + 1;
             reporter.begin(turn, known, Status::Thinking, &call.mask).await;
             let mut reply =
                 match Box::pin(provider::complete(call, &self.authenticator, turn)).await {

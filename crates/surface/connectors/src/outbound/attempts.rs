@@ -51,6 +51,10 @@ impl Attempts {
         })
     }
 
+    pub(super) fn with_model_calls(&self, model_calls: u64) -> Self {
+        Self { model_calls, ..self.clone() }
+    }
+
     pub(super) fn calling_tool(&self) -> Self {
         Self { is_calling_tool: true, ..self.clone() }
     }

@@ -87,18 +87,22 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Rejects an input that is present but null, as a failed expression leaves it. A model may still leave a field empty.
+    /// Rejects an input that is present but null, as a failed expression leaves it. A model may still leave a field empty, or
+    /// choose null.
     pub(super) fn reject_null(&self, input: &Input, path: &str) -> Result<(), String> {
         let mappings = self.agents.mappings_of(&self.job.element_id);
         let source = mappings.iter().rfind(|(target, _)| target.trim() == path);
         let is_empty = source.is_some_and(|(_, it)| {
-            ["", "null"].contains(&it.trim().trim_start_matches('=').trim())
+            let words: Vec<_> = it.trim().trim_start_matches('=').split_whitespace().collect();
+            matches!(*words, [] | ["null"])
+                || words.windows(2).any(|it| matches!(it, ["then" | "else", "null"]))
         });
         if input.0.pointer(&format!("/{}", path.replace('.', "/"))) == Some(&Value::Null)
             && !is_empty
         {
             return Err(format!(
-                "the input '{path}' is null; check that its expression finds its variables and joins only text, or remove it"
+                "the input '{path}' is null; check that its expression finds its variables and joins only text. For an \
+                 optional one, let it return \"\" or []"
             ));
         }
         Ok(())
@@ -149,7 +153,7 @@ impl Executor {
             Err(error) => return Outcome::incident(format!("cannot read the model: {error}")),
         };
         let mappings = model.agents.mappings_of(&job.element_id);
-        let before = known::reject_unread_credential(self.connector.inputs(), mappings)
+        let before = known::reject_unread_credential(&*self.connector, mappings)
             .and_then(|()| Attempts::of(job));
         let before = match before {
             Ok(attempts) => attempts,

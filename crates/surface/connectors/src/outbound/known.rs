@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use super::Connector;
 use super::input::{Input, invalid};
 
 /// Groups of inputs, each with the names in it; spaces separate them. A name covers all that is below it.
@@ -28,15 +29,17 @@ fn depth(input: &[&str], path: &[&str]) -> usize {
 
 /// Rejects a reusable credential that neither the connector nor another mapping reads: the call would go without it.
 pub(super) fn reject_unread_credential(
-    inputs: &[&str],
+    connector: &dyn Connector,
     mappings: &[(String, String)],
 ) -> Result<(), String> {
     let is_unread = |(target, source): &&(String, String)| {
         let name = target.trim();
-        ["Configuration", "Credential"].iter().any(|it| name.ends_with(it))
+        ["credential", "authenticationconfiguration", "accountconfiguration"].iter().any(|it| name.to_lowercase().ends_with(it))
             && source.contains("camunda.vars.")
             && !name.contains('.')
-            && !inputs.contains(&name)
+            && !connector.inputs().contains(&name)
+// An agent may map one for its tools.
+&& !connector.is_agent()
             && mappings.iter().all(|(other, source)| other == target || !source.contains(name))
     };
     mappings.iter().find(is_unread).map_or(Ok(()), |(target, _)| {
@@ -165,7 +168,11 @@ mod tests {
         let check = |mappings: &[(&str, &str)]| {
             let mappings =
                 mappings.iter().map(|(target, source)| (target.to_string(), source.to_string()));
-            reject_unread_credential(&["data"], &mappings.collect::<Vec<_>>()).is_ok()
+            reject_unread_credential(
+                &crate::outbound::email::Email::default(),
+                &mappings.collect::<Vec<_>>(),
+            )
+            .is_ok()
         };
         let credential = ("mailCredential", "=camunda.vars.env.MAIL");
         assert!(!check(&[credential]));

@@ -97,7 +97,7 @@ pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> 
     if let Some(connector) = all().iter().find(|it| it.job_type() == usage.connector_type) {
         outcome::Expressions::read(&usage.headers)?;
         connector.check(&usage.inputs)?;
-        known::reject_unread_credential(connector.inputs(), &Vec::from_iter(usage.inputs.clone()))?;
+        known::reject_unread_credential(&**connector, &Vec::from_iter(usage.inputs.clone()))?;
     }
     Ok(())
 }

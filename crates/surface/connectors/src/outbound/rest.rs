@@ -75,6 +75,11 @@ impl Connector for Rest {
     fn resolve(&self, call: &Call<'_>, mut input: Input) -> Result<Input, String> {
         KNOWN.check_input(&input, &|_| false)?;
         call.reject_null(&input, credential::INPUT)?;
+        // A process variable must not choose where a credential goes.
+        if !input.get(credential::INPUT).is_null() && call.agents.omits(&call.job.element_id, "url")
+        {
+            input.0["url"] = Value::Null;
+        }
         credential::resolve(&mut input)?;
         Ok(input)
     }

@@ -13,21 +13,7 @@ use crate::limits::SECRET_DISTINCT_BYTES;
 const MASK: &str = "***";
 
 /// Inputs that are no credentials, although a secret may provide them.
-const IDENTIFIERS: [&str; 6] =
-    ["username", "clientId", "organizationId", "projectId", "region", "model"];
-
-/// Inputs that are credentials, whatever else has their value.
-const CREDENTIALS: [&str; 6] =
-    ["password", "token", "value", "apiKey", "clientSecret", "secretKey"];
-
-/// The texts in the members with one of these names, at any depth.
-fn texts_under<'a>(value: &'a Value, names: &[&str]) -> Vec<&'a str> {
-    let texts = |(name, member): (&String, &'a Value)| match member {
-        Value::String(text) if names.contains(&name.as_str()) => vec![text.trim()],
-        other => texts_under(other, names),
-    };
-    value.as_object().into_iter().flatten().flat_map(texts).collect()
-}
+const IDENTIFIERS: [&str; 5] = ["clientId", "organizationId", "projectId", "region", "model"];
 
 /// The secrets of one job or webhook request.
 #[derive(Clone, Default)]
@@ -87,13 +73,15 @@ impl Mask {
 
     /// Notes which secrets in a job's input are only names.
     pub(crate) fn note_identifiers(&mut self, input: &Value) {
-        if self.is_empty() {
-            return;
-        }
-        let (credentials, mut identifiers) = (texts_under(input, &CREDENTIALS), Self::default());
-        let names = texts_under(input, &IDENTIFIERS).into_iter();
-        names.filter(|it| !credentials.contains(it)).for_each(|it| identifiers.add(it));
-        self.identifiers = identifiers.values;
+        let Some(members) = input.as_object().filter(|_| !self.is_empty()) else { return };
+        let text = |name: &str| input[name].as_str().map(str::trim);
+        // Without a secret password, the user name is an API key.
+        let password = text("password").filter(|it| self.values.contains(*it));
+        let username = text("username").filter(|name| password.is_some_and(|it| it != *name));
+        let mut names = Self::default();
+        IDENTIFIERS.into_iter().filter_map(text).chain(username).for_each(|it| names.add(it));
+        self.identifiers.extend(names.values);
+        members.values().for_each(|it| self.note_identifiers(it));
     }
 
     pub(crate) fn has_credential(&self, value: &Value) -> bool {

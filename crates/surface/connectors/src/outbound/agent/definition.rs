@@ -45,7 +45,7 @@ impl Agents {
     }
 
     /// Whether the element is known to have no input mapping for a variable.
-    pub(super) fn omits(&self, element_id: &str, variable: &str) -> bool {
+    pub(in crate::outbound) fn omits(&self, element_id: &str, variable: &str) -> bool {
         let sets =
             |(target, _): &(String, String)| target.trim().split('.').next() == Some(variable);
         self.mappings.get(element_id).is_some_and(|it| !it.iter().any(sets))

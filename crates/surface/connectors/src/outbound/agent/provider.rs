@@ -135,13 +135,13 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// `job_key` makes ids for calls that have none of their own, because results are matched by id.
-    fn new(decoded: Decoded, wire: Wire, job_key: &str, duration: Duration) -> Self {
+    /// `stem` makes ids for calls that have none of their own, because results are matched by id.
+    fn new(decoded: Decoded, wire: Wire, stem: &str, duration: Duration) -> Self {
         let Decoded { text, mut calls, mut finish, usage, mut native } = decoded;
         let mut ids = BTreeSet::new();
         for (index, call) in calls.iter_mut().enumerate() {
             if call.id.is_empty() || !ids.insert(call.id.clone()) {
-                (call.id, native) = (format!("call_{job_key}_{index}"), None);
+                (call.id, native) = (format!("call_{stem}_{index}"), None);
             }
         }
         if finish == Finish::Stop && !calls.is_empty() {
@@ -200,7 +200,7 @@ impl Reply {
     }
 }
 
-/// Calls the model once, with the context window of the conversation.
+/// Calls the model once, with the context window of the conversation. The metrics of the turn include this call.
 pub(super) async fn complete(
     call: &mut Call<'_>,
     authenticator: &Authenticator,
@@ -235,6 +235,10 @@ pub(super) async fn complete(
     drop(prompt);
     // Sending adds credentials that are no secrets. A local server's API key is often a word, such as "none".
     let secrets = call.mask.clone();
+    // An event may replace this job during the call, which is paid for all the same.
+    let attempts = call.attempts.with_model_calls(turn.context.metrics.model_calls);
+    attempts.store(&call.shared.api).await?;
+    call.attempts = attempts;
     let start = Instant::now();
     let sent =
         tokio::time::timeout(provider.timeout, send(call, authenticator, provider, body)).await;
@@ -250,7 +254,8 @@ pub(super) async fn complete(
         Err(Failure::retryable(FAILED_MODEL_CALL, message))
     })?;
     let decoded = decode(provider.wire, &response, &call.mask)?.without(&secrets)?;
-    Ok(Reply::new(decoded, provider.wire, &call.job.job_key, start.elapsed()))
+    let stem = format!("{}_{}", call.job.job_key, call.attempts.model_calls);
+    Ok(Reply::new(decoded, provider.wire, &stem, start.elapsed()))
 }
 
 /// A document, after its name, by which the model can match it with a reference.
@@ -454,6 +459,10 @@ mod tests {
         };
         assert!(message("Hm", "It is s3cr3t-pin.").unwrap_err().is_permanent);
         assert!(message("s3cr3t-pin", "No").unwrap().native.is_none());
+        let mut keyed = Mask::default();
+        keyed.add("api-key-1");
+        keyed.note_identifiers(&json!({"username": "api-key-1", "password": "X"}));
+        assert!(keyed.has_credential(&json!("api-key-1")));
         let named = message("Hm", "unsupported").unwrap();
         assert!(
             named.native.is_some() && named.tool_calls[0].arguments["said"][0] == "unsupported"

@@ -32,6 +32,8 @@ pub(super) struct Link {
     template: Arc<Request>,
     failure: Arc<Mutex<Option<Failure>>>,
     failed: CancellationToken,
+    /// Its requests resume a response, so their rejection does not mean that nothing has run.
+    is_resuming: bool,
 }
 
 impl Link {
@@ -41,7 +43,12 @@ impl Link {
             template: Arc::new(template),
             failure: Arc::default(),
             failed: CancellationToken::new(),
+            is_resuming: false,
         }
+    }
+
+    pub(super) fn resuming(&self) -> Self {
+        Self { is_resuming: true, ..self.clone() }
     }
 
     /// Runs a step of the session until it ends, a request fails, or the timeout expires.
@@ -64,6 +71,14 @@ impl Link {
 
     /// Ends the session, and returns an error for the SDK.
     pub(super) fn fail(&self, failure: Failure) -> io::Error {
+        let failure = if self.is_resuming {
+            Failure::retryable(
+                MCP_ERROR,
+                format!("cannot resume the response: {}", failure.message),
+            )
+        } else {
+            failure
+        };
         self.failure.lock().get_or_insert(failure);
         self.failed.cancel();
         io::Error::other("the job has the cause")

@@ -94,6 +94,7 @@ impl StreamableHttpClient for Link {
         let last = last.ok_or(StreamableHttpError::ServerDoesNotSupportSse)?;
         headers.insert(HeaderName::from_static("last-event-id"), last);
         let request = in_session(self.request(Method::GET), session.as_deref(), headers);
-        Ok(self.events(self.open(request).await?).await?)
+        let link = self.resuming();
+        Ok(link.events(link.open(request).await?).await?)
     }
 }

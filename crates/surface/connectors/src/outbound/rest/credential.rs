@@ -18,14 +18,13 @@ pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
         ));
     }
     let credential = Input(credential.into());
-    let Some(kind) = credential.text("authentication.type")? else {
+    if credential.text("authentication.type")?.is_none() {
         return Err(format!(
             "the input '{INPUT}' has no 'authentication.type'; correct the credential"
         ));
-    };
+    }
     match (credential.text("url")?, input.text("url")?) {
-        // A static secret belongs to one URL. A token is issued for any.
-        (Some(own), Some(other)) if own != other && !kind.starts_with("oauth") => {
+        (Some(own), Some(other)) if own != other => {
             return Err(format!(
                 "the credential in '{INPUT}' is only for its own URL; remove the input 'url'"
             ));
