@@ -1,5 +1,5 @@
-//! What the attempts of a job have done, in a variable that is local to its element. It outlives a crash of the worker, and
-//! a job that an event replaces.
+//! The retry state of a job, persisted in a local variable: model calls, rate-limit backoffs and an in-flight tool call. It
+//! survives a crash of the worker, and the replacement of the job after an event.
 
 use http::Method;
 use serde::{Deserialize, Serialize};
