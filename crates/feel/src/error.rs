@@ -66,7 +66,7 @@ pub enum EvaluationError {
     /// `assert` did not hold.
     #[error("assertion failed: {0}")]
     AssertionFailed(String),
-    /// A function from outside, such as a decision table, that has no result.
+    /// A function that has no result: a decision table, or a pattern that cannot be matched.
     #[error("{0}")]
     FunctionFailed(String),
 }

@@ -118,6 +118,12 @@ impl Expression {
         crate::paths::of(&self.0.program, variable)
     }
 
+    /// The calls that cannot have a result: of unknown functions, and with constant patterns that cannot run.
+    /// `is_function` says whether a variable may hold a function.
+    pub fn lint(&self, is_function: &dyn Fn(&str) -> bool) -> Vec<Warning> {
+        crate::lint::of(&self.0.program, is_function)
+    }
+
     /// Its boolean structure, as a condition.
     pub fn formula(&self) -> Formula {
         crate::formula::of(&self.0.program, &self.0.program.root)
@@ -137,8 +143,8 @@ impl Expression {
         self.0.test.as_ref()?.decide(input)
     }
 
-    /// Evaluates the expression. An error only if the budget is exceeded or an assertion fails;
-    /// everything else that goes wrong makes (a part of) the value null, with a warning.
+    /// Evaluates the expression. An error only if the budget is exceeded, an assertion fails or a pattern
+    /// cannot be matched; everything else that goes wrong makes (a part of) the value null, with a warning.
     pub fn evaluate(
         &self,
         variables: &dyn Variables,

@@ -40,6 +40,7 @@ mod formula;
 mod function;
 mod leaves;
 pub mod limits;
+mod lint;
 pub mod msgpack;
 mod node;
 mod number;

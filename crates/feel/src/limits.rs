@@ -34,16 +34,18 @@ pub const WARNING_VALUE_CHARACTERS_MAX: usize = 200;
 /// Bytes of a regular expression compiled at run time: bounds the time of the compilation.
 pub const REGEX_BYTES_MAX: usize = 4 * 1024;
 
-/// Bytes of memory of one compiled regular expression.
+/// Bytes of memory of the automaton of one regular expression. A larger one is matched by backtracking.
 pub const REGEX_MEMORY_BYTES_MAX: usize = 1024 * 1024;
 
 /// Groups and classes inside one another in a regular expression. Patterns stay below five; each
 /// level costs stack where they are read and compiled.
 pub const REGEX_DEPTH_MAX: u32 = 50;
 
-/// Steps of matching a regular expression that refers back to its groups, which can need exponential
-/// time: about a tenth of a second.
+/// Steps of one search by backtracking, which can need exponential time: about a tenth of a second.
 pub const REGEX_STEPS_MAX: u64 = 1_000_000;
+
+/// Open choices and saved registers of one search by backtracking, of at most 32 bytes each.
+pub const REGEX_STACK_MAX: usize = 1_000_000;
 
 /// Bytes of text that are compared or passed over in about the time of a step: longer texts cost
 /// more steps, so that comparing megabytes again and again exceeds the budget and not the patience.

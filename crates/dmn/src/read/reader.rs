@@ -185,7 +185,14 @@ impl Reader {
         complaint: impl FnOnce(Option<String>) -> String,
     ) -> Option<Expression> {
         match parsed {
-            Ok(expression) => Some(expression),
+            Ok(expression) => {
+                let is_declared =
+                    |name: &str| self.known.contains(name) || self.names.contains(name);
+                for warning in expression.lint(&is_declared) {
+                    self.report.warn(node, warning.message);
+                }
+                Some(expression)
+            }
             Err(error) => {
                 let is_words = error
                     .text

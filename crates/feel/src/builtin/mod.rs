@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, LazyLock, OnceLock};
 
+pub(crate) use self::pattern::check as check_pattern;
 use crate::evaluate::{Evaluator, Failure};
 use crate::value::Function;
 use crate::{Context, Dialect, List, Number, Value};
@@ -206,8 +207,8 @@ pub(crate) fn resolve<T>(
     Some((overload, ordered))
 }
 
-/// The pattern of the last call, as text and compiled.
-pub(crate) type CompiledRegex = OnceLock<(Box<str>, pattern::Compiled)>;
+/// The first pattern that a call has compiled.
+pub(crate) type CompiledRegex = OnceLock<Arc<pattern::Matcher>>;
 
 /// Bytes of text that are looked through in about the time of a step, by the slowest of the functions
 /// that do.

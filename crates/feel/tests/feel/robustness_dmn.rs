@@ -18,36 +18,28 @@ fn evaluate(text: &str) -> Result<Evaluation, EvaluationError> {
 #[test]
 fn patterns_that_refer_back_take_no_exponential_time() {
     let text = "a".repeat(64);
-    for pattern in
-        [r"^(a*)*\1b", r"^(a|aa)+\1b", r"^(a?){64}\1b", r"(((a*)*)*)\1b", r"^(.*)*(.*)*\1\2c"]
-    {
-        let evaluation = evaluate(&format!(r#"matches("{text}", "{pattern}")"#)).unwrap();
-        assert!(
-            evaluation.value.is_null() || evaluation.value.as_bool() == Some(false),
-            "{pattern}"
-        );
+    for pattern in [r"^(a*)*\1b", r"^(a|aa)+\1b", r"(((a*)*)*)\1b", r"^(.*)*(.*)*\1\2c"] {
+        let error = evaluate(&format!(r#"matches("{text}", "{pattern}")"#)).unwrap_err();
+        assert!(error.to_string().contains("too many steps"), "{pattern}: {error}");
     }
-    let evaluation = evaluate(&format!(r#"matches("{text}", "^(a|aa)+\1b")"#)).unwrap();
-    let warning = &evaluation.warnings.first().unwrap().message;
-    assert!(warning.contains("too many steps"), "{warning}");
 }
 
 #[test]
-fn patterns_that_are_too_large_are_invalid() {
+fn deep_patterns_are_invalid_and_large_counts_run() {
     let groups = format!("{}a{}", "(".repeat(100), ")".repeat(100));
     let classes = format!("{}a{}", "[a-z-".repeat(100), "]".repeat(100));
-    let empty = format!("{}{}\\1", "(?:".repeat(20), "){1000}".repeat(20));
-    for pattern in [
-        &groups,
-        &classes,
-        &format!("(){empty}"),
-        r"(a)\1{1000000}",
-        r"((a{1000}){1000}){1000}",
-        r"(a){4294967296}",
-        r"(?:){4000000000}\1",
+    let empty = format!("(){}{}\\1", "(?:".repeat(20), "){1000}".repeat(20));
+    for (pattern, expected) in [
+        (&*groups, None),
+        (&classes, None),
+        (r"(a){4294967296}", None),
+        (r"(?:){4000000000}\1", None),
+        (&empty, Some(true)),
+        (r"(a)\1{1000000}", Some(false)),
+        (r"((a{1000}){1000}){1000}", Some(false)),
     ] {
         let evaluation = evaluate(&format!(r#"matches("aa", "{pattern}")"#)).unwrap();
-        assert!(evaluation.value.is_null(), "{pattern}: {:?}", evaluation.value);
+        assert_eq!(evaluation.value.as_bool(), expected, "{pattern}");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
+use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::Duration;
@@ -36,7 +37,9 @@ pub(crate) struct Reference {
 
 impl Reference {
     pub(crate) fn start() -> Result<Reference> {
-        let mut jvm = Command::new("java")
+        let java = std::env::var_os("JAVA_HOME")
+            .map_or_else(|| "java".into(), |home| Path::new(&home).join("bin/java"));
+        let mut jvm = Command::new(java)
             .args(JVM_OPTIONS)
             .args(["skep.compat.Driver", &NOW_MS.to_string(), VARIABLES])
             .stdin(Stdio::piped())

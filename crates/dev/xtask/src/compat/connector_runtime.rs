@@ -35,7 +35,7 @@ fn maven(places: &Places, goal: &str) -> Command {
 }
 
 /// `JAVA_HOME` if it is new enough, else such a JDK of the distribution.
-fn jdk() -> Option<PathBuf> {
+pub(super) fn jdk() -> Option<PathBuf> {
     let configured = std::env::var_os("JAVA_HOME").map(PathBuf::from);
     configured.filter(|home| is_suitable(home)).or_else(|| {
         let entries = std::fs::read_dir("/usr/lib/jvm").ok()?.flatten();

@@ -5,7 +5,7 @@
 
 use std::ffi::OsString;
 
-use super::{CLIENTS, Places, Suite, toolchains};
+use super::{CLIENTS, Places, Suite, connector_runtime, toolchains};
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
@@ -48,7 +48,10 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let target = workspace::metadata(false)?.target_directory;
     let places = DRIVER.build(&workspace::root(), &target)?;
     let mut command = (DRIVER.run)(&places);
-    command.env("CLASSPATH", classpath(&places)?);
+    // Before Java 19, `\b` has another meaning than in Camunda.
+    let jdk = connector_runtime::jdk()
+        .ok_or("the FEEL oracle needs JDK 21 or later, in JAVA_HOME or /usr/lib/jvm")?;
+    command.env("JAVA_HOME", jdk).env("CLASSPATH", classpath(&places)?);
     let Options { seed, cases, tables, replay } = options;
     match replay {
         Some(case) => command.args(["replay", case]),

@@ -1,329 +1,249 @@
-//! Patterns that refer back to their groups: matched by a machine that goes back and tries the next
-//! way, without recursion and counted step by step, so that no pattern can hold the server.
+//! The backtracking matcher, for what automata cannot do. It does not recurse, and counts its work, so that no pattern
+//! can hold a partition. `fancy-regex` reports no such count, and has other rules for loops and anchors than Java.
 
-use regex::Regex;
+use std::collections::BTreeSet;
 
-use super::automaton::build;
-use super::xpath::{Flags, Node, Pattern};
-use crate::limits::REGEX_STEPS_MAX;
+use super::anchor;
+use super::program::{Address, Instruction, Program, Register};
+use super::syntax::{BackReference, Class, Folding, Quantifier, contains};
+use crate::limits::{REGEX_STACK_MAX, REGEX_STEPS_MAX};
 
-/// Instructions of one program: repetitions are written out.
-const INSTRUCTIONS_MAX: usize = 1_000;
+/// Instructions and characters that take about the time of a step.
+const WORK_PER_STEP: u64 = 8;
 
-/// Parts of a pattern that are written for one program.
-const VISITS_MAX: usize = 10 * INSTRUCTIONS_MAX;
+/// The work of looking up and storing a failed position.
+const MEMOIZATION_WORK: u64 = 8;
 
-/// Places that one match may still have to go back to.
-const WAYS_MAX: usize = 100_000;
-
-#[derive(Debug)]
-enum Instruction {
-    /// One character of the class.
-    Class(Regex),
-    Start,
-    End,
-    /// Goes on at the first, and at the second if that fails.
-    Either(usize, usize),
-    Jump(usize),
-    /// Keeps the place in a slot.
-    Save(usize),
-    /// Fails if nothing was matched since the place in the slot.
-    Progress(usize),
-    /// What is between two slots once more.
-    Again(usize),
-    Found,
-}
-
-/// A compiled pattern.
-#[derive(Debug)]
-pub(crate) struct Machine {
-    instructions: Vec<Instruction>,
-    flags: Flags,
-    groups: usize,
-    slots: usize,
-    /// Parts of the pattern that were written.
-    visits: usize,
-}
+/// The value of a register that was never written.
+const UNSET: usize = usize::MAX;
 
 /// Start and end of the whole match and of each group.
 pub(super) type Groups = Vec<Option<(usize, usize)>>;
 
-/// Bytes that a reference to a group compares in about the time of a step.
-const COMPARED_BYTES_A_STEP: u64 = 16;
-
-/// The machine takes more steps than [`REGEX_STEPS_MAX`].
+/// The search exceeds [`REGEX_STEPS_MAX`] or [`REGEX_STACK_MAX`].
 #[derive(Debug)]
-pub(super) struct TooManySteps;
+pub(super) struct TooExpensive;
 
-impl Machine {
-    /// The program of a pattern; none if it is too large.
-    pub(super) fn of(pattern: &Pattern) -> Option<Machine> {
-        let mut machine = Machine {
-            instructions: Vec::new(),
-            flags: pattern.flags,
-            groups: pattern.groups,
-            slots: 2 * (pattern.groups + 1),
-            visits: 0,
-        };
-        machine.add(Instruction::Save(0))?;
-        machine.write(&pattern.root)?;
-        machine.add(Instruction::Save(1))?;
-        machine.add(Instruction::Found)?;
-        Some(machine)
+/// Where to continue after a failure.
+#[derive(Clone, Copy)]
+struct Choice {
+    address: Address,
+    position: usize,
+    /// So many more times, each a character earlier.
+    retreats: usize,
+    undo_length: usize,
+}
+
+/// One search in one text.
+pub(super) struct Search<'a> {
+    program: &'a Program,
+    text: &'a str,
+    previous_match: usize,
+    address: Address,
+    position: usize,
+    registers: Vec<usize>,
+    /// Registers with their earlier values.
+    undo: Vec<(Register, usize)>,
+    choices: Vec<Choice>,
+    /// The positions at which an iteration of a memoized loop was tried.
+    tried: BTreeSet<(Address, usize)>,
+    work: u64,
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(program: &'a Program, text: &'a str, previous_match: usize) -> Self {
+        Self {
+            program,
+            text,
+            previous_match,
+            address: 0,
+            position: 0,
+            registers: vec![UNSET; program.registers],
+            undo: Vec::new(),
+            choices: Vec::new(),
+            tried: BTreeSet::new(),
+            work: program.registers as u64,
+        }
     }
 
-    fn add(&mut self, instruction: Instruction) -> Option<usize> {
-        if self.instructions.len() >= INSTRUCTIONS_MAX {
-            return None;
-        }
-        self.instructions.push(instruction);
-        Some(self.instructions.len() - 1)
+    /// The steps of the evaluation that it has taken.
+    pub(super) fn steps(&self) -> u64 {
+        1 + self.work / WORK_PER_STEP
     }
 
-    fn set(&mut self, at: usize, instruction: Instruction) {
-        if let Some(place) = self.instructions.get_mut(at) {
-            *place = instruction;
+    /// The first match that starts at `from` or later.
+    pub(super) fn find(&mut self, from: usize) -> Result<Option<Groups>, TooExpensive> {
+        for start in (from..=self.text.len()).filter(|it| self.text.is_char_boundary(*it)) {
+            if self.matches_at(start)? {
+                let groups = (1..=self.program.groups).map(|group| self.group(group));
+                return Ok(Some(
+                    [Some((start, self.position))].into_iter().chain(groups).collect(),
+                ));
+            }
         }
+        Ok(None)
     }
 
-    /// Recurses no deeper than patterns nest.
-    fn write(&mut self, node: &Node) -> Option<()> {
-        // What writes nothing could be repeated without end.
-        self.visits += 1;
-        if self.visits > VISITS_MAX {
-            return None;
-        }
-        match node {
-            Node::Class(class) => {
-                let class = build(&format!(r"\A(?:{class})\z"), self.flags)?;
-                self.add(Instruction::Class(class))?;
+    fn matches_at(&mut self, start: usize) -> Result<bool, TooExpensive> {
+        (self.address, self.position) = (0, start);
+        while let Some(instruction) = self.program.instructions.get(self.address) {
+            self.work += 1;
+            let stack = self.choices.len() + self.undo.len() + self.tried.len();
+            if self.work > REGEX_STEPS_MAX * WORK_PER_STEP || stack > REGEX_STACK_MAX {
+                return Err(TooExpensive);
             }
-            Node::Start => {
-                self.add(Instruction::Start)?;
+            if matches!(instruction, Instruction::Match) {
+                return Ok(true);
             }
-            Node::End => {
-                self.add(Instruction::End)?;
-            }
-            Node::Group(number, inner) => {
-                self.add(Instruction::Save(2 * number))?;
-                self.write(inner)?;
-                self.add(Instruction::Save(2 * number + 1))?;
-            }
-            Node::Sequence(nodes) => {
-                for node in nodes {
-                    self.write(node)?;
-                }
-            }
-            Node::Alternatives(nodes) => self.write_alternatives(nodes)?,
-            Node::Repeat { node, least, most, greedy } => {
-                self.write_repeat(node, *least, *most, *greedy)?;
-            }
-            Node::Again(number) => {
-                self.add(Instruction::Again(*number))?;
-            }
-        }
-        Some(())
-    }
-
-    fn write_alternatives(&mut self, nodes: &[Node]) -> Option<()> {
-        let mut jumps = Vec::new();
-        for (position, node) in nodes.iter().enumerate() {
-            if position + 1 == nodes.len() {
-                self.write(node)?;
+            self.address += 1;
+            if !self.execute(instruction) && !self.backtrack() {
                 break;
             }
-            let either = self.add(Instruction::Jump(0))?;
-            self.write(node)?;
-            jumps.push(self.add(Instruction::Jump(0))?);
-            let next = self.instructions.len();
-            self.set(either, Instruction::Either(either + 1, next));
         }
-        let end = self.instructions.len();
-        for jump in jumps {
-            self.set(jump, Instruction::Jump(end));
-        }
-        Some(())
+        Ok(false)
     }
 
-    fn write_repeat(
-        &mut self,
-        node: &Node,
-        least: u32,
-        most: Option<u32>,
-        greedy: bool,
-    ) -> Option<()> {
-        for _ in 0..least {
-            self.write(node)?;
+    /// Returns whether the instruction succeeds.
+    fn execute(&mut self, instruction: &Instruction) -> bool {
+        match *instruction {
+            Instruction::Characters { ref class, min, max } => {
+                return self.characters(class, min, max);
+            }
+            Instruction::Anchor(anchor) => {
+                let positions = (self.position, self.previous_match);
+                return anchor::holds(anchor, self.text, positions, &mut self.work);
+            }
+            Instruction::BackReference(reference) => return self.back_reference(reference),
+            Instruction::Back { min, max } => return self.back(min, max),
+            Instruction::At(register) => return self.position == self.get(register),
+            Instruction::Fail | Instruction::Match => return false,
+            Instruction::Fork(address) => self.fork(address, self.position, 0),
+            Instruction::Jump(address) => self.address = address,
+            Instruction::Save(register) => self.set(register, self.position),
+            Instruction::Capture { group, start } => {
+                self.set(2 * group, self.get(start));
+                self.set(2 * group + 1, self.position);
+            }
+            Instruction::ResetLoop(count) => self.set(count, 0),
+            Instruction::Loop { count, quantifier, exit, is_memoized } => {
+                self.decide_loop(count, quantifier, exit, is_memoized);
+            }
+            Instruction::Iterate(count) => {
+                self.set(count, self.get(count) + 1);
+                self.set(count + 1, self.position);
+            }
+            Instruction::Mark(mark) => {
+                self.set(mark, self.choices.len());
+                self.set(mark + 1, self.position);
+            }
+            Instruction::Cut(mark) => self.choices.truncate(self.get(mark)),
+            Instruction::Rewind(register) => self.position = self.get(register),
         }
-        let either = |inside, outside| match greedy {
-            true => Instruction::Either(inside, outside),
-            false => Instruction::Either(outside, inside),
+        true
+    }
+
+    fn get(&self, register: Register) -> usize {
+        self.registers.get(register).copied().unwrap_or(UNSET)
+    }
+
+    fn set(&mut self, register: Register, value: usize) {
+        if let Some(slot) = self.registers.get_mut(register) {
+            self.undo.push((register, std::mem::replace(slot, value)));
+        }
+    }
+
+    fn group(&self, group: usize) -> Option<(usize, usize)> {
+        let (start, end) = (self.get(2 * group), self.get(2 * group + 1));
+        (group <= self.program.groups && start != UNSET).then_some((start, end))
+    }
+
+    fn fork(&mut self, address: Address, position: usize, retreats: usize) {
+        self.choices.push(Choice { address, position, retreats, undo_length: self.undo.len() });
+    }
+
+    /// Resumes the last choice. Returns false if there is none.
+    fn backtrack(&mut self) -> bool {
+        let choice = self.choices.pop();
+        for (register, value) in self.undo.drain(choice.map_or(0, |it| it.undo_length)..).rev() {
+            if let Some(slot) = self.registers.get_mut(register) {
+                *slot = value;
+            }
+        }
+        let Some(choice) = choice else { return false };
+        (self.address, self.position) = (choice.address, choice.position);
+        self.allow_retreats(choice.retreats);
+        true
+    }
+
+    /// Lets the next instruction be tried up to `count` characters earlier.
+    fn allow_retreats(&mut self, count: usize) {
+        if count > 0 && self.position > 0 {
+            self.fork(self.address, self.text.floor_char_boundary(self.position - 1), count - 1);
+        }
+    }
+
+    fn characters(&mut self, class: &Class, min: usize, max: usize) -> bool {
+        let rest = self.text.get(self.position..).unwrap_or("").chars();
+        let mut count = 0;
+        for character in rest.take(max).take_while(|it| contains(class, *it)) {
+            self.position += character.len_utf8();
+            count += 1;
+        }
+        self.work += count as u64;
+        let Some(spare) = usize::checked_sub(count, min) else { return false };
+        self.allow_retreats(spare);
+        true
+    }
+
+    fn back(&mut self, min: usize, max: usize) -> bool {
+        self.work += min.min(self.position) as u64;
+        if let Some(skipped) = min.checked_sub(1) {
+            let before = self.text.get(..self.position).unwrap_or("");
+            let Some((position, _)) = before.char_indices().nth_back(skipped) else { return false };
+            self.position = position;
+        }
+        self.allow_retreats(max - min);
+        true
+    }
+
+    fn decide_loop(&mut self, count: Register, it: Quantifier, exit: Address, is_memoized: bool) {
+        let iterations = self.get(count);
+        let was_empty = iterations > 0 && self.get(count + 1) == self.position;
+        if was_empty || it.max.is_some_and(|max| iterations >= max as usize) {
+            self.address = exit;
+        } else if iterations < it.min as usize {
+            // The next iteration is mandatory.
+        } else if !it.is_greedy {
+            self.fork(self.address, self.position, 0);
+            self.address = exit;
+        } else if is_memoized && self.was_tried() {
+            self.address = exit;
+        } else {
+            self.fork(exit, self.position, 0);
+        }
+    }
+
+    fn was_tried(&mut self) -> bool {
+        self.work += MEMOIZATION_WORK;
+        !self.tried.insert((self.address, self.position))
+    }
+
+    fn back_reference(&mut self, reference: BackReference) -> bool {
+        let Some((start, end)) = self.group(reference.group) else {
+            return reference.is_unset_empty;
         };
-        let Some(most) = most else {
-            let slot = self.slots;
-            self.slots += 1;
-            let start = self.add(Instruction::Jump(0))?;
-            self.add(Instruction::Save(slot))?;
-            self.write(node)?;
-            self.add(Instruction::Progress(slot))?;
-            self.add(Instruction::Jump(start))?;
-            let end = self.instructions.len();
-            self.set(start, either(start + 1, end));
-            return Some(());
-        };
-        let mut starts = Vec::new();
-        for _ in least..most {
-            starts.push(self.add(Instruction::Jump(0))?);
-            self.write(node)?;
-        }
-        let end = self.instructions.len();
-        for start in starts {
-            self.set(start, either(start + 1, end));
-        }
-        Some(())
-    }
-
-    /// How many groups the pattern has.
-    pub(super) fn groups(&self) -> usize {
-        self.groups
-    }
-
-    /// The first match from this place on.
-    pub(super) fn find(
-        &self,
-        text: &str,
-        from: usize,
-        steps: &mut u64,
-    ) -> Result<Option<Groups>, TooManySteps> {
-        let starts = text.get(from..).unwrap_or("").char_indices().map(|(offset, _)| from + offset);
-        for start in starts.chain([text.len()]) {
-            if let Some(groups) = self.run(text, start, steps)? {
-                return Ok(Some(groups));
-            }
-        }
-        Ok(None)
-    }
-
-    /// The match that begins here.
-    fn run(
-        &self,
-        text: &str,
-        start: usize,
-        steps: &mut u64,
-    ) -> Result<Option<Groups>, TooManySteps> {
-        let mut slots: Vec<Option<usize>> = vec![None; self.slots];
-        // Where to go on if this way fails, and slots to put back before.
-        let mut ways: Vec<Way> = vec![Way::Go { instruction: 0, place: start }];
-        while let Some(way) = ways.pop() {
-            let (mut instruction, mut place) = match way {
-                Way::Restore { slot, value } => {
-                    set_slot(&mut slots, slot, value);
-                    continue;
+        let mut rest = self.text.get(self.position..).unwrap_or("").chars();
+        self.text.get(start..end).unwrap_or("").chars().all(|expected| {
+            self.work += 1;
+            let found = rest.next().inspect(|it| self.position += it.len_utf8());
+            found.is_some_and(|found| match reference.folding {
+                Folding::None => found == expected,
+                Folding::Ascii => found.eq_ignore_ascii_case(&expected),
+                Folding::Unicode => {
+                    found.to_lowercase().eq(expected.to_lowercase())
+                        || found.to_uppercase().eq(expected.to_uppercase())
                 }
-                Way::Go { instruction, place } => (instruction, place),
-            };
-            loop {
-                *steps += 1;
-                if *steps > REGEX_STEPS_MAX || ways.len() > WAYS_MAX {
-                    return Err(TooManySteps);
-                }
-                let Some(current) = self.instructions.get(instruction) else { break };
-                instruction += 1;
-                match current {
-                    Instruction::Class(class) => {
-                        let rest = text.get(place..).unwrap_or("");
-                        let Some(character) = rest.chars().next() else { break };
-                        let length = character.len_utf8();
-                        if !class.is_match(rest.get(..length).unwrap_or("")) {
-                            break;
-                        }
-                        place += length;
-                    }
-                    Instruction::Start if self.is_start(text, place) => {}
-                    Instruction::End if self.is_end(text, place) => {}
-                    Instruction::Start | Instruction::End => break,
-                    Instruction::Either(first, second) => {
-                        ways.push(Way::Go { instruction: *second, place });
-                        instruction = *first;
-                    }
-                    Instruction::Jump(target) => instruction = *target,
-                    Instruction::Save(slot) => {
-                        let value = slots.get(*slot).copied().flatten();
-                        ways.push(Way::Restore { slot: *slot, value });
-                        set_slot(&mut slots, *slot, Some(place));
-                    }
-                    Instruction::Progress(slot) => {
-                        if slots.get(*slot).copied().flatten() == Some(place) {
-                            break;
-                        }
-                    }
-                    Instruction::Again(number) => {
-                        let (start, end) = group(&slots, *number).unwrap_or_default();
-                        let compared = (end - start).min(text.len().saturating_sub(place));
-                        *steps += compared as u64 / COMPARED_BYTES_A_STEP;
-                        match self.again(text, place, &slots, *number) {
-                            Some(end) => place = end,
-                            None => break,
-                        }
-                    }
-                    Instruction::Found => {
-                        return Ok(Some((0..=self.groups).map(|at| group(&slots, at)).collect()));
-                    }
-                }
-            }
-        }
-        Ok(None)
+            })
+        })
     }
-
-    fn is_start(&self, text: &str, place: usize) -> bool {
-        place == 0
-            || (self.flags.lines && text.get(..place).is_some_and(|text| text.ends_with('\n')))
-    }
-
-    fn is_end(&self, text: &str, place: usize) -> bool {
-        let rest = text.get(place..).unwrap_or("");
-        rest.is_empty() || (self.flags.lines && rest.starts_with('\n'))
-    }
-
-    /// Where what the group matched ends, if it is here once more. A group that matched nothing is
-    /// the empty text.
-    fn again(
-        &self,
-        text: &str,
-        place: usize,
-        slots: &[Option<usize>],
-        number: usize,
-    ) -> Option<usize> {
-        let Some((start, end)) = group(slots, number) else { return Some(place) };
-        let mut wanted = text.get(start..end)?.chars();
-        let mut found = text.get(place..)?.chars();
-        let mut length = 0;
-        for wanted in wanted.by_ref() {
-            let found = found.next()?;
-            let same = wanted == found
-                || (self.flags.caseless && wanted.to_lowercase().eq(found.to_lowercase()));
-            if !same {
-                return None;
-            }
-            length += found.len_utf8();
-        }
-        Some(place + length)
-    }
-}
-
-enum Way {
-    Go { instruction: usize, place: usize },
-    Restore { slot: usize, value: Option<usize> },
-}
-
-fn set_slot(slots: &mut [Option<usize>], slot: usize, value: Option<usize>) {
-    if let Some(place) = slots.get_mut(slot) {
-        *place = value;
-    }
-}
-
-fn group(slots: &[Option<usize>], number: usize) -> Option<(usize, usize)> {
-    let start = slots.get(2 * number).copied().flatten()?;
-    let end = slots.get(2 * number + 1).copied().flatten()?;
-    (start <= end).then_some((start, end))
 }

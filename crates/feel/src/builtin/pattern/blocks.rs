@@ -5,6 +5,13 @@ pub(super) fn block(name: &str) -> Option<(u32, u32)> {
     BLOCKS.iter().find(|(known, ..)| *known == name).map(|(_, first, last)| (*first, *last))
 }
 
+/// The same for Java, which ignores case, spaces, hyphens and underscores in the name.
+pub(super) fn block_ignoring_case(name: &str) -> Option<(u32, u32)> {
+    let plain = |name: &str| name.replace([' ', '-', '_'], "").to_ascii_lowercase();
+    let name = plain(name);
+    BLOCKS.iter().find(|(known, ..)| plain(known) == name).map(|(_, first, last)| (*first, *last))
+}
+
 const BLOCKS: &[(&str, u32, u32)] = &[
     ("BasicLatin", 0x0000, 0x007F),
     ("Latin-1Supplement", 0x0080, 0x00FF),

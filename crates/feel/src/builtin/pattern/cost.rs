@@ -1,60 +1,51 @@
-//! What searching costs, in steps. The automata of the `regex` crate do not count, so that this is
-//! estimated from the pattern: what is looked at per byte of text, and whether a search that begins
-//! where the last match ended may look at all the rest again.
+//! The cost of an automaton, in steps. Automata do not count their work, so it is estimated from the pattern: how much
+//! each byte of text takes, and whether the search for the next match may read all the rest again.
 
-/// Bytes of text that an automaton passes in about the time of a step, for each [`FREE_PATTERN_BYTES`].
+use super::syntax::{Class, Node};
+
+/// Bytes of text that an automaton passes in about the time of a step, for each [`FREE_STATES`].
 const SCANNED_BYTES_A_STEP: u64 = 64;
 
-/// Bytes of pattern that weigh as little as one: common ones become tables, whatever they say.
-const FREE_PATTERN_BYTES: u64 = 16;
+/// States that weigh as little as one: common patterns become tables, whatever they say.
+const FREE_STATES: u64 = 16;
 
 /// Most matches end soon after they begin; a search for the next one counts this part of the rest.
 const SEARCHED_AGAIN: u64 = 16;
 
 /// Steps that compiling counts for each byte of a pattern.
-const COMPILED_STEPS_A_BYTE: u64 = 100;
+pub(super) const COMPILED_STEPS_A_BYTE: u64 = 100;
 
-/// The same for bytes that counted repetitions copy.
-const COPIED_STEPS_A_BYTE: u64 = 10;
+/// Further steps for each range of a class, as often as counted repetitions copy it.
+const COPIED_STEPS_A_RANGE: u64 = 2;
 
 /// Steps that compiling counts at most for copies: then it reaches the limit of memory.
 const COPIED_STEPS_MAX: u64 = 200_000;
 
-/// The cost of compiling a pattern and of searching for it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cost {
-    length: u64,
-    /// The length with everything as often as it is counted.
-    size: u64,
+    states: u64,
+    ranges: u64,
     /// Whether matches have a longest length, so that all of them are found in one pass.
     is_bounded: bool,
 }
 
 impl Cost {
-    /// Estimates it: bytes times the counts of counted repetitions.
-    pub(super) fn of(pattern: &str) -> Cost {
-        let mut size = pattern.len() as u64;
-        let mut is_bounded = !pattern.contains(['*', '+']);
-        for braces in pattern.split('{').skip(1) {
-            let Some((counts, _)) = braces.split_once('}') else { continue };
-            let last = counts.rsplit(',').next().unwrap_or("");
-            is_bounded &= !last.trim().is_empty();
-            let count: u64 =
-                counts.split(',').filter_map(|count| count.trim().parse().ok()).max().unwrap_or(1);
-            size = size.saturating_mul(count.max(1));
+    pub(super) fn of(root: &Node) -> Cost {
+        Cost {
+            states: unrolled(root, |_| 1),
+            ranges: unrolled(root, |class| class.ranges().len() as u64),
+            is_bounded: root.lengths().1 < usize::MAX,
         }
-        Cost { length: pattern.len() as u64, size, is_bounded }
     }
 
-    /// Steps of compiling the pattern.
-    pub(super) fn compile(self) -> u64 {
-        let copied = self.size.saturating_mul(COPIED_STEPS_A_BYTE).min(COPIED_STEPS_MAX);
-        copied.max(self.length.saturating_mul(COMPILED_STEPS_A_BYTE))
+    /// Steps of building the automaton, beyond those for the bytes of the pattern.
+    pub(super) fn build(self) -> u64 {
+        self.ranges.saturating_mul(COPIED_STEPS_A_RANGE).min(COPIED_STEPS_MAX)
     }
 
     /// Steps of one pass over so many bytes.
     pub(super) fn pass(self, bytes: usize) -> u64 {
-        let weight = (self.size / FREE_PATTERN_BYTES).max(1);
+        let weight = (self.states / FREE_STATES).max(1);
         (bytes as u64).saturating_mul(weight) / SCANNED_BYTES_A_STEP
     }
 
@@ -64,23 +55,36 @@ impl Cost {
     }
 }
 
+/// The size of a pattern with its counted repetitions written out.
+fn unrolled(node: &Node, size_of: fn(&Class) -> u64) -> u64 {
+    let children = node.children().iter().map(|child| unrolled(child, size_of));
+    let children = children.fold(0, u64::saturating_add);
+    match node {
+        Node::Class(class) => size_of(class),
+        Node::Repeat(it, _) => children.saturating_mul(it.max.unwrap_or(it.min).max(1).into()),
+        _ => children.saturating_add(1),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::Cost;
+    use crate::builtin::pattern::java;
 
-    #[test]
-    fn plain_patterns_are_searched_in_one_pass() {
-        let cost = Cost::of("[,;] ?");
-        assert_eq!((cost.pass(64_000), cost.again(64_000)), (1_000, 1));
-        assert_eq!(cost.compile(), 600);
+    fn cost(pattern: &str) -> Cost {
+        Cost::of(&java::parse(pattern, "").unwrap().root)
     }
 
     #[test]
-    fn repetitions_weigh_more() {
-        let cost = Cost::of(".*[^A-Z]|[A-Z]");
-        assert_eq!((cost.pass(64_000), cost.again(64_000)), (1_000, 63));
-        assert_eq!(Cost::of("(a{1,50}b{2}){3,}").pass(64), 17 * 50 * 2 * 3 / 16);
-        assert_eq!(Cost::of(r"\p{L}{999}").compile(), 10 * 999 * 10);
-        assert!(Cost::of(&"(a{1000}){1000}".repeat(100)).pass(usize::MAX) > 0);
+    fn only_unbounded_patterns_may_read_the_rest_again() {
+        assert_eq!((cost("[,;] ?").pass(64_000), cost("[,;] ?").again(64_000)), (1_000, 1));
+        assert_eq!(cost(".*[^A-Z]|[A-Z]").again(64_000), 63);
+    }
+
+    #[test]
+    fn nested_counts_multiply_and_adjacent_ones_add() {
+        assert_eq!(cost(r"[a-z]{1,64}@[a-z]{1,255}\.[a-z]{2,63}").pass(64), 385 / 16);
+        assert_eq!(cost("(?:a{50}){30}").pass(64), (1 + 52 * 30) / 16);
+        assert!(cost(&format!("{}a{}", "(".repeat(9), "){9999}".repeat(9))).pass(usize::MAX) > 0);
     }
 }

@@ -1,26 +1,30 @@
 //! Regular expressions: `matches`, `replace`, `split`, `extract`.
 //!
-//! In Camunda's dialect patterns are those of the `regex` crate, which run in linear time; what only
-//! backtracking can do (look-around, back-references) is an invalid pattern. In DMN's dialect they
-//! are those of XPath.
+//! Camunda's dialect has Java's patterns (`java`), and DMN's has those of XPath (`xpath`). Both parse to one `syntax`
+//! tree. The `matcher` runs it on an `automaton` in linear time where that is exact, and by `backtracking` otherwise.
 
+mod anchor;
 mod automaton;
 mod backtracking;
 mod blocks;
 mod cost;
-mod standard;
+mod java;
+mod matcher;
+mod program;
+mod replacement;
+mod syntax;
 mod xpath;
 
-use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use cost::Cost;
-use regex::{Captures, Regex, RegexBuilder};
+pub(crate) use matcher::Matcher;
+use replacement::Part;
+use syntax::PatternError;
 
 use super::{Call, Outcome, Overload, null};
-use crate::Value;
 use crate::evaluate::Failure;
-use crate::limits::{REGEX_BYTES_MAX, REGEX_MEMORY_BYTES_MAX};
+use crate::node::BuiltinCall;
+use crate::{Dialect, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("matches", &["input", "pattern"], matches),
@@ -35,178 +39,100 @@ pub(super) static FUNCTIONS: &[Overload] = &[
 /// Bytes of a replacement that are expanded in about the time of a step.
 const EXPANDED_BYTES_A_STEP: u64 = 8;
 
-/// A compiled pattern of one of the dialects.
-#[derive(Debug)]
-pub(crate) enum Compiled {
-    Camunda(Regex),
-    Standard(standard::Matcher),
-}
-
-/// The compiled pattern; kept from the first evaluation of this call if the pattern is the same.
-fn compiled<'c>(
-    call: &mut Call<'c, '_>,
-    pattern: &str,
-    flags: &str,
-) -> Result<Cow<'c, Regex>, Failure> {
-    let key = if flags.is_empty() {
-        Cow::Borrowed(pattern)
-    } else {
-        format!("(?{flags}){pattern}").into()
+/// Why the constant pattern of a call cannot run, if that is so.
+pub(crate) fn check(call: &BuiltinCall, dialect: Dialect) -> Option<String> {
+    let overload = call.overload;
+    FUNCTIONS.iter().find(|it| it.name == overload.name)?;
+    let constant = |index: usize| call.arguments.get(index)?.literal();
+    let flags = match overload.parameters.iter().position(|name| *name == "flags") {
+        Some(index) => constant(index)?.as_str().unwrap_or(""),
+        None => "",
     };
-    if let Some((known, Compiled::Camunda(regex))) = call.regex.get()
-        && **known == *key
-    {
-        return Ok(Cow::Borrowed(regex));
-    }
-    if key.len() > REGEX_BYTES_MAX {
-        return null(format!("The pattern has more than {REGEX_BYTES_MAX} bytes"));
-    }
-    call.evaluator.steps(Cost::of(&key).compile())?;
-    let regex = RegexBuilder::new(&key).size_limit(REGEX_MEMORY_BYTES_MAX).build();
-    let Ok(regex) = regex else { return null(format!("Invalid pattern '{pattern}'")) };
-    // Fails only if another pattern (or thread) was first; then this one is compiled again next time.
-    let _ = call.regex.set((key.into(), Compiled::Camunda(regex.clone())));
-    Ok(Cow::Owned(regex))
+    let pattern = constant(1)?;
+    let name = overload.name;
+    let dialect = if name == "extract" { Dialect::Camunda } else { dialect };
+    let effect = match matcher::parse(pattern.as_str()?, flags, dialect).err()? {
+        PatternError::Invalid(reason) => format!("is invalid, so `{name}` returns null: {reason}"),
+        PatternError::Unsupported(reason) => format!("cannot run, so `{name}` fails: {reason}"),
+    };
+    Some(format!("the pattern {} {effect}", crate::evaluate::shown(pattern)))
 }
 
-/// The flags at this argument: any of `i`, `s`, `m`, `x`. Camunda ignores other characters.
-fn flags(call: &mut Call<'_, '_>, index: usize) -> Result<String, Failure> {
-    if call.argument(index).is_null() {
-        return Ok(String::new());
+/// The compiled pattern of a call, with the flags at this argument.
+fn compiled(call: &mut Call<'_, '_>, flags: usize) -> Result<Arc<Matcher>, Failure> {
+    let pattern = call.text(1)?;
+    let flags = if call.argument(flags).is_null() { "" } else { call.scanned_text(flags)? };
+    Matcher::of(call, pattern, flags, call.dialect())
+}
+
+/// XPath does not replace or split with a pattern that matches the empty string.
+fn compiled_for_all(call: &mut Call<'_, '_>, flags: usize) -> Result<Arc<Matcher>, Failure> {
+    let matcher = compiled(call, flags)?;
+    if call.dialect().is_dmn() && matcher.is_match(call, "")? {
+        return null(format!("The pattern '{}' matches the empty string", call.text(1)?));
     }
-    let flags = call.scanned_text(index)?;
-    Ok("ismx".chars().filter(|flag| flags.contains(*flag)).collect())
+    Ok(matcher)
 }
 
 fn matches(call: &mut Call<'_, '_>) -> Outcome {
-    if call.dialect().is_dmn() {
-        return standard::matches(call);
-    }
-    let (text, pattern) = (call.text(0)?, call.text(1)?);
-    let flags = flags(call, 2)?;
-    let regex = compiled(call, pattern, &flags)?;
-    call.evaluator.steps(Cost::of(pattern).pass(text.len()))?;
-    Ok(Value::Boolean(regex.is_match(text)))
+    let text = call.text(0)?;
+    Ok(Value::Boolean(compiled(call, 2)?.is_match(call, text)?))
 }
 
 fn replace(call: &mut Call<'_, '_>) -> Outcome {
-    if call.dialect().is_dmn() {
-        return standard::replace(call);
+    let (text, replacement) = (call.text(0)?, call.scanned_text(2)?);
+    let matcher = compiled_for_all(call, 3)?;
+    let parts = replacement::parse(replacement, &matcher, call.dialect());
+    // Java reads the replacement only if there is a match.
+    if parts.is_none() && (call.dialect().is_dmn() || matcher.is_match(call, text)?) {
+        return null(format!("Invalid replacement '{replacement}'"));
     }
-    let (text, pattern, replacement) = (call.text(0)?, call.text(1)?, call.text(2)?);
-    let flags = flags(call, 3)?;
-    let regex = compiled(call, pattern, &flags)?;
-    let cost = Cost::of(pattern);
-    call.evaluator.steps(cost.pass(text.len()))?;
-    let names: BTreeSet<&str> = regex.capture_names().flatten().collect();
-    let mut result = String::new();
-    let mut end = 0;
-    for captures in regex.captures_iter(text) {
-        let Some(whole) = captures.get(0) else { continue };
-        let before = result.len();
-        result.push_str(text.get(end..whole.start()).unwrap_or(""));
+    let (mut result, mut end) = (String::new(), 0);
+    matcher.each_match(call, text, |call, found| {
         // References to empty groups take time without growing the result.
         call.evaluator.steps(replacement.len() as u64 / EXPANDED_BYTES_A_STEP)?;
-        if !expand(replacement, &names, &captures, &mut result) {
-            return null(format!("Invalid replacement '{replacement}'"));
+        let expanded = parts.iter().flatten().map(|part| match part {
+            Part::Text(text) => text.as_str(),
+            Part::Group(number) => found.group(*number),
+        });
+        for piece in text.get(end..found.start).into_iter().chain(expanded) {
+            // Counted as it grows: the result can be far larger than all arguments.
+            call.evaluator.bytes(piece.len() as u64)?;
+            result.push_str(piece);
         }
-        end = whole.end();
-        // Counted as it grows: the result can be far larger than all arguments.
-        call.evaluator.bytes((result.len() - before) as u64 + 1)?;
-        call.evaluator.steps(cost.again(text.len() - end))?;
-    }
+        end = found.end;
+        Ok(())
+    })?;
     result.push_str(text.get(end..).unwrap_or(""));
     call.text_value(result)
 }
 
-/// Appends a replacement as Java reads it: `$1` and `${name}` are groups, `\` quotes. False if there
-/// is no such group.
-fn expand(
-    replacement: &str,
-    names: &BTreeSet<&str>,
-    captures: &Captures<'_>,
-    out: &mut String,
-) -> bool {
-    let mut rest = replacement;
-    while let Some(at) = rest.find(['$', '\\']) {
-        let (plain, special) = rest.split_at(at);
-        out.push_str(plain);
-        if let Some(quoted) = special.strip_prefix('\\') {
-            let Some(character) = quoted.chars().next() else { return false };
-            out.push(character);
-            rest = quoted.get(character.len_utf8()..).unwrap_or("");
-            continue;
-        }
-        let group = special.get(1..).unwrap_or("");
-        let length = if let Some(name) = group.strip_prefix('{') {
-            let Some(end) = name.find('}') else { return false };
-            let name = name.get(..end).unwrap_or("");
-            match captures.name(name) {
-                Some(found) => out.push_str(found.as_str()),
-                None if names.contains(name) => {}
-                None => return false,
-            }
-            end + 2
-        } else {
-            let Some((index, length)) = group_number(group, captures.len()) else { return false };
-            out.push_str(captures.get(index).map_or("", |found| found.as_str()));
-            length
-        };
-        rest = group.get(length..).unwrap_or("");
-    }
-    out.push_str(rest);
-    true
-}
-
-/// The longest number at the start that is a group, and its length; the first digit always counts.
-fn group_number(text: &str, groups: usize) -> Option<(usize, usize)> {
-    let mut found: Option<(usize, usize)> = None;
-    for (position, digit) in text.chars().enumerate() {
-        let Some(digit) = digit.to_digit(10) else { break };
-        let index = found.map_or(0, |(index, _)| index) * 10 + digit as usize;
-        if index >= groups {
-            break;
-        }
-        found = Some((index, position + 1));
-    }
-    found
-}
-
 fn split(call: &mut Call<'_, '_>) -> Outcome {
-    if call.dialect().is_dmn() {
-        return standard::split(call);
-    }
-    let (text, delimiter) = (call.text(0)?, call.text(1)?);
-    let regex = compiled(call, delimiter, "")?;
-    let cost = Cost::of(delimiter);
-    call.evaluator.steps(cost.pass(text.len()))?;
-    let mut parts = Vec::new();
-    let mut start = 0;
-    for found in regex.find_iter(text) {
+    let text = call.text(0)?;
+    let (mut parts, mut start) = (Vec::new(), 0);
+    compiled_for_all(call, 2)?.each_match(call, text, |call, found| {
         // An empty match at the very start splits nothing off.
-        if found.end() == 0 {
-            continue;
+        if found.end > 0 {
+            parts.push(Value::from(text.get(start..found.start).unwrap_or("")));
+            start = found.end;
         }
-        parts.push(Value::from(text.get(start..found.start()).unwrap_or("")));
-        start = found.end();
-        call.evaluator.bytes(64)?;
-        call.evaluator.steps(cost.again(text.len() - start))?;
-    }
+        Ok(call.evaluator.bytes(64)?)
+    })?;
     parts.push(Value::from(text.get(start..).unwrap_or("")));
     call.evaluator.bytes(text.len() as u64)?;
     call.list_value(parts)
 }
 
 fn extract(call: &mut Call<'_, '_>) -> Outcome {
-    let (text, pattern) = (call.text(0)?, call.text(1)?);
-    let regex = compiled(call, pattern, "")?;
-    let cost = Cost::of(pattern);
-    call.evaluator.steps(cost.pass(text.len()))?;
-    let mut found = Vec::new();
-    for part in regex.find_iter(text) {
-        call.evaluator.bytes(part.len() as u64 + 64)?;
-        call.evaluator.steps(cost.again(text.len() - part.end()))?;
-        found.push(Value::from(part.as_str()));
-    }
-    call.list_value(found)
+    let (text, mut parts) = (call.text(0)?, Vec::new());
+    // The function is Camunda's, so it has Java's patterns in both dialects.
+    Matcher::of(call, call.text(1)?, "", Dialect::Camunda)?.each_match(
+        call,
+        text,
+        |call, found| {
+            parts.push(Value::from(found.group(0)));
+            Ok(call.evaluator.bytes(found.group(0).len() as u64 + 64)?)
+        },
+    )?;
+    call.list_value(parts)
 }

@@ -2,47 +2,34 @@
 //! flags of XPath 2.0 (`^`, `$`, reluctant quantifiers, groups, back-references).
 
 use super::blocks::block;
+use super::syntax::{
+    Anchor, BackReference, Folding, Node, Pattern, PatternError, Quantifier, Terminators, class_of,
+};
 use crate::limits::REGEX_DEPTH_MAX;
 
-/// A regular expression.
-#[derive(Debug)]
-pub(super) enum Node {
-    /// One character of this class, in the syntax of the `regex` crate.
-    Class(String),
-    /// The start of the text (with the flag `m`, of a line).
-    Start,
-    /// The end of the text (with the flag `m`, of a line).
-    End,
-    /// The group of this number.
-    Group(usize, Box<Node>),
-    Sequence(Vec<Node>),
-    Alternatives(Vec<Node>),
-    Repeat {
-        node: Box<Node>,
-        least: u32,
-        most: Option<u32>,
-        greedy: bool,
-    },
-    /// What the group of this number matched.
-    Again(usize),
-}
+/// The general categories of Unicode.
+pub(super) const CATEGORIES: [&str; 37] = [
+    "L", "Lu", "Ll", "Lt", "Lm", "Lo", "M", "Mn", "Mc", "Me", "N", "Nd", "Nl", "No", "P", "Pc",
+    "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Z", "Zs", "Zl", "Zp", "S", "Sm", "Sc", "Sk", "So", "C",
+    "Cc", "Cf", "Co", "Cn", "Cs",
+];
 
 /// The flags of a regular expression.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Flags {
+struct Flags {
     /// `.` is any character.
-    pub(super) dot_all: bool,
+    dot_all: bool,
     /// `^` and `$` are of lines.
-    pub(super) lines: bool,
+    lines: bool,
     /// Upper and lower case are the same.
-    pub(super) caseless: bool,
+    caseless: bool,
     /// White space in the pattern has no meaning.
-    pub(super) spaced: bool,
+    spaced: bool,
 }
 
 impl Flags {
     /// The flags `s`, `m`, `i`, `x`; none if there is another.
-    pub(super) fn of(text: &str) -> Option<Flags> {
+    fn of(text: &str) -> Option<Flags> {
         let mut flags = Flags::default();
         for flag in text.chars() {
             match flag {
@@ -57,37 +44,24 @@ impl Flags {
     }
 }
 
-/// A pattern that was read.
-#[derive(Debug)]
-pub(super) struct Pattern {
-    pub(super) root: Node,
-    pub(super) flags: Flags,
-    /// How many groups there are.
-    pub(super) groups: usize,
-    /// Whether it refers back to a group, which no automaton can follow.
-    pub(super) refers_back: bool,
+pub(super) fn parse(text: &str, flags: &str) -> Result<Pattern, PatternError> {
+    let invalid = |reason: &str| PatternError::Invalid(reason.to_owned());
+    let flags = Flags::of(flags).ok_or_else(|| invalid("a flag is none of 'i', 's', 'm', 'x'"))?;
+    read(text, flags).ok_or_else(|| invalid("it is not in the syntax of XPath"))
 }
 
 /// Reads a pattern; none if it is invalid.
-pub(super) fn read(text: &str, flags: Flags) -> Option<Pattern> {
+fn read(text: &str, flags: Flags) -> Option<Pattern> {
     let text: Vec<char> = match flags.spaced {
         true => without_spaces(text),
         false => text.chars().collect(),
     };
-    let mut reader = Reader {
-        text: &text,
-        at: 0,
-        flags,
-        groups: 0,
-        closed: Vec::new(),
-        refers_back: false,
-        depth: 0,
-    };
+    let mut reader = Reader { text: &text, at: 0, flags, groups: 0, closed: Vec::new(), depth: 0 };
     let root = reader.alternatives()?;
     if reader.at < text.len() {
         return None;
     }
-    Some(Pattern { root, flags, groups: reader.groups, refers_back: reader.refers_back })
+    Some(Pattern { root, groups: reader.groups, names: Vec::new() })
 }
 
 /// The pattern without white space outside of classes.
@@ -116,7 +90,7 @@ struct Reader<'a> {
     groups: usize,
     /// Groups that are complete, to which a back-reference may refer.
     closed: Vec<usize>,
-    refers_back: bool,
+
     depth: u32,
 }
 
@@ -183,12 +157,12 @@ impl Reader<'_> {
             }
             _ => return Some(atom),
         };
-        if matches!(atom, Node::Start | Node::End) {
+        if matches!(atom, Node::Anchor(_)) {
             return None;
         }
         self.at += 1;
-        let greedy = !self.eat('?');
-        Some(Node::Repeat { node: Box::new(atom), least, most, greedy })
+        let quantifier = Quantifier { min: least, max: most, is_greedy: !self.eat('?') };
+        Some(Node::Repeat(quantifier, Box::new(atom)))
     }
 
     fn count(&mut self) -> Option<u32> {
@@ -201,20 +175,22 @@ impl Reader<'_> {
     }
 
     fn atom(&mut self) -> Option<Node> {
-        Some(match self.next()? {
+        let (caseless, lines) = (self.flags.caseless, self.flags.lines);
+        let class = match self.next()? {
             '(' => return self.group(),
-            '[' => Node::Class(self.class()?),
-            '.' if self.flags.dot_all => Node::Class(r"(?s:.)".into()),
-            '.' => Node::Class(r"[^\n\r]".into()),
-            '^' => Node::Start,
-            '$' => Node::End,
-            '\\' => match self.peek()? {
-                digit if digit.is_ascii_digit() => return self.back_reference(),
-                _ => Node::Class(self.escape()?),
-            },
+            '[' => self.class()?,
+            '.' if self.flags.dot_all => r"[\s\S]".into(),
+            '.' => r"[^\n\r]".into(),
+            '^' if lines => return Some(Node::Anchor(Anchor::XPathLineStart)),
+            '^' => return Some(Node::Anchor(Anchor::TextStart)),
+            '$' if lines => return Some(Node::Anchor(Anchor::LineEnd(Terminators::Unix))),
+            '$' => return Some(Node::Anchor(Anchor::TextEnd)),
+            '\\' if self.peek()?.is_ascii_digit() => return self.back_reference(),
+            '\\' => self.escape()?,
             '?' | '*' | '+' | '{' | '}' | ']' | ')' | '|' => return None,
-            character => Node::Class(literal(character)),
-        })
+            character => literal(character),
+        };
+        class_of(&class, caseless).map(Node::Class)
     }
 
     fn group(&mut self) -> Option<Node> {
@@ -251,8 +227,8 @@ impl Reader<'_> {
             number = longer;
             self.at += 1;
         }
-        self.refers_back = true;
-        Some(Node::Again(number))
+        let folding = if self.flags.caseless { Folding::Unicode } else { Folding::None };
+        Some(Node::BackReference(BackReference { group: number, folding, is_unset_empty: true }))
     }
 
     /// What follows a backslash, as a class.
@@ -290,11 +266,6 @@ impl Reader<'_> {
             let caret = if negated { "^" } else { "" };
             return Some(format!(r"[{caret}\x{{{first:X}}}-\x{{{last:X}}}]"));
         }
-        const CATEGORIES: [&str; 37] = [
-            "L", "Lu", "Ll", "Lt", "Lm", "Lo", "M", "Mn", "Mc", "Me", "N", "Nd", "Nl", "No", "P",
-            "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Z", "Zs", "Zl", "Zp", "S", "Sm", "Sc", "Sk",
-            "So", "C", "Cc", "Cf", "Co", "Cn", "Cs",
-        ];
         let kind = if negated { 'P' } else { 'p' };
         CATEGORIES.contains(&&*name).then(|| format!(r"\{kind}{{{name}}}"))
     }

@@ -188,7 +188,13 @@ fn parse_feel(report: &mut Report, node: Node<'_>, what: &str, feel: &str) -> Op
         return None;
     }
     match Expression::parse(feel) {
-        Ok(expression) => Some(expression),
+        Ok(expression) => {
+            // A process variable cannot hold a function.
+            for warning in expression.lint(&|_| false) {
+                report.warn(node, format!("in {what}, {warning}"));
+            }
+            Some(expression)
+        }
         Err(error) => {
             let instead = translate::to_feel(feel).map_or_else(String::new, |feel| {
                 format!(", but another language; write `={feel}`")
