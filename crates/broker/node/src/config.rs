@@ -30,6 +30,8 @@ pub struct BrokerConfig {
     pub memory_bytes: usize,
     /// Limits on runaway models.
     pub runaway: RunawayLimits,
+    /// See [`skep_engine::Engine::set_business_id_uniqueness`].
+    pub business_id_uniqueness: Option<bool>,
     /// Size of a segment of the journal, in bytes; it is preallocated.
     pub journal_segment_bytes: u64,
     /// Bytes of log per partition after which a checkpoint is due. It bounds the replay time of a restart.
@@ -71,6 +73,7 @@ impl Default for BrokerConfig {
             partitions: 1,
             memory_bytes: folder.memory_bytes,
             runaway: RunawayLimits::default(),
+            business_id_uniqueness: None,
             journal_segment_bytes: folder.journal_segment_bytes,
             checkpoint_log_bytes: limits::CHECKPOINT_LOG_BYTES,
             checkpoint_interval_ms: limits::CHECKPOINT_INTERVAL_MS,

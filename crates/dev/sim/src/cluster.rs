@@ -205,6 +205,7 @@ impl SimCluster {
                     .collect(),
                 view: config.view.then(|| node.view.mount(node.disk.clone(), config.retention)),
                 runaway: skep_engine::limits::RunawayLimits::default(),
+                business_id_uniqueness: None,
                 timeouts: config.timeouts,
                 state_check_interval: config.state_check_interval,
             }))

@@ -119,6 +119,8 @@ pub(crate) struct Context<'a> {
     pub(crate) parked: BTreeMap<Key, Vec<Queued>>,
     pub(crate) limits: RunawayLimits,
     pub(crate) feature_level: FeatureLevel,
+    /// See [`crate::Engine::set_business_id_uniqueness`].
+    pub(crate) business_id_uniqueness: Option<bool>,
     /// Running callers and scopes around them: tokens, flow scope, call activity. The steps of a slice share most of
     /// them. An entry may be stale for the rest of this command, which delays a stop by one slice.
     pub(crate) callers: BTreeMap<Key, (u32, Key, Key)>,
@@ -158,6 +160,7 @@ impl<'a> Context<'a> {
         settings: Settings,
         limits: RunawayLimits,
         feature_level: FeatureLevel,
+        business_id_uniqueness: Option<bool>,
         key_floor: u64,
         now_ms: i64,
         request: Option<RequestId>,
@@ -183,6 +186,7 @@ impl<'a> Context<'a> {
             entered_scopes: BTreeMap::new(),
             limits,
             feature_level,
+            business_id_uniqueness,
             local_commands: VecDeque::new(),
             distribution: None,
             path: Path::default(),
@@ -250,6 +254,11 @@ impl<'a> Context<'a> {
     pub(crate) fn next_key(&mut self) -> Key {
         self.key_counter = self.key_counter.max(self.key_floor) + 1;
         key::compose(self.settings.partition_id, self.key_counter)
+    }
+
+    /// A key above all that were given out, and above none that will be.
+    pub(crate) fn upcoming_key(&self) -> Key {
+        key::compose(self.settings.partition_id, self.key_counter + 1)
     }
 
     /// The command is done: what it wrote and what state knows are the same.

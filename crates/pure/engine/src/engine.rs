@@ -52,6 +52,7 @@ pub struct Engine {
     resending: Resending,
     limits: RunawayLimits,
     feature_level: FeatureLevel,
+    business_id_uniqueness: Option<bool>,
     key_floor: u64,
     scheduler: schedule::Scheduler,
     /// The result of [`Engine::next_due_ms`], until one of its inputs may have changed. A broker asks several times per round.
@@ -77,11 +78,18 @@ impl Engine {
             resending: Resending::default(),
             limits: RunawayLimits::default(),
             feature_level: FeatureLevel::LATEST,
+            business_id_uniqueness: None,
             key_floor: 0,
             scheduler: schedule::Scheduler::default(),
             next_due: None,
             checkpoint: None,
         })
+    }
+
+    /// `false` lets active instances share a business id, and `true` also rejects late assignments, which nothing checks.
+    /// By default only creation keeps ids unique. Only the leader applies it.
+    pub fn set_business_id_uniqueness(&mut self, is_enabled: Option<bool>) {
+        self.business_id_uniqueness = is_enabled;
     }
 
     /// Replaces the default limits on runaway models.
@@ -229,6 +237,7 @@ impl Engine {
             self.settings,
             self.limits,
             self.feature_level,
+            self.business_id_uniqueness,
             self.key_floor,
             now_ms,
             request,

@@ -25,8 +25,11 @@ impl FeatureLevel {
     /// Cluster incarnations, forced reconfiguration, incremental and continuous backups, backlogs of messages and steps,
     /// and the models of Camunda 8.10: secrets, agents, cancel listeners and business ids on messages.
     pub const V3: Self = Self(3);
+    /// Definitions that drain on all partitions, distinct lease tokens, creation by version tag, business ids that
+    /// repeat, and two BPMN constructs.
+    pub const V4: Self = Self(4);
     /// The highest level that this release supports.
-    pub const LATEST: Self = Self::V3;
+    pub const LATEST: Self = Self::V4;
 
     /// The level with this number, which may be that of a newer release; `None` for 0.
     #[must_use]
@@ -122,6 +125,17 @@ impl Feature {
     /// A leader at level 2 would complete the job without assigning it.
     pub const COMPLETION_BUSINESS_ID: Self = Self::v3("a business id in a job completion");
 
+    /// DEFINITION_DRAIN records. Below it, the deployment partition waits only for its own instances.
+    pub const DEFINITION_DRAIN: Self = Self::v4("draining a definition on all partitions");
+    /// A replica at level 3 would derive the token from the deadline, which two activations can share.
+    pub const LEASE_ID: Self = Self::v4("a distinct lease token");
+    /// The view of an earlier release would list a start event once for each partition.
+    pub const START_SUBSCRIPTION_KEY: Self = Self::v4("one key for a message start event");
+    /// A leader at level 3 would start the latest version.
+    pub const CREATION_BY_VERSION_TAG: Self = Self::v4("processDefinitionVersionTag");
+    /// PROCESS_INSTANCE_BUSINESS_ID SHARED. Below it, business ids are always unique.
+    pub const SHARED_BUSINESS_ID: Self = Self::v4("a business id that repeats");
+
     /// A feature of level 2.
     #[must_use]
     pub const fn v2(name: &'static str) -> Self {
@@ -132,6 +146,12 @@ impl Feature {
     #[must_use]
     pub const fn v3(name: &'static str) -> Self {
         Self { name, level: FeatureLevel::V3 }
+    }
+
+    /// A feature of level 4.
+    #[must_use]
+    pub const fn v4(name: &'static str) -> Self {
+        Self { name, level: FeatureLevel::V4 }
     }
 
     /// Why a cluster at this level cannot use it, and the remedy; `None` if it can.
@@ -175,6 +195,11 @@ impl Payload {
             Self::ClusterVariable(_, it) if it.has_secret_references => Some(Feature::SECRETS),
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
             Self::BusinessIdClaim(..) => Some(Feature::MESSAGE_BUSINESS_ID),
+            Self::DefinitionDrain(..) => Some(Feature::DEFINITION_DRAIN),
+            Self::JobBatch(_, it) if it.lease_id != 0 => Some(Feature::LEASE_ID),
+            Self::ProcessInstanceBusinessId(crate::ProcessInstanceBusinessIdIntent::Shared, _) => {
+                Some(Feature::SHARED_BUSINESS_ID)
+            }
             Self::SecretReference(..) => Some(Feature::SECRETS),
             Self::AgentDefinition(..) | Self::AgentInstance(..) | Self::AgentHistory(..) => {
                 Some(Feature::AGENTS)
@@ -258,6 +283,9 @@ impl Command {
             }
             Payload::MessageCorrelation(_, it) if !it.business_id.is_empty() => {
                 Some(Feature::MESSAGE_BUSINESS_ID)
+            }
+            Payload::ProcessInstanceCreation(_, it) if !it.version_tag.is_empty() => {
+                Some(Feature::CREATION_BY_VERSION_TAG)
             }
             Payload::Job(_, it) if !it.business_id.is_empty() => {
                 Some(Feature::COMPLETION_BUSINESS_ID)

@@ -162,7 +162,7 @@ intents! {
         AssignmentDenied = 19 "ASSIGNMENT_DENIED", Claiming = 20 "CLAIMING", UpdateDenied = 21 "UPDATE_DENIED",
     }
     /// Intents of PROCESS_INSTANCE_BUSINESS_ID.
-    ProcessInstanceBusinessIdIntent { Assign = 0 "ASSIGN", Assigned = 1 "ASSIGNED", }
+    ProcessInstanceBusinessIdIntent { Assign = 0 "ASSIGN", Assigned = 1 "ASSIGNED", Shared = 21 "SHARED", }
     /// Intents of PROCESS_INSTANCE_MODIFICATION.
     ProcessInstanceModificationIntent { Modify = 0 "MODIFY", Modified = 1 "MODIFIED", }
     /// Intents of PROCESS_INSTANCE_MIGRATION.
@@ -241,6 +241,10 @@ intents! {
         Requested = 26 "REQUESTED", Answered = 27 "ANSWERED", Acquired = 28 "ACQUIRED",
         Releasing = 29 "RELEASING", Removed = 30 "REMOVED",
         Queued = 31 "QUEUED", Granted = 32 "GRANTED", Confirmed = 33 "CONFIRMED", Released = 34 "RELEASED",
+    }
+    /// Intents of DEFINITION_DRAIN.
+    DefinitionDrainIntent {
+        Await = 20 "AWAIT", Awaiting = 21 "AWAITING", Confirm = 22 "CONFIRM", Confirmed = 23 "CONFIRMED",
     }
     /// Intents of SECRET_REFERENCE.
     SecretReferenceIntent { Mapped = 20 "MAPPED", }

@@ -150,6 +150,7 @@ payloads! {
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
     217 BusinessIdClaim "BUSINESS_ID_CLAIM" BusinessIdClaimIntent BusinessIdClaimRecord,
+    218 DefinitionDrain "DEFINITION_DRAIN" DefinitionDrainIntent DefinitionDrainRecord,
     230 JobPermit "JOB_PERMIT" JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
@@ -287,6 +288,7 @@ impl Payload {
             Self::IdentityIndex(_, value) => value.encoded_len(),
             Self::SecretReference(..)
             | Self::BusinessIdClaim(..)
+            | Self::DefinitionDrain(..)
             | Self::AgentDefinition(..)
             | Self::AgentInstance(..)
             | Self::AgentHistory(..) => self.encoded_len(),

@@ -40,5 +40,5 @@ tenants! {
     shared:
         JobBatch MessageBatch BatchOperationCreation BatchOperationExecution BatchOperationLifecycle
         GlobalListener ClusterVariable CommandDistribution Error Purge Reader Scale Checkpoint Audit
-        User Group Role MappingRule Tenant Authorization IdentitySetup IdentityIndex;
+        User Group Role MappingRule Tenant Authorization IdentitySetup IdentityIndex DefinitionDrain;
 }

@@ -18,8 +18,9 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 13] = [
+const NOT_BY_DEFAULT: [ValueType; 14] = [
     ValueType::BusinessIdClaim,
+    ValueType::DefinitionDrain,
     ValueType::JobBatch,
     ValueType::JobLimit,
     ValueType::JobPermit,

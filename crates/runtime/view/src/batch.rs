@@ -10,8 +10,9 @@ use crate::changes::Touched;
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::row::{
     AuditEntry, BatchItem, BatchOperation, DecisionDefinition, DecisionInstance,
-    DecisionRequirements, ElementInstance, ImportedKey, Incident, Job, MessageCorrelation,
-    MessageSubscription, ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
+    DecisionRequirements, ElementInstance, ImportedKey, Incident, Job, LateBusinessId,
+    MessageCorrelation, MessageSubscription, ProcessDefinition, ProcessInstance, Resource, Row,
+    UserTask,
 };
 use crate::row_map::RowMap;
 use crate::steps::{self, Steps};
@@ -74,6 +75,8 @@ pub(crate) struct Batch {
     /// In the order of the log.
     pub(crate) agents: Vec<AgentEvent>,
     pub(crate) imported_keys: Rows<ImportedKey>,
+    /// By process instance.
+    pub(crate) late_business_ids: Rows<LateBusinessId>,
     /// Rows of an earlier batch to which an import gives their original start date.
     pub(crate) redated: BTreeSet<Key>,
     /// What is only counted.
@@ -122,6 +125,7 @@ impl Batch {
             + self.audit_log.len()
             + self.agents.len()
             + self.imported_keys.len()
+            + self.late_business_ids.len()
             + self.steps.len()
             + self.tally.len()
     }
@@ -178,6 +182,7 @@ impl Batch {
         rows(transaction, &self.batch_operations)?;
         rows(transaction, &self.batch_items)?;
         rows(transaction, &self.imported_keys)?;
+        rows(transaction, &self.late_business_ids)?;
         agents::write(transaction, &self.agents)?;
         tenant::write(transaction, self)?;
         rows(transaction, &self.audit_log)?;

@@ -29,6 +29,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("agent_element", "instance"),
     ("agent_history", "instance"),
     ("imported_key", "instance"),
+    ("late_business_id", "key"),
 ];
 
 /// Variables are found by their spans, and these go last. Spans overlap, and a variable that counted twice towards the

@@ -223,5 +223,7 @@ rows! {
     /// See `schema`.
     ImportedKey "imported_key" { instance: u64, kind: i32, source: String, source_key: String, }
     /// See `schema`.
+    LateBusinessId "late_business_id" { first: u64, }
+    /// See `schema`.
     BatchItem "batch_item" { operation: u64, item: u64, processed: i64, error_message: String, }
 }

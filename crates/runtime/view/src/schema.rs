@@ -26,6 +26,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("agent_instance", include_str!("schema/agents.sql")),
     ("instance_step", include_str!("schema/steps.sql")),
     ("imported_key", include_str!("schema/imports.sql")),
+    ("late_business_id", include_str!("schema/late_business_ids.sql")),
 ];
 
 /// The version of a database; 0 for an empty one.

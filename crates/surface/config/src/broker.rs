@@ -72,6 +72,8 @@ pub struct ServerConfig {
     pub max_feature_level: FeatureLevel,
     /// Limits on runaway models.
     pub runaway: RunawayLimits,
+    /// Whether business ids are unique; without a value, only those that are given at creation.
+    pub business_id_uniqueness: Option<bool>,
     /// See [`EVIDENCE`].
     pub evidence: Option<PathBuf>,
     /// The exporters, sorted by name.
@@ -128,6 +130,7 @@ impl ServerConfig {
                 call_depth: resolver.get(&MAX_CALL_DEPTH).get(),
                 loop_steps: resolver.get(&MAX_LOOP_STEPS).get(),
             },
+            business_id_uniqueness: resolver.get(&BUSINESS_ID_UNIQUENESS),
             evidence: resolver.get(&EVIDENCE),
             exporters: exporters::read(&mut resolver.properties, &mut resolver.report),
         };

@@ -579,6 +579,14 @@ declare! {
         MAX_LOOP_STEPS: NonZeroU32 = broker("max-loop-steps", "NUMBER").default("100000");
     }
 
+    "Process instances" {
+        /// `false` lets active instances of a process share a business id; `true` also rejects an id that
+        /// is assigned after the start
+        BUSINESS_ID_UNIQUENESS: Option<bool> = broker("business-id-uniqueness", "BOOL")
+            .default_help("unique at creation, and late ids are accepted")
+            .aliases(&["CAMUNDA_PROCESSINSTANCECREATION_BUSINESSIDUNIQUENESSENABLED"]);
+    }
+
     "Logging" {
         /// Format of the log on stderr: `text`, or `json` with Stackdriver fields
         LOG_FORMAT: LogFormat =

@@ -12,6 +12,8 @@ requests! {
         pub process_definition_key: Option<Key>,
         /// With `processDefinitionId`. The default is the latest version.
         pub process_definition_version: Option<i32>,
+        /// With `processDefinitionId`, in place of a version: the latest version with this tag.
+        pub process_definition_version_tag: Option<String>,
         #[schemars(with = "Option<Object>")]
         pub variables: Option<Box<RawValue>>,
         pub tenant_id: Option<String>,

@@ -447,6 +447,7 @@ fn broker_config(
         client_address: client_address(config, addresses.grpc),
         memory_bytes: config.memory_bytes,
         runaway: config.runaway,
+        business_id_uniqueness: config.business_id_uniqueness,
         state_check_interval: config.state_check_interval,
         max_feature_level: config.max_feature_level,
         timeouts: config.timeouts,

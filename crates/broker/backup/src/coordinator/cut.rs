@@ -9,8 +9,8 @@ use skep_documents::{Documents, Snapshot};
 use skep_engine::Response;
 use skep_engine::checkpoint_order::is_after;
 use skep_protocol::{
-    CheckpointIntent, CheckpointRecord, Command, NO_KEY, PartitionId, Payload, ScaleIntent,
-    ScaleRecord,
+    CheckpointIntent, CheckpointRecord, Command, FeatureLevel, NO_KEY, PartitionId, Payload,
+    ScaleIntent, ScaleRecord,
 };
 
 use crate::coordinator::driver::DriverSettings;
@@ -32,6 +32,7 @@ pub(crate) struct Cut {
     pub(crate) at_ms: i64,
     pub(crate) lineage: Lineage,
     pub(crate) protection: Protection,
+    pub(crate) level: FeatureLevel,
 }
 
 /// The CHECKPOINT CREATE command.
@@ -96,8 +97,9 @@ impl DriverSettings {
             .or_else(|error| unavailable(format!("cannot list the documents: {error}")))?;
         let (documents, at_ms) = (Arc::new(documents.unwrap_or_default()), self.clock.now_ms());
         self.check_partitions(cluster).await?;
-        // The protection may have risen since `cluster` was read.
-        let protection = self.cluster.facts().map_or(cluster.protection, |it| it.protection);
+        // Both may have risen since `cluster` was read.
+        let ClusterFacts { protection, level, .. } =
+            self.cluster.facts().unwrap_or_else(|| cluster.clone());
         Ok(Cut {
             checkpoint,
             positions,
@@ -106,6 +108,7 @@ impl DriverSettings {
             at_ms,
             lineage: cluster.owner.lineage,
             protection,
+            level,
         })
     }
 

@@ -12,7 +12,7 @@ use crate::archive::{Archive, DocumentChain, broken, chain};
 use crate::coordinator::cut::Cut;
 use crate::coordinator::driver::DriverSettings;
 use crate::format::{
-    BackupRequest, FORMAT_OF_LEVEL_3, Manifest, missing_file, read_manifest, verify_file,
+    BackupRequest, FORMAT_OF_LEVEL_3, Manifest, format_of, missing_file, read_manifest, verify_file,
 };
 use crate::limits;
 use crate::owner::ClusterFacts;
@@ -45,6 +45,8 @@ impl Archive<'_> {
         let parts = base.partitions.iter().zip(&cut.positions);
         let parts = parts.map(|(part, position)| self.extend_part(part, cut, *position));
         Ok(Manifest {
+            // The level may have risen since the base.
+            format_version: base.format_version.max(format_of(&base.partitions, cut.level)),
             skep_version: env!("CARGO_PKG_VERSION").to_owned(),
             created_at_ms: cut.at_ms,
             completed_at_ms: cut.at_ms,
@@ -207,6 +209,7 @@ mod tests {
             at_ms: 300,
             lineage,
             protection,
+            level: skep_protocol::FeatureLevel::V3,
             documents: Arc::default(),
             document_changes: None,
         };
@@ -228,6 +231,7 @@ mod tests {
             at_ms: 300,
             lineage,
             protection,
+            level: skep_protocol::FeatureLevel::V3,
             documents: Arc::default(),
             document_changes: None,
         };

@@ -15,16 +15,20 @@ use crate::format::request::BackupRequest;
 use crate::owner::Owner;
 
 /// The newest format that this release writes and reads.
-pub(crate) const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_3;
+pub(crate) const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_4;
+
+const FORMAT_OF_LEVEL_4: u32 = 5;
 
 pub(crate) const FORMAT_OF_LEVEL_3: u32 = 4;
 
 const FORMAT_OF_LEVEL_2: u32 = 3;
 
 /// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
-/// history, 3 the data of feature level 2, and 4 lineages and increments.
+/// history, 3 the data of feature level 2, 4 lineages and increments, and 5 the data of feature level 4.
 pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
-    if level >= FeatureLevel::V3 {
+    if level >= FeatureLevel::V4 {
+        FORMAT_OF_LEVEL_4
+    } else if level >= FeatureLevel::V3 {
         FORMAT_OF_LEVEL_3
     } else if level >= FeatureLevel::V2 {
         FORMAT_OF_LEVEL_2
@@ -119,6 +123,12 @@ pub(crate) enum ManifestError {
 }
 
 impl Manifest {
+    /// The feature level of a restored data folder. Releases below level 3 would reuse keys, and accept the nodes of
+    /// the previous incarnation.
+    pub(crate) fn restored_level(&self) -> FeatureLevel {
+        if self.format_version >= FORMAT_OF_LEVEL_4 { FeatureLevel::V4 } else { FeatureLevel::V3 }
+    }
+
     /// The backup whose directory has the files.
     #[must_use]
     pub fn full_backup_id(&self) -> BackupId {
@@ -372,7 +382,7 @@ pub(crate) mod tests {
         assert!(
             Manifest::decode(7, changed.as_bytes()).unwrap_err().to_string().contains("checksum")
         );
-        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 5");
+        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 6");
         assert!(
             Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 5")
         );
@@ -389,6 +399,14 @@ pub(crate) mod tests {
         parts[0].history = Some(parts[0].log.clone());
         assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
         assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
+    }
+
+    #[test]
+    fn a_restore_keeps_feature_level_4() {
+        for level in [FeatureLevel::V3, FeatureLevel::V4] {
+            let format_version = format_of(&[], level);
+            assert_eq!(Manifest { format_version, ..manifest(7) }.restored_level(), level);
+        }
     }
 
     #[test]

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use skep_broker_api::{BackupError, BackupId, BackupStore, Environment};
 use skep_cluster::BackupRef;
 use skep_data_folder::OpenState;
-use skep_protocol::{FeatureLevel, PartitionId, fnv};
+use skep_protocol::{PartitionId, fnv};
 use skep_storage::{FolderLevel, UnfinishedDataDir};
 use skep_view::RestoredHistory;
 
@@ -133,8 +133,7 @@ async fn fill_folder(
     });
     match filled {
         Ok((histories, partitions, documents)) => {
-            // Earlier releases would reuse keys, and accept the nodes of the previous incarnation.
-            let level = FolderLevel::Level(FeatureLevel::V3.number());
+            let level = FolderLevel::Level(target.manifest.restored_level().number());
             folder.finish(&*env.disk, level).map_err(BackupError::target)?;
             Ok(Restored {
                 manifest: target.manifest,

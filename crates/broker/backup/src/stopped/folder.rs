@@ -12,7 +12,7 @@ use skep_cluster::FENCE_NAME;
 use skep_data_folder::{DataFolder, DataLocation, FolderConfig};
 use skep_documents::{DOCUMENTS_FOLDER, Documents};
 use skep_env::{Disk, OpenMode};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 use skep_raft::limits::SNAPSHOT_PIECE_BYTES;
 use skep_storage::{DataDir, DataDirError};
 
@@ -75,9 +75,8 @@ impl Folders {
             let incarnation = data.incarnation.current().ok_or_else(|| {
                 failed(path, "its broker has not joined a cluster since it was created or restored")
             })?;
-            let level = data.features.effective();
-            let (other, known, current, _) =
-                first.get_or_insert_with(|| (path, node, incarnation.clone(), level));
+            let (other, known, current) =
+                first.get_or_insert_with(|| (path, node, incarnation.clone()));
             if known.cluster_id != node.cluster_id || current.id != incarnation.id {
                 let reason = format!(
                     "it belongs to another cluster or incarnation than {}",
@@ -87,7 +86,7 @@ impl Folders {
             }
             by_node.insert(*id, Folder { node_id: *id, data });
         }
-        let (path, node, incarnation, level) =
+        let (path, node, incarnation) =
             first.ok_or_else(|| BackupError::target("no data folder is given"))?;
         let config = configs.into_iter().max_by_key(|it| it.version);
         if config.is_none() && nodes.len() > 1 {
@@ -101,7 +100,11 @@ impl Folders {
         let cluster = ClusterFacts {
             owner: Owner { cluster_id: node.cluster_id.clone(), lineage: incarnation.lineage },
             follows_loss: incarnation.follows_loss(),
-            level,
+            // A broker that was down may have missed a rise.
+            level: by_node
+                .values()
+                .map(|it| it.data.features.effective())
+                .fold(FeatureLevel::V1, Ord::max),
             protection: by_node
                 .values()
                 .map(|it| it.data.protection.current())

@@ -15,7 +15,7 @@ use skep_documents::{Documents, Hold};
 use skep_engine::checkpoint_order::rank;
 use skep_protocol::PartitionId;
 
-use crate::format::{BackupRequest, FORMAT_OF_LEVEL_3, Manifest, write_documents};
+use crate::format::{BackupRequest, FORMAT_OF_LEVEL_3, Manifest, format_of, write_documents};
 use crate::ids::next_checkpoint;
 use crate::limits;
 use crate::stopped::folder::Folders;
@@ -86,7 +86,7 @@ pub fn back_up_stopped(
             None => None,
         };
         let manifest = Manifest {
-            format_version: FORMAT_OF_LEVEL_3,
+            format_version: format_of(&[], folders.cluster.level).max(FORMAT_OF_LEVEL_3),
             backup_id: id,
             cluster_id: owner.cluster_id.clone(),
             skep_version: request.skep_version.clone(),

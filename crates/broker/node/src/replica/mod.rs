@@ -406,7 +406,13 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         hub: setup.hub,
         transport: setup.transport,
         replication,
-        factory: engine_factory(id, setup.partitions, setup.store.clone(), setup.config.runaway),
+        factory: engine_factory(
+            id,
+            setup.partitions,
+            setup.store.clone(),
+            setup.config.runaway,
+            setup.config.business_id_uniqueness,
+        ),
         checkpoints: checkpoint_settings(&setup.config, setup.store, setup.writer.clone()),
         checkpoint: stored.map(|meta| meta.entry),
         memory: setup.memory,
@@ -471,11 +477,13 @@ fn engine_factory(
     partitions: u32,
     store: Store,
     runaway: RunawayLimits,
+    business_id_uniqueness: Option<bool>,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
         engine.set_limits(runaway);
+        engine.set_business_id_uniqueness(business_id_uniqueness);
         Ok(engine)
     })
 }

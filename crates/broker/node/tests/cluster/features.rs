@@ -69,7 +69,7 @@ async fn the_level_rises_with_the_last_broker_and_never_falls() {
     for node in cluster.brokers.values().chain([&cluster.gateway]) {
         until_status(node, |it| it.feature_level == 3).await;
     }
-    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 3\n");
+    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 4\n");
 
     restart(&mut cluster, 2, FeatureLevel::V1).await;
     assert_eq!(cluster.brokers[&2].upgrade_status().feature_level, 3);

@@ -29,6 +29,7 @@ impl AdmissionLevel {
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
             | Payload::Message(MessageIntent::Delete, _)
             | Payload::HistoryDeletion(..)
+            | Payload::DefinitionDrain(..)
             | Payload::Purge(..)
             // Access must be revocable at any time.
             | skep_protocol::identity_payload!()

@@ -79,7 +79,8 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             self.process(activation(caller, request), Some(id), now_ms, round);
             let mut answers = round.effects[effects_before..].iter().filter_map(jobs_in);
             if answers.any(|(count, truncated)| count < jobs_max && !truncated) {
-                return !is_restricted;
+                // A worker without a lease leaves the leased jobs.
+                return !is_restricted && !self.engine.has_activatable_job(job_type);
             }
         }
         false
@@ -114,9 +115,11 @@ impl<E: StateMachine, R: Replication> Partition<E, R> {
             }
             self.parts.hub.release_credit(&stream, granted - count);
             if count < granted && !truncated {
-                return !stream.spec.is_restricted();
+                return !stream.spec.is_restricted() && !self.engine.has_activatable_job(job_type);
             }
-            if count == 0 && stream.spec.is_restricted() {
+            if count == 0
+                && (stream.spec.is_restricted() || self.engine.has_activatable_job(job_type))
+            {
                 // The engine is still indexing a backlog, which writes nothing that would end this round.
                 break;
             }

@@ -94,6 +94,10 @@ pub trait StateMachine {
     fn count_incidents(&mut self, _rows_max: usize) -> bool {
         true
     }
+    /// Whether a job of the default tenant can be activated.
+    fn has_activatable_job(&self, _job_type: &str) -> bool {
+        false
+    }
     /// The limited job types whose permits no worker has used yet; `None` if there is no limit.
     fn admitted_job_types(&self) -> Option<Vec<String>> {
         None
@@ -202,6 +206,10 @@ impl StateMachine for Engine {
 
     fn pending_distributions(&self) -> Vec<PendingDistributions> {
         Self::pending_distributions(self)
+    }
+
+    fn has_activatable_job(&self, job_type: &str) -> bool {
+        Self::has_activatable_job(self, job_type)
     }
 
     fn admitted_job_types(&self) -> Option<Vec<String>> {

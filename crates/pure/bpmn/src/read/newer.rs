@@ -14,7 +14,20 @@ pub(crate) fn find(draft: &ProcessDraft<'_>) -> Option<NewerConstruct> {
             Some(NewerConstruct { element_id: element.id.into(), name, feature_level })
         })
     };
-    first(3, &of_level_3).or_else(|| first(2, &|element| of_level_2(draft, element)))
+    first(4, &|element| of_level_4(draft, element))
+        .or_else(|| first(3, &of_level_3))
+        .or_else(|| first(2, &|element| of_level_2(draft, element)))
+}
+
+fn of_level_4(draft: &ProcessDraft<'_>, element: &ElementDraft<'_>) -> Option<&'static str> {
+    let is_unconnected = element.outgoing.is_empty()
+        && matches!(&element.kind, Some(ElementKind::BoundaryEvent(event))
+            if !matches!(event.definition, EventDefinition::Compensation { .. }));
+    let mut flows = element.outgoing.iter().filter_map(|flow| draft.flow(*flow));
+    if flows.any(|flow| Some(flow.scope) != element.scope) {
+        return Some("a sequence flow that is written outside its sub-process");
+    }
+    is_unconnected.then_some("a boundary event without an outgoing sequence flow")
 }
 
 fn of_level_3(element: &ElementDraft<'_>) -> Option<&'static str> {

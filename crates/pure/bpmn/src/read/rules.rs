@@ -30,12 +30,9 @@ pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut 
             Tag::StartEvent => refuse_incoming(report, element, "a start event"),
             Tag::BoundaryEvent => {
                 refuse_incoming(report, element, "a boundary event");
-                // One that is refused may be of a kind that needs none.
+
                 if has_definition(element.node, "compensateEventDefinition") {
                     refuse_outgoing(report, element, "a compensation boundary event");
-                } else if element.outgoing.is_empty() && !report.is_refused(element.node) {
-                    let reason = "a boundary event needs an outgoing sequence flow; connect it";
-                    report.refuse(element.node, reason);
                 }
             }
             Tag::EndEvent if !element.outgoing.is_empty() => {

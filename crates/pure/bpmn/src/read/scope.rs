@@ -167,7 +167,11 @@ fn connect(report: &mut Report, draft: &mut ProcessDraft<'_>) {
     for position in 0..draft.flows.len() {
         let index = FlowIndex(count(position));
         let Some(flow) = draft.flow(index) else { continue };
-        let (node, scope) = (flow.node, flow.scope);
+        let node = flow.node;
+        // A flow between two elements of one scope belongs to that, wherever it is written.
+        let [of_source, of_target] = ["sourceRef", "targetRef"]
+            .map(|end| draft.element(*draft.elements_by_id.get(node.attribute(end)?)?)?.scope);
+        let scope = of_source.filter(|_| of_source == of_target).unwrap_or(flow.scope);
         Extensions::read(report, node, Host::Other);
         let source = resolve(report, draft, node, scope, "sourceRef");
         let target = resolve(report, draft, node, scope, "targetRef");

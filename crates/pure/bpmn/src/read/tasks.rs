@@ -62,7 +62,12 @@ pub(crate) fn job_priority(report: &mut Report, extensions: &Extensions<'_>) -> 
     let text = definition.attribute("priority").filter(|text| !text.is_empty())?;
     let value = value(report, definition, "the priority of a job", text)?;
     if value.as_static().is_some_and(|text| text.trim().parse::<i32>().is_err()) {
-        let reason = format!("the priority `{}` is not an integer", shorten(text));
+        let reason = format!(
+            "the priority `{}` is not an integer from {} to {}",
+            shorten(text),
+            i32::MIN,
+            i32::MAX
+        );
         report.refuse(definition, reason);
         return None;
     }

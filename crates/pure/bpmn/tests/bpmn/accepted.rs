@@ -374,3 +374,13 @@ fn drawings_documentation_and_foreign_extensions_have_no_meaning() {
     assert_eq!(process.elements.len(), 2);
     assert!(process.warnings.is_empty(), "{:?}", process.warnings);
 }
+
+#[test]
+fn a_flow_belongs_to_the_scope_of_its_ends_and_needs_feature_level_4() {
+    let inside = r#"<subProcess id="it"><startEvent id="a"/><endEvent id="b"/></subProcess>"#;
+    let process = accepted(&doing(&format!("{inside}{}", flow("inner", "a", "b"))));
+    assert_eq!(process.find("a").unwrap().1.outgoing, process.find("b").unwrap().1.incoming);
+    assert_eq!(process.newer_construct.unwrap().feature_level, 4);
+    let leaving = format!("{inside}{}{}", flow("inner", "a", "b"), flow("leaves", "a", "end"));
+    assert_refused(&doing(&leaving), "leaves", "cannot leave its scope");
+}

@@ -349,12 +349,6 @@ fn a_boundary_event_with_a_way_in() {
 }
 
 #[test]
-fn a_boundary_event_without_a_way_out() {
-    let xml = with_boundary("", TIMER_PT1S, "").replace(&flow("out", "it", "end"), "");
-    assert_refused(&xml, "it", "needs an outgoing sequence flow");
-}
-
-#[test]
 fn an_interrupting_boundary_event_with_a_cycle() {
     let xml = with_boundary("", &timer("timeCycle", "R/PT1H"), "");
     assert_refused(&xml, "it", "interrupting boundary event cannot have a timeCycle");

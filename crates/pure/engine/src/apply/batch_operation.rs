@@ -23,16 +23,19 @@ pub(crate) fn apply_creation(
     for item in &value.item_keys {
         state.batch_operation_items.insert((key, *item), BatchOperationItem::default());
     }
+    let delay_ms = (i64::from(value.rate_slot) * 1_000).checked_div(value.items_per_second.into());
+    let due_ms =
+        now_ms.saturating_add(delay_ms.filter(|_| !value.item_keys.is_empty()).unwrap_or(0));
     let operation = BatchOperation {
         record: BatchOperationRecord { item_keys: Vec::new(), ..value.clone() },
         items: u32::try_from(value.item_keys.len()).unwrap_or(u32::MAX),
         state: BatchState::Active as i32,
-        due_ms: now_ms,
+        due_ms,
         started_ms: now_ms,
         ..BatchOperation::default()
     };
     state.batch_operations.insert(key, operation);
-    state.batch_operations_due.insert((now_ms, key), ());
+    state.batch_operations_due.insert((due_ms, key), ());
     forget_old(state);
 }
 
@@ -48,11 +51,12 @@ pub(crate) fn apply_execution(
         // So many items have their turn now; the next ones as late as the rate asks for.
         BatchOperationExecutionIntent::Executing => {
             let items = i64::try_from(value.item_keys.len()).unwrap_or(i64::MAX);
+            let operation = state.batch_operations.expect(&key);
+            let ((own, total), before) = (operation.share(), operation.due_ms);
             let pause_ms = match i64::from(value.items_per_second) {
                 0 => 0,
-                rate => items.saturating_mul(1_000) / rate,
+                rate => items.saturating_mul(1_000).saturating_mul(total) / (rate * own),
             };
-            let before = state.batch_operations.expect(&key).due_ms;
             let due_ms = now_ms.max(before).saturating_add(pause_ms);
             state.batch_operations_due.remove(&(before, key));
             state.batch_operations_due.insert((due_ms, key), ());

@@ -153,9 +153,13 @@ fn move_deadline(state: &mut State, key: Key, deadline_ms: i64) {
     change(state, key, JobState::Activated, |job| job.deadline_ms = deadline_ms);
 }
 
-/// What the worker has to show that activated a job: another one each time.
-pub(crate) fn lease_token(key: Key, deadline_ms: i64) -> String {
-    format!("{key}-{deadline_ms}")
+/// The lease token of a job in an activation; empty without a lease.
+pub(crate) fn lease_token(key: Key, activation: &JobBatchRecord) -> String {
+    match activation.lease_id {
+        _ if !activation.with_lease => String::new(),
+        NO_KEY => format!("{key}-{}", activation.deadline_ms),
+        id => format!("{key}-{id}"),
+    }
 }
 
 pub(crate) fn apply_batch(state: &mut State, value: &JobBatchRecord) {
@@ -163,8 +167,7 @@ pub(crate) fn apply_batch(state: &mut State, value: &JobBatchRecord) {
         change(state, *key, JobState::Activated, |job| {
             job.worker.clone_from(&value.worker);
             job.deadline_ms = value.deadline_ms;
-            job.lease_token =
-                if value.with_lease { lease_token(*key, value.deadline_ms) } else { String::new() };
+            job.lease_token = lease_token(*key, value);
         });
         state.count_activation(*key);
     }

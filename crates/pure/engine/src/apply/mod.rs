@@ -15,6 +15,7 @@ mod cluster_variable;
 mod decision;
 mod deployment;
 mod distribution;
+mod drain;
 mod event_subscription;
 mod form;
 mod history_deletion;
@@ -151,6 +152,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::BatchOperationExecution(..)
         | Payload::BatchOperationLifecycle(..)
         | Payload::HistoryDeletion(..)
+        | Payload::DefinitionDrain(..)
         | Payload::Scale(..)
         | Payload::Purge(..)
         | Payload::Reader(..)
@@ -222,6 +224,7 @@ fn apply_administration(state: &mut State, record: &Record) {
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::apply_lifecycle(state, *intent, value, record.timestamp_ms);
         }
+        Payload::DefinitionDrain(intent, value) => drain::apply(state, *intent, value),
         Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
         Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),

@@ -56,10 +56,18 @@ pub(crate) fn apply_business_id(
     intent: ProcessInstanceBusinessIdIntent,
     value: &ProcessInstanceBusinessIdRecord,
 ) {
-    if intent == ProcessInstanceBusinessIdIntent::Assigned {
-        state.element_instances.update(&value.process_instance_key, |instance| {
-            instance.record.business_id.clone_from(&value.business_id);
-        });
+    let key = value.process_instance_key;
+    match intent {
+        ProcessInstanceBusinessIdIntent::Assigned => {
+            state.element_instances.update(&key, |instance| {
+                instance.record.business_id.clone_from(&value.business_id);
+            });
+            if value.first_key != NO_KEY {
+                state.late_business_ids.insert(key, value.first_key);
+            }
+        }
+        ProcessInstanceBusinessIdIntent::Shared => shared_business_id::join(state, key),
+        ProcessInstanceBusinessIdIntent::Assign => {}
     }
 }
 
@@ -256,6 +264,9 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         });
     }
     if !value.business_id.is_empty() {
+        if !state.late_business_ids.is_unused() && state.late_business_ids.contains(&key) {
+            state.late_business_ids.remove(&key);
+        }
         let id = business_id_of(value);
         if state.business_ids.get(&id) == Some(key) {
             state.business_ids.remove(&id);

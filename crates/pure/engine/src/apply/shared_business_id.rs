@@ -1,4 +1,4 @@
-//! A source may have several active instances with one business id. The id stays in use until the last has ended.
+//! After an import, or without uniqueness, active instances may share a business id. It is in use until the last has ended.
 
 use std::ops::ControlFlow;
 
@@ -8,7 +8,7 @@ use crate::state::{State, TenantName};
 
 type BusinessId = (TenantName, String);
 
-/// Queues an imported root for its id, if another instance holds that.
+/// Queues a root for its id, if another instance holds that.
 pub(super) fn join(state: &mut State, root: Key) {
     let Some(instance) = state.element_instances.get(&root) else { return };
     let record = instance.record.into_owned();

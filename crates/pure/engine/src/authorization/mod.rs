@@ -130,7 +130,8 @@ impl Check<'_, '_> {
             | Payload::ProcessInstanceResult(..) | Payload::ProcessMessageSubscription(..) | Payload::Purge(..)
             | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
             | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
-            | Payload::ImportedKey(..) | Payload::Variable(..) | Payload::JobPermit(..) => self.internal(),
+            | Payload::ImportedKey(..) | Payload::Variable(..) | Payload::JobPermit(..)
+            | Payload::DefinitionDrain(..) => self.internal(),
         }
     }
 

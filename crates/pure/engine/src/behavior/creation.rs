@@ -83,6 +83,10 @@ impl Context<'_> {
         };
         let begun = ProcessInstanceRecord { path: self.path_of_new(&record), ..record.clone() };
         self.event(key, Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, begun));
+        if !record.business_id.is_empty() && new.parent.is_none() && !self.are_business_ids_unique()
+        {
+            self.share_business_id(&record);
+        }
         self.set_local_all(key, new.variables);
         let root = process.root();
         let waits = root.kind.scope().is_some_and(|scope| !scope.event_sub_processes.is_empty());

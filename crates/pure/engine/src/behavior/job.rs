@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_bpmn::model::{JobTask, UserTaskDetails};
+use skep_bpmn::model::{JobTask, UserTaskDetails, Value as ModelValue};
 use skep_feel::Value;
 use skep_protocol::{
     ErrorType, Header, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload,
@@ -77,9 +77,7 @@ impl Context<'_> {
             return Err(Problem::new(ErrorType::ExtractValueError, message).at_scope(scope_key));
         }
         let retries = match &task.retries {
-            Some(value) => {
-                i32::try_from(self.evaluate_integer(value, scope_key)?).unwrap_or(i32::MAX)
-            }
+            Some(value) => self.evaluate_i32("the retries", value, scope_key)?,
             None => JOB_RETRIES_DEFAULT,
         };
         let mut headers = headers(&task.headers);
@@ -89,11 +87,22 @@ impl Context<'_> {
         let mut properties = JobProperties::new(job_type, retries, headers);
         let of_process = &current.definition.process.job_priority;
         if let Some(value) = task.priority.as_ref().or(of_process.as_ref()) {
-            let priority = self.evaluate_integer(value, scope_key)?;
-            let (lowest, highest) = (i64::from(i32::MIN), i64::from(i32::MAX));
-            properties.priority = i32::try_from(priority.clamp(lowest, highest)).unwrap_or(0);
+            properties.priority = self.evaluate_i32("the priority", value, scope_key)?;
         }
         Ok(properties)
+    }
+
+    fn evaluate_i32(&self, what: &str, value: &ModelValue, scope_key: Key) -> Outcome<i32> {
+        let number = self.evaluate_integer(value, scope_key)?;
+        i32::try_from(number).map_err(|_| {
+            let message = format!(
+                "Expected {what} of the job to be from {} to {}, but found {number}. Change the variables that \
+                 the value comes from.",
+                i32::MIN,
+                i32::MAX
+            );
+            Problem::new(ErrorType::ExtractValueError, message).at_scope(scope_key)
+        })
     }
 
     /// Evaluates the attributes of a job-based user task; they travel as reserved headers.

@@ -103,7 +103,7 @@ impl Context<'_> {
             }
             match self.running_instance(&subscription, &message.correlation_key) {
                 Some(running) => drop(correlated.running.get_or_insert(running)),
-                None if self.is_remote_id(&message.business_id) => {
+                None if self.needs_claim(&message.business_id) => {
                     self.claim_business_id(&subscription, message_key, message);
                     correlated.has_claims = true;
                 }
@@ -230,7 +230,7 @@ impl Context<'_> {
             }
         }
         let Some((key, message, subscription)) = oldest else { return };
-        if self.is_remote_id(&message.business_id) {
+        if self.needs_claim(&message.business_id) {
             self.claim_business_id(&subscription, key, &message);
         } else {
             self.start_by_message(&subscription, key, &message);

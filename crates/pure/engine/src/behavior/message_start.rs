@@ -21,7 +21,10 @@ impl Context<'_> {
         start: &StartEvent,
         message: &MessageRecord,
     ) -> Option<Key> {
-        if message.business_id.is_empty() || self.is_remote_id(&message.business_id) {
+        if message.business_id.is_empty()
+            || self.is_remote_id(&message.business_id)
+            || !self.are_business_ids_unique()
+        {
             return None;
         }
         let process = TenantName::new(&start.tenant_id, &start.bpmn_process_id);

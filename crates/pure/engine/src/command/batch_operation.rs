@@ -1,6 +1,7 @@
 //! BATCH_OPERATION: the same command for many process instances or incidents. Every partition works through those of its
 //! own keys, some at a time, and remembers what became of each.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use skep_protocol::{
@@ -87,6 +88,13 @@ fn refusal(value: &BatchOperationRecord) -> Option<String> {
 fn begin(context: &mut Context<'_>, value: &BatchOperationRecord) {
     let own = context.settings.partition_id;
     let mut value = value.clone();
+    if value.items_per_second != 0 && value.item_keys.iter().any(|key| partition_of(*key) != own) {
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        let partitions: BTreeSet<_> =
+            value.item_keys.iter().map(|key| partition_of(*key)).collect();
+        value.total_items = count(value.item_keys.len());
+        value.rate_slot = count(partitions.range(..own).count());
+    }
     value.item_keys.retain(|key| partition_of(*key) == own);
     let key = value.batch_operation_key;
     let intent = BatchOperationCreationIntent::Created;
@@ -251,9 +259,14 @@ fn add_retries(context: &mut Context<'_>, incident: Key) -> Option<String> {
 }
 
 fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Vec<Key> {
-    let rate = operation.record.items_per_second as usize;
+    let rate = i64::from(operation.record.items_per_second);
     let most = if operation.one_by_one { 1 } else { BATCH_ITEMS_MAX };
-    let count = if rate == 0 { most } else { rate.min(most) };
+    let (own, total) = operation.share();
+    let count = if rate == 0 {
+        most
+    } else {
+        usize::try_from(rate * own / total).unwrap_or(most).clamp(1, most)
+    };
     let mut items = Vec::new();
     let (from, to) = ((key, operation.next_item), (key + 1, NO_KEY));
     context.state.batch_operation_items.scan(&from, Some(&to), &mut |(_, item), _| {

@@ -121,6 +121,11 @@ impl Context<'_> {
                 != self.settings.partition_id
     }
 
+    /// Whether a message can start an instance only with a claim on this business id.
+    pub(crate) fn needs_claim(&self, business_id: &str) -> bool {
+        self.is_remote_id(business_id) && self.are_business_ids_unique()
+    }
+
     /// Asks for the id of a message whose correlation key is free.
     pub(crate) fn claim_business_id(
         &mut self,
@@ -140,8 +145,8 @@ impl Context<'_> {
         });
     }
 
-    /// An imported root is on the partition of its correlation key, which may not be that of its id. It does not wait.
-    pub(crate) fn claim_for_import(&mut self, root: &ProcessInstanceRecord) {
+    /// Claims the id of a root that runs already, on another partition than that of its id. It does not wait.
+    pub(crate) fn claim_for_instance(&mut self, root: &ProcessInstanceRecord) {
         if self.is_remote_id(&root.business_id) {
             self.request_claim(BusinessIdClaimRecord {
                 bpmn_process_id: root.bpmn_process_id.clone(),

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use skep_bpmn::model::ElementIndex;
+use skep_bpmn::model::{Binding, ElementIndex};
 use skep_protocol::{
-    Command, Key, NO_KEY, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
-    Rejection, RejectionType, fnv,
+    Command, Feature, Key, NO_KEY, Payload, ProcessInstanceCreationIntent,
+    ProcessInstanceCreationRecord, Rejection, RejectionType, fnv,
 };
 
 use crate::behavior::creation::{NewInstance, none_start};
@@ -14,7 +14,7 @@ use crate::context::{AwaitedResult, Context};
 use crate::definitions::Definition;
 use crate::document;
 use crate::element::{closed_between, startable};
-use crate::state::TenantName;
+use crate::state::{DefinitionKind, TenantName};
 
 pub(super) fn create(
     context: &mut Context<'_>,
@@ -70,7 +70,7 @@ pub(super) fn create(
     context.create_instance(process_instance_key, &definition, new);
 }
 
-/// By id and version, by id, or by key; the id has priority.
+/// By id and version or tag, by id, or by key; the id has priority.
 fn find_definition(
     context: &mut Context<'_>,
     value: &ProcessInstanceCreationRecord,
@@ -79,8 +79,13 @@ fn find_definition(
     let (name, version) =
         (|| TenantName::new(&value.tenant_id, id), u32::try_from(value.version).ok());
     let key = value.process_definition_key;
+    let tag = &value.version_tag;
     let found = if !id.is_empty() {
         let key = match version {
+            _ if !tag.is_empty() => {
+                let binding = Binding::VersionTag(tag.as_str().into());
+                context.state.bound_version(DefinitionKind::Process, &name(), &binding, NO_KEY)
+            }
             Some(version) => context.state.process_versions.get(&(name(), version)),
             None => context.latest_definition_key(&name()),
         };
@@ -94,6 +99,7 @@ fn find_definition(
     found.ok_or_else(|| {
         let wanted = match version {
             _ if id.is_empty() => format!("key '{key}'"),
+            _ if !tag.is_empty() => format!("process ID '{id}' and version tag '{tag}'"),
             Some(version) => format!("process ID '{id}' and version '{version}'"),
             None => format!("process ID '{id}'"),
         };
@@ -112,14 +118,18 @@ fn check(
         let reason = "Expected to create instance of process with none start event, but there is no such event";
         return Err(Rejection::new(RejectionType::InvalidState, reason));
     }
-    if !value.business_id.is_empty() {
+    if !value.business_id.is_empty() && context.are_business_ids_unique() {
         let id = (definition.id(), value.business_id.clone());
         if let Some(key) = context.state.business_ids.get(&id) {
-            let reason = format!(
+            let mut reason = format!(
                 "Expected to create a process instance with business id '{}', but the active instance '{key}' \
                  already has it",
                 value.business_id
             );
+            if context.business_id_uniqueness == Some(false) {
+                let cause = Feature::SHARED_BUSINESS_ID.unavailable_at(context.feature_level);
+                reason = format!("{reason}; {}", cause.unwrap_or_default());
+            }
             return Err(Rejection::new(RejectionType::AlreadyExists, reason));
         }
     }
@@ -232,6 +242,10 @@ fn fingerprint(value: &ProcessInstanceCreationRecord) -> u64 {
     add(value.business_id.as_bytes());
     for id in value.start_element_ids.iter().chain(&value.terminate_after_element_ids) {
         add(id.as_bytes());
+    }
+    // Fingerprints without a tag are stored by earlier releases.
+    if !value.version_tag.is_empty() {
+        add(value.version_tag.as_bytes());
     }
     hash
 }

@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use skep_protocol::{
-    Command, ErrorType, JobBatchIntent, JobBatchRecord, JobKind, JobRecord, Key, NO_KEY, Payload,
-    RejectionType, UserTaskRecord,
+    Command, ErrorType, Feature, JobBatchIntent, JobBatchRecord, JobKind, JobRecord, Key, NO_KEY,
+    Payload, RejectionType, UserTaskRecord,
 };
 
 use super::job_permit;
@@ -27,7 +27,7 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
         Ok(limit) => limit,
     };
     job_permit::before_activation(context, value, command.caller.rights().map(|it| &**it));
-    let batch = collect(context, command, value, limit);
+    let mut batch = collect(context, command, value, limit);
     if batch.jobs.is_empty() && batch.too_large.is_empty() && batch.unresolvable.is_empty() {
         // Nothing happened: not worth a record, which a thousand idle workers would write each second.
         context.forget_command();
@@ -45,13 +45,18 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
     for (key, job, message) in batch.unresolvable {
         context.raise_for_job(key, &job, ErrorType::SecretResolutionError, message);
     }
+    let key = context.next_key();
+    let has_lease_id = value.with_lease && context.feature_level >= Feature::LEASE_ID.level;
     let record = JobBatchRecord {
+        lease_id: if has_lease_id { key } else { NO_KEY },
         job_keys: batch.jobs.iter().map(|job| job.key).collect(),
         deadline_ms: batch.deadline_ms,
         truncated: batch.truncated,
         ..value.clone()
     };
-    let key = context.next_key();
+    if value.with_lease {
+        batch.jobs.iter_mut().for_each(|it| it.job.lease_token = lease_token(it.key, &record));
+    }
     context.event(key, Payload::JobBatch(JobBatchIntent::Activated, record));
     context.respond(Response::Jobs { jobs: batch.jobs, truncated: batch.truncated });
 }
@@ -110,7 +115,7 @@ fn user_task_of(context: &Context<'_>, job: &JobRecord) -> Option<Box<UserTaskRe
 }
 
 /// Adds what only workers get of the process instance of a job.
-fn describe_instance(context: &Context<'_>, job: &mut JobRecord) {
+fn describe_instance(context: &Context<'_>, key: Key, job: &mut JobRecord) {
     let instances = &context.state.element_instances;
     let instance = job.process_instance_key;
     if job.root_process_instance_key == NO_KEY {
@@ -118,6 +123,9 @@ fn describe_instance(context: &Context<'_>, job: &mut JobRecord) {
     }
     let names = |it: &ElementInstance| (it.record.tags.clone(), it.record.business_id.clone());
     (job.tags, job.business_id) = instances.read(&instance, names).unwrap_or_default();
+    if context.state.predates_business_id(instance, key) {
+        job.business_id.clear();
+    }
 }
 
 /// Takes jobs in the order of their keys until the batch is full. Those that no answer could hold are
@@ -158,7 +166,7 @@ fn collect(
             }
             continue;
         }
-        describe_instance(context, &mut job.record);
+        describe_instance(context, key, &mut job.record);
         let other_bytes =
             length_without_variables(&job.record, &value.worker, user_task.as_deref());
         if let Err(bytes) = budget.take(other_bytes, &variables) {
@@ -175,8 +183,7 @@ fn collect(
         let record = &mut job.record;
         record.worker = refill(std::mem::take(&mut record.worker), &value.worker);
         record.deadline_ms = batch.deadline_ms;
-        record.lease_token =
-            if value.with_lease { lease_token(key, batch.deadline_ms) } else { String::new() };
+
         batch.jobs.push(ActivatedJob { key, job: job.record, variables, user_task });
     }
     batch

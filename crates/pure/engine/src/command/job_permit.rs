@@ -22,7 +22,7 @@ use crate::limits::{
 use crate::outcome::Effect;
 use crate::state::job_limits::{JobLimit, LimitPhase, first_pool, keys_in, name_after};
 use crate::state::job_permits::DUE_AT_ONCE;
-use crate::state::{Job, JobQueue, TenantName};
+use crate::state::{Eligibility, Job, JobQueue, TenantName};
 
 /// The partition that decides about limits and has the ledger of their permits.
 pub(super) const COORDINATOR: PartitionId = 1;
@@ -93,8 +93,10 @@ pub(super) fn before_activation(
         else {
             continue;
         };
-        if let Some(processes @ Ids::Only(_)) = rights.map(|it| it.ids(UPDATE)) {
-            revoke_unused(context, &limit.record, processes);
+        let processes = rights.map_or(&Ids::All, |it| it.ids(UPDATE));
+        if matches!(processes, Ids::Only(_)) || !request.with_lease && *processes == Ids::All {
+            let eligibility = Eligibility { processes, takes_leased: request.with_lease };
+            revoke_unused(context, &limit.record, eligibility);
         }
         if context.settings.partition_id == COORDINATOR {
             report(context, &name);
@@ -281,15 +283,14 @@ fn admit(context: &mut Context<'_>, name: &TenantName, revision: Key, grants: Ve
 
 /// Takes back the permits of jobs that this worker may not take and no other has taken. Otherwise a process whose
 /// workers are down would block all others.
-fn revoke_unused(context: &mut Context<'_>, limit: &JobLimitRecord, processes: &Ids) {
+fn revoke_unused(context: &mut Context<'_>, limit: &JobLimitRecord, eligibility: Eligibility<'_>) {
     let until_ms = context.now_ms.saturating_sub(JOB_PERMIT_UNUSED_MS);
     let state = &context.state;
     let mut job_keys = state.first_jobs(queue_of(limit), JOB_PERMITS_REVOKED_MAX);
     // The job has the process id that counts: it may have migrated since it was admitted.
     job_keys.retain(|key| {
         state.limited_jobs.read(key, |it| it.admitted_ms <= until_ms) == Some(true)
-            && state.jobs.read(key, |it| processes.contains(&it.record.bpmn_process_id))
-                == Some(false)
+            && state.jobs.read(key, |it| eligibility.allows(&it.record)) == Some(false)
     });
     if !job_keys.is_empty() {
         let value = JobPermitRecord { job_keys, ..about(context, limit) };

@@ -1,4 +1,4 @@
-//! Selects the jobs of an activation: of permitted processes only, and round-robin over the worker's tenants.
+//! Selects the jobs of an activation: only those that the worker may take, and round-robin over its tenants.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use skep_protocol::{DEFAULT_TENANT, JobBatchRecord, Key, fnv};
 
 use crate::authorization::UPDATE;
 use crate::limits::JOBS_INDEXED_MAX;
-use crate::state::{JobQueue, State};
+use crate::state::{Eligibility, JobQueue, State};
 
 /// The jobs to activate, and `false` if a repeated activation may find more.
 pub(super) fn select(
@@ -16,6 +16,7 @@ pub(super) fn select(
     rights: Option<&Rights>,
 ) -> (Vec<Key>, bool) {
     let processes = rights.map_or(&Ids::All, |rights| rights.ids(UPDATE));
+    let eligibility = Eligibility { processes, takes_leased: request.with_lease };
     let jobs_max = request.jobs_max as usize;
     let (mut budget, mut is_complete) = (JOBS_INDEXED_MAX, true);
     let mut first = |tenant_id: &str, count: usize| {
@@ -24,9 +25,15 @@ pub(super) fn select(
             _ if rights.is_some_and(|rights| !rights.has_tenant(tenant_id)) => Vec::new(),
             _ if state.is_job_queue_closed(queue) => Vec::new(),
             Ids::None => Vec::new(),
-            Ids::All => state.first_jobs(queue, count),
-            Ids::Only(_) => {
-                let (jobs, is_all) = state.first_jobs_of(queue, processes, count, &mut budget);
+            Ids::All
+                if let jobs = state.first_jobs(queue, count)
+                    && (request.with_lease
+                        || !jobs.iter().any(|key| state.is_job_leased(*key))) =>
+            {
+                jobs
+            }
+            Ids::All | Ids::Only(_) => {
+                let (jobs, is_all) = state.first_jobs_of(queue, eligibility, count, &mut budget);
                 is_complete &= is_all;
                 jobs
             }

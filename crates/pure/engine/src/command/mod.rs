@@ -13,6 +13,7 @@ mod creation;
 mod decision_evaluation;
 mod definition_history;
 pub(crate) mod deployment;
+mod drain;
 mod global_listener;
 mod history_deletion;
 mod identity;
@@ -44,11 +45,12 @@ use skep_protocol::{
     AdHocSubProcessInstructionIntent, AgentInstanceIntent as Agent, AuditIntent,
     BatchOperationCreationIntent, BatchOperationExecutionIntent, CheckpointIntent, Command,
     CommandDistributionIntent, ConditionalEvaluationIntent, DecisionEvaluationIntent,
-    DeploymentIntent, HistoryDeletionIntent as Deletion, IncidentIntent, MessageBatchIntent,
-    MessageCorrelationIntent, Payload, ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent,
-    ProcessInstanceCreationIntent, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
-    ProcessInstanceModificationIntent, ReaderIntent, Rejection, RejectionType,
-    ResourceDeletionIntent, SignalIntent, VariableDocumentIntent,
+    DefinitionDrainIntent as Drain, DeploymentIntent, HistoryDeletionIntent as Deletion,
+    IncidentIntent, MessageBatchIntent, MessageCorrelationIntent, Payload,
+    ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
+    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
+    ReaderIntent, Rejection, RejectionType, ResourceDeletionIntent, SignalIntent,
+    VariableDocumentIntent,
 };
 
 use crate::audit;
@@ -171,6 +173,9 @@ fn dispatch_administration(context: &mut Context<'_>, command: &Command) {
         }
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::change(context, command, *intent, value);
+        }
+        Payload::DefinitionDrain(intent @ (Drain::Await | Drain::Confirm), value) => {
+            drain::receive(context, command, *intent, value);
         }
         Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) => {
             resource_deletion::delete(context, command, value);

@@ -7,11 +7,12 @@ use std::ops::ControlFlow;
 use skep_protocol::{
     BatchOperationRecord, Command, DecisionIntent, DecisionRequirementsIntent,
     DeployedResourceRecord, FormIntent, FormRecord, HistoryDeletionRecord, HistoryType, Key,
-    NO_KEY, Payload, ProcessIntent, RejectionType, ResourceDeletionIntent, ResourceDeletionRecord,
-    ResourceIntent, key::partition_of,
+    MessageStartEventSubscriptionRecord as StartSubscription, NO_KEY, Payload, ProcessIntent,
+    RejectionType, ResourceDeletionIntent, ResourceDeletionRecord, ResourceIntent,
+    key::partition_of,
 };
 
-use super::{batch_operation, definition_history, deployment};
+use super::{batch_operation, definition_history, deployment, drain};
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
 use crate::distribute;
@@ -20,7 +21,7 @@ use crate::state::TenantName;
 pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &ResourceDeletionRecord) {
     if command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id {
         return distribute::receive(context, command, |context| {
-            delete_resource(context, value.resource_key);
+            delete_resource(context, value.resource_key, &value.start_subscriptions);
             delete_history(context, value);
         });
     }
@@ -35,7 +36,8 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
         (true, None, false) => value.type_in_history(),
     };
     let is_file = is_graph || state.forms.contains(&key) || state.resources.contains(&key);
-    if is_deployed != Some(true) && !is_file && history_type.is_none() {
+    // A definition that drains can be deleted again.
+    if is_deployed.is_none() && !is_file && history_type.is_none() {
         let reason = format!("Expected to delete resource but no resource found with key '{key}'");
         return context.reject(command, RejectionType::NotFound, reason);
     }
@@ -52,15 +54,29 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
         resource_id: value.resource_id.clone(),
         resource_type: history_type.unwrap_or_default() as i32,
         batch_operation: operation.map(|it| Box::new(batch_operation::start(context, &it))),
+        start_subscriptions: Vec::new(),
     };
+    let process_id = context
+        .state
+        .processes
+        .read(&key, |it| TenantName::new(&it.tenant_id, &it.bpmn_process_id));
     let deletion_key = context.next_key();
     let event = |intent| Payload::ResourceDeletion(intent, value.clone());
     context.event(deletion_key, event(ResourceDeletionIntent::Deleting));
-    delete_resource(context, key);
+    if is_deployed == Some(true) {
+        drain::begin(context, key);
+    }
+    delete_resource(context, key, &[]);
     delete_history(context, &value);
     context.event(deletion_key, event(ResourceDeletionIntent::Deleted));
     let response = (deletion_key, event(ResourceDeletionIntent::Deleted));
-    distribute::to_all(context, deletion_key, &event(ResourceDeletionIntent::Delete), response);
+    // An earlier version may be the latest now.
+    let latest = process_id.and_then(|id| context.latest_definition_key(&id));
+    let start_subscriptions = deployment::start_subscriptions(context, latest);
+    let delete = ResourceDeletionRecord { start_subscriptions, ..value };
+    let delete = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, delete);
+    distribute::to_all(context, deletion_key, &delete, response);
+    drain::request(context, key);
 }
 
 fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
@@ -77,8 +93,9 @@ fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
     }
 }
 
-pub(super) fn delete_resource(context: &mut Context<'_>, key: Key) {
-    delete_definition(context, key);
+/// `starts` are the deployment partition's subscriptions of the version that becomes the latest.
+pub(super) fn delete_resource(context: &mut Context<'_>, key: Key, starts: &[StartSubscription]) {
+    delete_definition(context, key, starts);
     delete_decision_requirements(context, key);
     if let Some(form) = context.state.forms.get(&key) {
         let form = FormRecord { resource: bytes::Bytes::new(), ..form };
@@ -104,7 +121,7 @@ fn delete_decision_requirements(context: &mut Context<'_>, key: Key) {
     context.definitions.graphs.forget(key);
 }
 
-fn delete_definition(context: &mut Context<'_>, key: Key) {
+fn delete_definition(context: &mut Context<'_>, key: Key, starts: &[StartSubscription]) {
     let process = context.state.processes.get(&key);
     let Some(mut process) = process.filter(|it| context.state.is_deployed(it)) else { return };
     process.resource = bytes::Bytes::new();
@@ -115,7 +132,7 @@ fn delete_definition(context: &mut Context<'_>, key: Key) {
     }
     context.event(key, Payload::Process(ProcessIntent::Deleting, process.clone()));
     if was_latest && let Some(previous) = context.latest_definition_key(&id) {
-        deployment::open_start_events(context, previous);
+        deployment::open_start_events(context, previous, starts);
     }
     context.forget_drained_definition(key);
 }
@@ -138,12 +155,13 @@ impl Context<'_> {
             in_use = true;
             ControlFlow::Break(())
         });
-        if in_use {
+        if in_use || drain::runs_elsewhere(self, key) {
             return;
         }
         process.resource = bytes::Bytes::new();
         self.event(key, Payload::Process(ProcessIntent::Deleted, process));
         self.definitions.forget(key);
+        drain::confirm_if_drained(self, key);
         definition_history::confirm_if_unused(self, key);
     }
 }

@@ -14,6 +14,7 @@ pub(crate) fn of(payload: &Payload) -> Option<Vec<String>> {
             it.batch_operation.as_ref().map_or(NO_KEY, |it| it.batch_operation_key),
         ]),
         Payload::HistoryDeletion(_, it) if it.is_of_definition() => keys([it.resource_key]),
+        Payload::DefinitionDrain(_, it) => keys([it.process_definition_key]),
         Payload::Signal(_, it) => vec![named("signal", &it.tenant_id, &it.signal_name)],
         Payload::ClusterVariable(_, it) => vec![named("variable", &it.tenant_id, &it.name)],
         Payload::GlobalListener(_, it) => vec![named("listener", "", &it.id)],

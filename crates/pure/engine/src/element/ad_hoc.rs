@@ -122,9 +122,21 @@ impl Context<'_> {
         index: ElementIndex,
         seen: Vec<(String, Bytes)>,
     ) {
+        let Some((key, record)) = self.open_activation(current, seen) else { return };
+        let element_key = self.write_activating(&current.definition, index, (key, &record), 0, 0);
+        self.path.enter();
+        self.attempt(element_key, |context| context.activate(element_key, false));
+    }
+
+    /// Creates the scope of a path, with its variables.
+    pub(super) fn open_activation(
+        &mut self,
+        current: &Current,
+        seen: Vec<(String, Bytes)>,
+    ) -> Option<(Key, ProcessInstanceRecord)> {
         // An element that was chosen with it may have interrupted the sub-process.
         if !self.scope_runs(current.key) {
-            return;
+            return None;
         }
         let around = &*current.instance.record;
         let record = ProcessInstanceRecord {
@@ -144,9 +156,7 @@ impl Context<'_> {
         self.event(key, event(ProcessInstanceIntent::ElementActivating, &begun));
         self.set_local_all(key, seen);
         self.event(key, event(ProcessInstanceIntent::ElementActivated, &record));
-        let element_key = self.write_activating(&current.definition, index, (key, &record), 0, 0);
-        self.path.enter();
-        self.attempt(element_key, |context| context.activate(element_key, false));
+        Some((key, record))
     }
 
     /// The variables that the output element reads, if this scope is an activation or an event sub-process of an ad-hoc

@@ -6,7 +6,8 @@ use bytes::Bytes;
 use skep_bpmn::Process;
 use skep_bpmn::model::{ElementIndex, ElementKind};
 use skep_protocol::{
-    Key, ListenerEvent, Payload, ProcessEventIntent, ProcessEventRecord, VariableInstruction,
+    ElementType, Key, ListenerEvent, Payload, ProcessEventIntent, ProcessEventRecord,
+    VariableInstruction,
 };
 
 use super::Current;
@@ -70,22 +71,13 @@ fn only_with_another(process: &Process, index: ElementIndex) -> Option<String> {
 /// Why nothing can be made between a scope and an element inside, if so.
 pub(crate) fn closed_between(process: &Process, way: &[ElementIndex]) -> Option<String> {
     let around = way.split_last().map_or(&[][..], |(_, around)| around);
-    around.iter().find_map(|index| { let element = process.element(*index);
-        if element.multi_instance.is_some() {
-            Some(format!(
-                "it is inside the multi-instance activity '{}': specify one of its instances as the ancestor, or \
-                 the activity itself to activate all instances",
-                element.id
-            ))
-        } else if matches!(element.kind, ElementKind::AdHocSubProcess(_)) && around.last() != Some(index) {
-            Some(format!(
-                "it is nested in the ad-hoc sub-process '{}': specify a direct child of that sub-process",
-                element.id
-            ))
-        } else {
-            None
-        }
-    })
+    let mut elements = around.iter().map(|index| process.element(*index));
+    let body = elements.find(|element| element.multi_instance.is_some())?;
+    Some(format!(
+        "it is inside the multi-instance activity '{}': specify one of its instances as the ancestor, or the activity \
+         itself to activate all instances",
+        body.id
+    ))
 }
 
 /// The variables that are meant for an element.
@@ -132,6 +124,18 @@ impl Context<'_> {
         }
     }
 
+    /// The instances of an element in a scope, or in the activations of an ad-hoc sub-process.
+    pub(crate) fn scopes_at(&self, scope_key: Key, element_id: &str) -> Vec<Key> {
+        let mut found = self.children_at(scope_key, element_id);
+        let element_type =
+            self.state.element_instances.read(&scope_key, |it| it.record.element_type());
+        if element_type == Some(ElementType::AdHocSubProcess) {
+            let activations = self.rooms_of(scope_key).into_iter();
+            found.extend(activations.flat_map(|key| self.children_at(key, element_id)));
+        }
+        found
+    }
+
     /// The oldest instance of an element that stays active. Many activations may pass through it, so it is cached.
     fn scope_to_enter(
         &mut self,
@@ -147,7 +151,7 @@ impl Context<'_> {
         let id = (scope_key, element_id.clone());
         let cached = self.entered_scopes.get(&id).copied().filter(stays);
         let found =
-            cached.or_else(|| self.children_at(scope_key, element_id).into_iter().find(stays))?;
+            cached.or_else(|| self.scopes_at(scope_key, element_id).into_iter().find(stays))?;
         self.entered_scopes.insert(id, found);
         Some(found)
     }
@@ -159,18 +163,27 @@ impl Context<'_> {
         index: ElementIndex,
         beginning: &Beginning<'_>,
     ) {
-        let Ok(scope) = self.current(room) else { return };
+        let Ok(mut scope) = self.current(room) else { return };
         if !scope.instance.runs() {
             // What began in it before has ended it, as a terminate event does.
             return;
         }
         let element = definition.process.element(index);
-        let variables = variables_for(beginning.variables, &element.id).collect();
+        let mut variables = variables_for(beginning.variables, &element.id).collect();
         if matches!(scope.element().kind, ElementKind::AdHocSubProcess(_))
             && !scope.is_ad_hoc_path()
         {
-            return self.activate_inside(&scope, index, variables);
+            if index == beginning.target {
+                return self.activate_inside(&scope, index, variables);
+            }
+            let Some((key, _)) = self.open_activation(&scope, std::mem::take(&mut variables))
+            else {
+                return;
+            };
+            let Ok(activation) = self.current(key) else { return };
+            scope = activation;
         }
+        let room = scope.key;
         // A join takes the tokens that wait at it: left behind, they would keep the scope from completing.
         let mut tokens = 0;
         self.state.each_waiting(room, |gateway, _, _| tokens += u32::from(*gateway == *element.id));

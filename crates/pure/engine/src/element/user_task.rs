@@ -428,8 +428,8 @@ fn agree(name: &str, one: &UserTaskRecord, other: &UserTaskRecord) -> bool {
         "assignee" => one.assignee == other.assignee,
         "dueDate" => one.due_date == date_for_clients(&other.due_date),
         "followUpDate" => one.follow_up_date == date_for_clients(&other.follow_up_date),
-        "candidateGroups" => one.candidate_groups == other.candidate_groups,
-        "candidateUsers" => one.candidate_users == other.candidate_users,
+        "candidateGroups" | "candidateGroupsList" => one.candidate_groups == other.candidate_groups,
+        "candidateUsers" | "candidateUsersList" => one.candidate_users == other.candidate_users,
         "priority" => one.priority == other.priority,
         "variables" => one.variables == other.variables,
         _ => true,
@@ -449,8 +449,10 @@ pub(crate) fn copy_attributes(task: &mut UserTaskRecord, names: &[String], from:
             "priority" => task.priority = from.priority,
             _ => continue,
         }
-        if changes && !task.changed_attributes.contains(name) {
-            task.changed_attributes.push(name.clone());
+        // Events name the lists as their fields do. Commands keep the names that leaders of every release know.
+        let name = if name.starts_with("candidate") { format!("{name}List") } else { name.clone() };
+        if changes && !task.changed_attributes.contains(&name) {
+            task.changed_attributes.push(name);
         }
     }
 }

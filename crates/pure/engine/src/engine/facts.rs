@@ -32,6 +32,12 @@ impl Engine {
         Some(admitted.map(|it| it.job_type).collect())
     }
 
+    /// Whether a job of the default tenant can be activated.
+    #[must_use]
+    pub fn has_activatable_job(&self, job_type: &str) -> bool {
+        !self.state.first_jobs(JobQueue { tenant_id: "", job_type }, 1).is_empty()
+    }
+
     /// How many partitions there are, as this one knows.
     #[must_use]
     pub fn partition_count(&self) -> u32 {

@@ -197,7 +197,7 @@ impl Installer<'_, '_> {
         self.install_steps();
         let root = plan.node(0);
         let record = self.current(root)?.instance.record.into_owned();
-        self.context.claim_for_import(&record);
+        self.context.claim_for_instance(&record);
         let process = root.given.process.as_ref();
         Ok(ProcessInstanceImportRecord {
             source: self.source.to_owned(),

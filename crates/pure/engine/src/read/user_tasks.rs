@@ -182,8 +182,10 @@ impl Entity for UserTask {
         self.is_suspended = lookup.state.is_suspended(record.process_instance_key);
         let instances = &lookup.state.element_instances;
         let business_id = |it: &ElementInstance| it.record.business_id.clone();
-        self.business_id =
-            instances.read(&record.process_instance_key, business_id).unwrap_or_default();
+        if !lookup.state.predates_business_id(record.process_instance_key, self.key) {
+            self.business_id =
+                instances.read(&record.process_instance_key, business_id).unwrap_or_default();
+        }
         let tags = |instance: &ElementInstance| instance.record.tags.clone();
         self.tags = instances.read(&record.process_instance_key, tags).unwrap_or_default();
     }

@@ -4,8 +4,9 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{
     ElementType, JobBatchIntent, JobBatchRecord, JobIntent, Key, NO_KEY, Payload,
-    ProcessInstanceIntent, ProcessInstanceRecord, ProcessMessageSubscriptionIntent, UserTaskIntent,
-    VariableIntent, VariableRecord,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceBusinessIdRecord, ProcessInstanceIntent,
+    ProcessInstanceRecord, ProcessMessageSubscriptionIntent, UserTaskIntent, VariableIntent,
+    VariableRecord,
 };
 
 use super::Page;
@@ -25,6 +26,16 @@ pub(super) fn tell(state: &State, key: Key, row: &ElementInstance, page: &mut Pa
     let is_suspended = value.element_type() == ElementType::Process && state.is_suspended(key);
     let activating = ProcessInstanceIntent::ElementActivating;
     page.event(key, row.started_ms, Payload::ProcessInstance(activating, value.clone()));
+    if let Some(first_key) = state.late_business_ids.get(&key) {
+        let record = ProcessInstanceBusinessIdRecord {
+            process_instance_key: key,
+            business_id: value.business_id.clone(),
+            tenant_id: value.tenant_id.clone(),
+            first_key,
+        };
+        let assigned = ProcessInstanceBusinessIdIntent::Assigned;
+        page.event(key, row.started_ms, Payload::ProcessInstanceBusinessId(assigned, record));
+    }
     tell_variables(state, key, &value, page, row.started_ms);
     tell_messages(state, key, page, row.started_ms);
     if is_suspended {

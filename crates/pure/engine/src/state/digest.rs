@@ -108,6 +108,7 @@ impl State {
             job_limits: record.revision, phase;
             job_pools: held, admitted, active;
         }
+        keys! { definition_drains }
         digest
     }
 }

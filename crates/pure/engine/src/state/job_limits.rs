@@ -239,7 +239,12 @@ impl State {
             name,
             value: pool_value(job, &header),
             header,
-            process_id: job.bpmn_process_id.clone(),
+            // Leased jobs are deferred apart from the others of their process: other workers take them.
+            process_id: if job.lease_token.is_empty() {
+                job.bpmn_process_id.clone()
+            } else {
+                format!("{} leased", job.bpmn_process_id)
+            },
             rank: position(job, key).0,
             stage: stage as i32,
             admitted_ms: 0,

@@ -6,6 +6,7 @@
 mod agents;
 mod backing;
 mod buffered_messages;
+mod business_ids;
 mod children;
 mod claims;
 mod cluster_variables;
@@ -75,6 +76,7 @@ pub(crate) use imports::{Import, WaitingImport};
 pub(crate) use incident_counts::IncidentCounts;
 use job_heads::JobHeads;
 pub(crate) use job_queues::JobQueue;
+pub(crate) use jobs_by_process::Eligibility;
 pub(crate) use key::TableKey;
 pub(crate) use name::Name;
 pub(crate) use outputs::Outputs;
@@ -521,7 +523,7 @@ tables! {
     112 imports_waiting: (TenantName, Key) => WaitingImport,
     /// (element instance, itself or its job, user task or incident) to the key in the source.
     113 import_origins: (Key, Key) => skep_protocol::ImportedKeyRecord,
-    /// (process, business id, root): imported instances whose business id another instance holds.
+    /// (process, business id, root): instances whose business id another instance holds.
     114 business_ids_shared: (TenantName, String, Key) => (),
     /// Job type to its limit.
     116 job_limits: TenantName => job_limits::JobLimit,
@@ -537,6 +539,10 @@ tables! {
     121 job_permits: (TenantName, String) => job_permits::PermitLedger,
     /// (due date, job type, header value): ledgers with permits to grant, and limits that are not enforced yet.
     122 job_limits_due: (i64, TenantName, String) => (),
+    /// (definition, partition): the confirmations that a deleted definition waits for.
+    123 definition_drains: (Key, PartitionId) => (),
+    /// Process instance to the first key of the entities that have its late business id.
+    124 late_business_ids: Key => Key,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -145,6 +145,10 @@ pub(crate) struct BatchOperation {
 }
 
 impl BatchOperation {
+    /// This partition's share of the rate, as numerator and denominator.
+    pub(crate) fn share(&self) -> (i64, i64) {
+        (self.items.max(1).into(), self.record.total_items.max(self.items).max(1).into())
+    }
     pub(crate) fn is(&self, state: BatchState) -> bool {
         self.state == state as i32
     }

@@ -5,7 +5,7 @@
 //! | `create-agent ELEMENT job=JOB [items=ID:ROLE,...]` | creates an agent instance; an ASSISTANT item has 10 tokens |
 //! | `update-agent AGENT element=ELEMENT job=JOB [items=...] [stale]` | appends items; `stale` uses the job's first lease |
 //!
-//! `activate TYPE lease` takes leases, and `complete JOB lease` or `fail JOB lease` shows the latest.
+//! `activate TYPE lease` takes leases, and `complete JOB lease` or `fail JOB lease` shows the latest; with `stale`, the first.
 
 use skep_protocol::*;
 
@@ -17,7 +17,9 @@ use super::world::World;
 pub(super) fn lease(world: &World, job_key: Key, is_first: bool) -> String {
     let mut tokens = world.logs().flatten().filter_map(|record| match &record.payload {
         Payload::JobBatch(JobBatchIntent::Activated, it) if it.job_keys.contains(&job_key) => {
-            Some(format!("{job_key}-{}", it.deadline_ms))
+            let id =
+                if it.lease_id == NO_KEY { it.deadline_ms.cast_unsigned() } else { it.lease_id };
+            Some(format!("{job_key}-{id}"))
         }
         _ => None,
     });

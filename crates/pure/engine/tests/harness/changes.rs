@@ -310,6 +310,10 @@ pub(super) fn describe(names: &Names, payload: &Payload) -> Option<(String, Stri
         Payload::ProcessInstanceBusinessId(_, value) => {
             (names.name(value.process_instance_key).to_owned(), format!(" {}", value.business_id))
         }
+        Payload::DefinitionDrain(_, value) => {
+            let name = names.name(value.process_definition_key).to_owned();
+            (name, format!(" partition={}", value.partition_id))
+        }
         Payload::HistoryDeletion(_, value) => {
             (names.name(value.resource_key).to_owned(), String::new())
         }

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `deploy ID [as=NAME] [tag=T]`, `deploy-everywhere ...` | deploys the model in the indented lines below it (`model.rs`, or `dmn.rs` for `deploy ID.dmn`); `resource ID` begins another file; `from=PATH` takes one of the repository |
 //! | `evaluate DECISION {JSON} [version=] [partition=]` | evaluates a decision |
-//! | `create ID {JSON} [version=] [await] [fetch=a,b] [ref=] [business=] [tags=a,b] [partition=]` | creates an instance |
+//! | `create ID {JSON} [version=] [tag=] [await] [fetch=a,b] [ref=] [business=] [tags=a,b] [partition=]` | creates an instance |
 //! | `activate TYPE [worker=] [max=] [timeout=] [fetch=] [bytes=] [partition=]` | hands jobs to a worker |
 //! | `complete JOB {JSON}`, `fail JOB retries= [message=] [backoff=] {JSON}`, `throw-error JOB code= {JSON}` | what workers answer |
 //! | `update JOB [retries=] [timeout=] [priority=]`, `yield JOB [message=]` | changes a job, gives it back |
@@ -22,6 +22,7 @@
 //! | `step-due` | one pass of what is held |
 //! | `limits [tokens=] [signals=] [depth=] [loop=]` | the limits on runaway models |
 //! | `features level=N` | the feature level of the cluster |
+//! | `uniqueness true\|false\|default` | whether business ids are unique |
 //! | `partitions N`, `drop KIND INTENT`, `duplicate KIND INTENT`, `hold KIND INTENT`, `release`, `cut-off N`, `reconnect N` | the network |
 //! | `unreachable N`, `reachable N` | what brokers tell their engines |
 //! | `state`, `tables`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
@@ -176,6 +177,7 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "features" => {
             world.feature_level = FeatureLevel::from_number(arguments.number("level", 0)).unwrap();
         }
+        "uniqueness" => world.business_id_uniqueness = arguments.subject().parse().ok(),
         "hold-due" => world.due_waits = true,
         "run-due" => {
             world.due_waits = false;
@@ -292,7 +294,7 @@ fn run_job(world: &mut World, arguments: &Arguments<'_>) -> bool {
     };
     let key = world.names.key(Kind::Job, arguments.subject());
     if arguments.has("lease") {
-        value.lease_token = agents::lease(world, key, false);
+        value.lease_token = agents::lease(world, key, arguments.has("stale"));
     }
     send(world, arguments, Command::new(key, Payload::Job(intent, value)));
     true
@@ -512,6 +514,7 @@ fn creation(world: &World, arguments: &Arguments<'_>) -> Payload {
         terminate_after_element_ids: arguments.list("ends-behind"),
         tags: arguments.list("tags"),
         business_id: arguments.text("business"),
+        version_tag: arguments.text("tag"),
         ..ProcessInstanceCreationRecord::default()
     };
     let intent = if arguments.has("await") {

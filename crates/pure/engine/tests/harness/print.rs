@@ -510,7 +510,8 @@ pub(crate) fn answer(names: &Names, response: &Response, now_ms: i64) -> Vec<Str
                         root if root == record.process_instance_key => String::new(),
                         root => format!(" root={}", names.name(root)),
                     };
-                    let tags = optional("tags", &record.tags.join(","));
+                    let tags = optional("tags", &record.tags.join(","))
+                        + &optional("business", &record.business_id);
                     let secrets =
                         record.secrets.as_deref().map(super::agents::secrets).unwrap_or_default();
                     format!(

@@ -61,6 +61,7 @@ pub(crate) struct World {
     pub(crate) now_ms: i64,
     pub(crate) limits: RunawayLimits,
     pub(crate) feature_level: FeatureLevel,
+    pub(crate) business_id_uniqueness: Option<bool>,
     pub(crate) names: Names,
     /// Nothing after an upgrade: instances of released versions do not note their roots.
     roots: Option<Roots>,
@@ -103,6 +104,7 @@ impl World {
             now_ms: START_MS,
             limits: RunawayLimits::default(),
             feature_level: FeatureLevel::LATEST,
+            business_id_uniqueness: None,
             names: Names::default(),
             roots: Some(Roots::default()),
             notifications: false,
@@ -205,6 +207,7 @@ impl World {
         let asked = request.map(|_| kind_of(&command.payload));
         let mut outcome = std::mem::take(&mut self.outcome);
         node.engine.set_limits(self.limits);
+        node.engine.set_business_id_uniqueness(self.business_id_uniqueness);
         node.engine.set_feature_level(self.feature_level);
         (self.processor)(&mut node.engine, command, request, self.now_ms, &mut outcome);
         assert_eq!(outcome.failure, None);

@@ -67,6 +67,9 @@ pub struct ProcessInstanceBusinessIdRecord {
     /// Tenant; empty means the default one.
     #[prost(string, tag = "3")]
     pub tenant_id: String,
+    /// ASSIGNED: entities of the instance with a lower key do not get the id. 0 if it had the id already.
+    #[prost(uint64, tag = "4")]
+    pub first_key: Key,
 }
 
 /// Value of PROCESS_INSTANCE_MODIFICATION.
@@ -239,7 +242,7 @@ pub struct BatchOperationRecord {
     /// How a modification is done.
     #[prost(message, optional, boxed, tag = "5")]
     pub modification: Option<Box<ProcessInstanceModificationRecord>>,
-    /// At most so many items a second on each partition; 0 means as many as there is time for.
+    /// At most so many items a second; 0 means as many as there is time for.
     #[prost(uint32, tag = "6")]
     pub items_per_second: u32,
     /// EXECUTED: why the item was not done; empty when it was.
@@ -263,6 +266,12 @@ pub struct BatchOperationRecord {
     /// The definition whose history deletion waits for this operation, if any.
     #[prost(uint64, tag = "13")]
     pub resource_key: Key,
+    /// CREATED with a rate: the items of all partitions, which share the rate in proportion to theirs.
+    #[prost(uint32, tag = "14")]
+    pub total_items: u32,
+    /// CREATED with a rate: how many partitions take their first turn before this one.
+    #[prost(uint32, tag = "15")]
+    pub rate_slot: u32,
 }
 
 /// A process instance that an evaluation of conditions started.
@@ -316,6 +325,8 @@ crate::fields::fields! {
         process_instance_key "processInstanceKey",
         business_id "businessId",
         tenant_id "tenantId": Tenant,
+    } {
+        first_key "firstKey",
     }
     ProcessInstanceModificationRecord {
         process_instance_key "processInstanceKey",
@@ -353,6 +364,8 @@ crate::fields::fields! {
         actor_is_client "actorIsClient",
         variables "variables": Document,
         resource_key "resourceKey",
+        total_items "totalItems",
+        rate_slot "rateSlot",
     }
     HistoryDeletionRecord {
         resource_key "resourceKey",

@@ -85,6 +85,9 @@ pub struct DeploymentRecord {
     /// The version numbers of another cluster, if it is an import.
     #[prost(message, optional, boxed, tag = "11")]
     pub import: Option<Box<crate::DeploymentImport>>,
+    /// In a distribution: the subscriptions of the message start events that it has opened on the deployment partition.
+    #[prost(message, repeated, tag = "12")]
+    pub start_subscriptions: Vec<crate::MessageStartEventSubscriptionRecord>,
 }
 
 /// Value of PROCESS.
@@ -143,6 +146,9 @@ pub struct ResourceDeletionRecord {
     /// The operation that deletes its instances. Only the client's command has the items.
     #[prost(message, optional, boxed, tag = "6")]
     pub batch_operation: Option<Box<BatchOperationRecord>>,
+    /// In a distribution: the subscriptions of the message start events that it has opened on the deployment partition.
+    #[prost(message, repeated, tag = "7")]
+    pub start_subscriptions: Vec<crate::MessageStartEventSubscriptionRecord>,
 }
 
 impl ResourceDeletionRecord {
@@ -209,6 +215,7 @@ crate::fields::fields! {
         deployment_key "deploymentKey",
         tenant_id "tenantId": Tenant,
     } {
+        start_subscriptions "startSubscriptions",
         awaits_all_partitions "awaitsAllPartitions",
         warnings "warnings",
         import "import",
@@ -235,6 +242,7 @@ crate::fields::fields! {
         resource_id "resourceId",
         resource_type "resourceType": HistoryType,
         batch_operation "batchOperation",
+        start_subscriptions "startSubscriptions",
     }
     CommandDistributionRecord {
         partition_id "partitionId",

@@ -260,6 +260,9 @@ pub struct JobBatchRecord {
     /// The tenants whose jobs are wanted, by their ids in the API. None means the default tenant.
     #[prost(string, repeated, tag = "12")]
     pub tenant_ids: Vec<String>,
+    /// ACTIVATED: tells this lease from all others on the same jobs. 0 below feature level 4.
+    #[prost(uint64, tag = "13")]
+    pub lease_id: Key,
 }
 
 /// What an update changes, by the names of the fields.
@@ -347,5 +350,6 @@ crate::fields::fields! {
         response_bytes_max "responseBytesMax": Number,
         response_bytes_left "responseBytesLeft": Number,
         with_lease "withLease",
+        lease_id "leaseId",
     }
 }

@@ -195,6 +195,9 @@ pub struct MessageStartEventSubscriptionRecord {
     /// Business id of the message (CORRELATED, BLOCKED).
     #[prost(string, tag = "10")]
     pub business_id: String,
+    /// Its key on the deployment partition, under which clients find it; 0 if it was opened below feature level 4.
+    #[prost(uint64, tag = "11")]
+    pub subscription_key: Key,
 }
 
 crate::fields::fields! {
@@ -265,5 +268,6 @@ crate::fields::fields! {
         tenant_id "tenantId": Tenant,
     } {
         business_id "businessId",
+        subscription_key "subscriptionKey",
     }
 }

@@ -252,6 +252,9 @@ pub struct ProcessInstanceCreationRecord {
     /// Elements behind which the instance ends: a test of a part of a process.
     #[prost(string, repeated, tag = "13")]
     pub terminate_after_element_ids: Vec<String>,
+    /// Selects the latest version of the process id with this tag, in place of `version`.
+    #[prost(string, tag = "14")]
+    pub version_tag: String,
 }
 
 /// Value of PROCESS_INSTANCE_RESULT: an instance that somebody awaits has completed.
@@ -373,6 +376,7 @@ crate::fields::fields! {
     } {
         request_fingerprint "requestFingerprint": Number,
         awaited_as "awaitedAs": Number,
+        version_tag "versionTag",
     }
     ProcessInstanceResultRecord {
         bpmn_process_id "bpmnProcessId",

@@ -4,8 +4,8 @@ use skep_protocol::permission;
 
 use super::state::{DecisionKind, DecisionState};
 use super::{
-    Access, Column, Entity, choice, instances_of_business_ids, instances_of_elements, integer, key,
-    tenant, tenant_of, text, time,
+    Access, Column, Entity, business_id_of, choice, instances_of_business_ids,
+    instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -39,7 +39,7 @@ const COLUMNS: &[Column] = &[
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
     key("elementInstanceKey", "nullif(i.element, 0)")
         .led(concat!("i.instance != 0 AND i.instance IN ", instances_of_elements!())),
-    text("businessId", "nullif(p.business_id, '')")
+    text("businessId", business_id_of!("i.evaluation"))
         .or_null()
         .led(concat!("i.instance != 0 AND i.instance IN ", instances_of_business_ids!())),
     tenant(tenant_of!("i.decision")),

@@ -2,8 +2,8 @@
 
 use super::state::JobState;
 use super::{
-    Access, Column, Entity, boolean, choice, element_id, instances_of_elements, integer, key,
-    tenant, tenant_of, text, time,
+    Access, Column, Entity, boolean, business_id_of, choice, element_id, instances_of_elements,
+    integer, key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -72,7 +72,11 @@ const COLUMNS: &[Column] = &[
         .only_shown(),
     text(
         "businessId",
-        "(SELECT nullif(business_id, '') FROM process_instance WHERE key = j.instance)",
+        concat!(
+            "(SELECT ",
+            business_id_of!("j.key"),
+            " FROM process_instance p WHERE p.key = j.instance)"
+        ),
     )
     .or_null()
     .only_shown(),

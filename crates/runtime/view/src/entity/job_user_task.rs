@@ -2,8 +2,8 @@
 
 use super::state::{JobState, TaskState};
 use super::{
-    Access, Column, Entity, choice, completed_by, element_id, instances_of_business_ids, key,
-    keywords, tenant, tenant_of, text, texts, time, variables,
+    Access, Column, Entity, business_id_of, choice, completed_by, element_id,
+    instances_of_business_ids, key, keywords, tenant, tenant_of, text, texts, time, variables,
 };
 
 /// The jobs of user tasks without `zeebe:userTask`.
@@ -72,7 +72,7 @@ const COLUMNS: &[Column] = &[
     text("processName", "d.name").or_null().only_shown(),
     key("processDefinitionKey", "j.definition"),
     key("processInstanceKey", "j.instance").lookup(),
-    text("businessId", "nullif(p.business_id, '')")
+    text("businessId", business_id_of!("j.key"))
         .or_null()
         .led(concat!("j.instance IN ", instances_of_business_ids!())),
     // The key of a deployed form, or the reference to an embedded or external one.

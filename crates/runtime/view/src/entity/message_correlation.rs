@@ -1,8 +1,8 @@
 //! Correlated message subscriptions: messages that elements and start events took.
 
 use super::{
-    Access, Column, Entity, element_id, instances_of_business_ids, instances_of_elements, integer,
-    key, tenant, tenant_of, text, time,
+    Access, Column, Entity, business_id_of, element_id, instances_of_business_ids,
+    instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -43,6 +43,6 @@ const COLUMNS: &[Column] = &[
     key("processDefinitionKey", "c.definition"),
     text("processDefinitionId", "d.id"),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    text("businessId", "nullif(p.business_id, '')").or_null().led(concat!("c.instance IN ", instances_of_business_ids!())),
+    text("businessId", business_id_of!("coalesce(c.subscription, 0)")).or_null().led(concat!("c.instance IN ", instances_of_business_ids!())),
     tenant(tenant_of!("c.definition")),
 ];

@@ -2,8 +2,8 @@
 
 use super::state::{SubscriptionKind, SubscriptionState};
 use super::{
-    Access, Column, Entity, choice, element_id, instances_of_business_ids, instances_of_elements,
-    integer, key, tenant, tenant_of, text, time,
+    Access, Column, Entity, business_id_of, choice, element_id, instances_of_business_ids,
+    instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -11,7 +11,7 @@ pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
     name: "message-subscriptions",
     one: "a message subscription",
     // Every partition has the start events; those of the first one stand for all.
-    from: "(SELECT * FROM message_subscription WHERE kind != 0 OR key >> 51 = 1) s \
+    from: "(SELECT * FROM message_subscription WHERE kind != 0 OR key >> 51 = 1 AND +instance = 0) s \
            LEFT JOIN process_definition d ON d.key = s.definition \
            LEFT JOIN process_instance p ON p.key = s.instance \
            LEFT JOIN element n ON n.definition = s.definition AND n.id = s.element_id",
@@ -42,7 +42,7 @@ const COLUMNS: &[Column] = &[
     text("processDefinitionId", "d.id"),
     text("processDefinitionName", "d.name").or_null(),
     integer("processDefinitionVersion", "d.version").or_null(),
-    text("businessId", "nullif(p.business_id, '')")
+    text("businessId", business_id_of!("s.key"))
         .or_null()
         .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_business_ids!())),
     tenant(tenant_of!("s.definition")),

@@ -27,7 +27,9 @@ mod variable;
 
 use skep_search::{Field, FieldKind};
 
-use self::sql::{completed_by, instances_of_business_ids, instances_of_elements, keywords};
+use self::sql::{
+    business_id_of, completed_by, instances_of_business_ids, instances_of_elements, keywords,
+};
 use crate::access::Access;
 use crate::question::Values;
 use crate::tenant::tenant_of;

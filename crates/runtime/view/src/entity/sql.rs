@@ -16,6 +16,18 @@ macro_rules! instances_of_business_ids {
 }
 pub(super) use instances_of_business_ids;
 
+/// SQL for the business id of an entity with this key, in the process instance `p`. A late id is only on later entities.
+macro_rules! business_id_of {
+    ($key:literal) => {
+        concat!(
+            "iif(p.business_id = '' OR EXISTS (SELECT 1 FROM late_business_id WHERE key = p.key AND first > ",
+            $key,
+            "), NULL, p.business_id)"
+        )
+    };
+}
+pub(super) use business_id_of;
+
 /// SQL for the user or client who completed a task, from the audit log. A listener may have denied earlier completions.
 macro_rules! completed_by {
     ($task:literal, $is_completed:literal) => {

@@ -2,8 +2,9 @@
 
 use super::state::{InstanceState, TaskState};
 use super::{
-    Access, Column, Entity, boolean, choice, completed_by, element_id, instances_of_business_ids,
-    integer, key, keywords, tenant, tenant_of, text, texts, time, variables,
+    Access, Column, Entity, boolean, business_id_of, choice, completed_by, element_id,
+    instances_of_business_ids, integer, key, keywords, tenant, tenant_of, text, texts, time,
+    variables,
 };
 
 /// See the module.
@@ -48,7 +49,7 @@ const COLUMNS: &[Column] = &[
     key("processDefinitionKey", "u.definition"),
     key("processInstanceKey", "u.instance").lookup(),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    text("businessId", "nullif(p.business_id, '')")
+    text("businessId", business_id_of!("u.key"))
         .or_null()
         .led(concat!("u.instance IN ", instances_of_business_ids!())),
     key("formKey", "nullif(u.form, 0)").or_null().only_shown(),

@@ -83,8 +83,10 @@ pub(super) fn fold_start(
 ) {
     match intent {
         MessageStartEventSubscriptionIntent::Created => {
+            // Other partitions store it under the key of the deployment partition, without an instance.
+            let shared = Some(value.subscription_key).filter(|it| ![0, key].contains(it));
             let row = MessageSubscription {
-                instance: Some(0),
+                instance: shared.is_none().then_some(0),
                 definition: Some(value.process_definition_key),
                 element_id: Some(value.start_event_id.clone()),
                 element: Some(0),
@@ -94,7 +96,7 @@ pub(super) fn fold_start(
                 correlation_key: Some(String::new()),
                 updated: Some(at.now),
             };
-            batch.message_subscriptions.insert(key, row);
+            batch.message_subscriptions.insert(shared.unwrap_or(key), row);
         }
         MessageStartEventSubscriptionIntent::Migrated
         | MessageStartEventSubscriptionIntent::Blocked => {}

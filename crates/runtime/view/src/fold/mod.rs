@@ -110,6 +110,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::Message(..)
         | Payload::MessageSubscription(..)
         | Payload::BusinessIdClaim(..)
+        | Payload::DefinitionDrain(..)
         | Payload::Timer(..)
         | Payload::VariableDocument(..)
         | Payload::ProcessInstanceCreation(..)

@@ -77,6 +77,10 @@ pub(super) fn fold_business_id(
     if intent == ProcessInstanceBusinessIdIntent::Assigned {
         let row = batch.process_instances.row(value.process_instance_key);
         row.business_id = Some(value.business_id.clone());
+        if value.first_key != skep_protocol::NO_KEY {
+            let row = batch.late_business_ids.entry(value.process_instance_key).or_default();
+            row.first = Some(value.first_key);
+        }
     }
 }
 

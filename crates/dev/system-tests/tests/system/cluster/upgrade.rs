@@ -24,7 +24,7 @@ enum Release {
 }
 
 /// The feature level of the present release.
-const PRESENT_LEVEL: u64 = 3;
+const PRESENT_LEVEL: u64 = 4;
 
 /// Each step: its name, the node, its release, and whether the feature level has risen afterwards.
 const STEPS: [(&str, &str, Release, bool); 11] = [

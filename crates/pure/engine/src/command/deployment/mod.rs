@@ -27,7 +27,7 @@ use resources::Resources;
 use crate::state::TenantName;
 
 pub(crate) use start_events::message_start_names;
-pub(super) use start_events::{close_start_events, open_start_events};
+pub(super) use start_events::{close_start_events, open_start_events, start_subscriptions};
 pub use trial::{Trial, try_deployment};
 
 /// Partition that decides about deployments and runs timer start events.
@@ -72,10 +72,12 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
     }
     context.event(deployment_key, payload.clone());
     keep_new(context, resources, &record);
-    let distributed = DeploymentRecord { resources: value.resources.clone(), ..record };
+    let mut distributed = DeploymentRecord { resources: value.resources.clone(), ..record };
     receive(context, &distributed);
     let others = context.receivers_of_deployments();
-    if !is_known(&distributed) {
+    if !is_known(&distributed) && !others.is_empty() {
+        let processes = distributed.processes.iter().map(|it| it.process_definition_key);
+        distributed.start_subscriptions = start_subscriptions(context, processes);
         distribute::start(
             context,
             deployment_key,
@@ -148,7 +150,7 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             close_start_events(context, previous);
         }
         if !imported::is_superseded(value, &metadata.bpmn_process_id) {
-            open_start_events(context, key);
+            open_start_events(context, key, &value.start_subscriptions);
         }
     }
 }

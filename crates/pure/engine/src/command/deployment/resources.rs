@@ -226,10 +226,10 @@ fn too_large<'a>(resources: &Resources<'a>) -> Option<Refusal<'a>> {
 }
 
 fn feature_of(construct: &skep_bpmn::model::NewerConstruct) -> Feature {
-    if construct.feature_level == 2 {
-        Feature::v2(construct.name)
-    } else {
-        Feature::v3(construct.name)
+    match construct.feature_level {
+        2 => Feature::v2(construct.name),
+        3 => Feature::v3(construct.name),
+        _ => Feature::v4(construct.name),
     }
 }
 

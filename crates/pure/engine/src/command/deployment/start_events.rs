@@ -4,7 +4,7 @@ use skep_bpmn::Process;
 use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent, Value as ModelValue};
 use skep_feel::{Environment, Expression, NoVariables, Value};
 use skep_protocol::{
-    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key,
+    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Feature, Key,
     MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
     SignalSubscriptionRecord, TimerRecord,
 };
@@ -75,13 +75,45 @@ fn constant_text(value: &ModelValue) -> Option<String> {
     }
 }
 
-/// Only the latest version of a process is started by events.
-pub(in crate::command) fn open_start_events(context: &mut Context<'_>, definition_key: Key) {
+/// The subscriptions of these definitions whose keys the other partitions take over.
+pub(in crate::command) fn start_subscriptions(
+    context: &mut Context<'_>,
+    definitions: impl IntoIterator<Item = Key>,
+) -> Vec<MessageStartEventSubscriptionRecord> {
+    let mut subscriptions = Vec::new();
+    for key in definitions {
+        let Some(definition) = context.definition(key) else { continue };
+        for (_, name) in start_messages(&definition.process) {
+            subscriptions
+                .extend(context.start_subscriptions(&definition.name(&name), key..key + 1));
+        }
+    }
+    subscriptions.retain(|it| it.subscription_key != NO_KEY);
+    subscriptions
+}
+
+/// Only the latest version of a process is started by events. `distributed` has the subscriptions of the deployment partition.
+pub(in crate::command) fn open_start_events(
+    context: &mut Context<'_>,
+    definition_key: Key,
+    distributed: &[MessageStartEventSubscriptionRecord],
+) {
     let Some(definition) = context.definition(definition_key) else { return };
     let process = &definition.process;
     for (start_event_id, message_name) in start_messages(process) {
         let key = context.next_key();
+        let subscription_key = if context.settings.partition_id != DEPLOYMENT_PARTITION {
+            let is_same = |it: &&MessageStartEventSubscriptionRecord| {
+                it.process_definition_key == definition_key && it.start_event_id == start_event_id
+            };
+            distributed.iter().find(is_same).map_or(NO_KEY, |it| it.subscription_key)
+        } else if context.feature_level >= Feature::START_SUBSCRIPTION_KEY.level {
+            key
+        } else {
+            NO_KEY
+        };
         let record = MessageStartEventSubscriptionRecord {
+            subscription_key,
             process_definition_key: definition_key,
             bpmn_process_id: process.id.to_string(),
             start_event_id: start_event_id.to_owned(),

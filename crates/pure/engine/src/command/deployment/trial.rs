@@ -26,6 +26,8 @@ pub struct Trial {
     pub needs: Vec<usize>,
     /// Ids of what it refers to as deployed with it, and no other file has.
     pub missing: Vec<String>,
+    /// Places of the files that define one of its ids too.
+    pub conflicts: Vec<usize>,
 }
 
 /// Tries a deployment of these files as of a time; what it would say about each, in their order. That something is
@@ -45,6 +47,9 @@ pub fn try_deployment(files: &[ResourceRecord], now_ms: i64) -> Vec<Trial> {
         let Some(trial) = refusal.file.and_then(place).and_then(|at| trials.get_mut(at)) else {
             continue;
         };
+        if let Reason::SameId { other, .. } = &refusal.reason {
+            trial.conflicts.extend(place(other));
+        }
         trial.refusals.extend(refusal.into_violations());
     }
     for Told { file, warnings, needs, missing } in told_by(&resources) {

@@ -278,7 +278,7 @@ impl Planner<'_, '_> {
         for index in way.iter().take(way.len().saturating_sub(1)) {
             let id = &self.process.element(*index).id;
             let inside = self.staying.entry((scope_key, id)).or_insert_with(|| {
-                let children = self.context.children_at(scope_key, id).into_iter();
+                let children = self.context.scopes_at(scope_key, id).into_iter();
                 children.filter(|key| !self.plan.ending.contains(key)).collect()
             });
             match inside.as_slice() {

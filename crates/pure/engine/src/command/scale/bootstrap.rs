@@ -14,6 +14,8 @@ use skep_protocol::{
     RejectionType, ResourceMetadata, ResourceRecord, ScaleIntent, ScaleRecord,
 };
 
+use crate::command::deployment::start_subscriptions;
+use crate::command::drain;
 use crate::command::identity::index;
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
@@ -29,6 +31,7 @@ pub(super) fn restart(context: &mut Context<'_>) {
             ScaleRecord { partition_id, desired_partition_count, ..ScaleRecord::default() };
         context.event(NO_KEY, Payload::Scale(ScaleIntent::Bootstrapping, record));
     }
+    drain::request_all(context);
 }
 
 pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: PartitionId) {
@@ -43,7 +46,7 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
         if context.budget.bytes.saturating_sub(bytes_before) > BOOTSTRAP_BYTES_MAX {
             break;
         }
-        let Some((deployment, last)) =
+        let Some((mut deployment, last)) =
             next_deployment(&context.state, row.definitions_up_to, false)
         else {
             // The partition must not create a user task before it knows the groups.
@@ -60,6 +63,8 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
             break;
         };
         row.definitions_up_to = last;
+        let processes = deployment.processes.iter().map(|it| it.process_definition_key);
+        deployment.start_subscriptions = start_subscriptions(context, processes);
         row.last_distribution_key = context.next_key();
         distribute::start(
             context,

@@ -34,7 +34,7 @@ pub(super) fn apply(
         if (inventory.definitions_from..command.key).contains(&key)
             && inventory.definition_keys.binary_search(&key).is_err()
         {
-            delete_resource(context, key);
+            delete_resource(context, key, &[]);
         }
     }
     // Later distributions have passed a skipped one, and only a definition's key tells its age.

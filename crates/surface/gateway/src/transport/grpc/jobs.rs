@@ -68,6 +68,7 @@ pub(super) fn activated_job<'a>(
         tags: job.tags.clone(),
         priority: job.priority,
         job_lease_token: some(&job.lease_token),
+        business_id: some(&job.business_id),
     })
 }
 

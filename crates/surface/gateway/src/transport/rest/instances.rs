@@ -52,6 +52,19 @@ fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
     }
 }
 
+/// The version tag, which goes only with an id and without a version.
+fn version_tag(request: &mut Creation, has_id: bool) -> Result<String, GatewayError> {
+    let Some(tag) = request.process_definition_version_tag.take() else { return Ok(String::new()) };
+    validate::name("processDefinitionVersionTag", &tag)?;
+    if !has_id || request.process_definition_version.is_some_and(|version| version != -1) {
+        return Err(GatewayError::invalid(
+            "Expected processDefinitionVersionTag with processDefinitionId, and without processDefinitionKey or \
+             processDefinitionVersion",
+        ));
+    }
+    Ok(tag)
+}
+
 fn creation(
     request: &mut Creation,
     transcoded: Option<Bytes>,
@@ -61,6 +74,7 @@ fn creation(
     let starts = request.start_instructions.take().unwrap_or_default().into_iter();
     let ends = request.runtime_instructions.take().unwrap_or_default().into_iter();
     Ok(ProcessInstanceCreationRecord {
+        version_tag: version_tag(request, !bpmn_process_id.is_empty())?,
         bpmn_process_id,
         process_definition_key,
         version: request.process_definition_version.unwrap_or(-1),
