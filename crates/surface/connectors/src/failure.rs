@@ -21,6 +21,8 @@ pub(crate) struct Failure {
     pub(crate) retry_after: Duration,
     /// The endpoint has done nothing, and asks to try later. The job waits, and keeps its retries.
     pub(crate) is_throttled: bool,
+    /// The request may have arrived, though its response has not.
+    pub(crate) is_interrupted: bool,
 }
 
 impl Failure {
@@ -33,6 +35,7 @@ impl Failure {
             is_permanent: false,
             retry_after: Duration::ZERO,
             is_throttled: false,
+            is_interrupted: false,
         }
     }
 
@@ -66,6 +69,7 @@ impl From<String> for Failure {
             is_permanent: true,
             retry_after: Duration::ZERO,
             is_throttled: false,
+            is_interrupted: false,
         }
     }
 }

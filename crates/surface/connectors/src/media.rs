@@ -44,10 +44,13 @@ pub(crate) fn text<'a>(headers: &HeaderMap, body: &'a [u8]) -> Cow<'a, str> {
     decode(body, charset(headers))
 }
 
-/// Decodes a field of a form in the charset that `Content-Type` names, by default UTF-8; `None` if it is not valid there.
+/// Decodes a field of a form in the charset that `Content-Type` names, by default UTF-8; `None` if that is unknown, or the
+/// field is not valid in it.
 pub(crate) fn field_text(headers: &HeaderMap, bytes: &[u8]) -> Option<String> {
-    let encoding =
-        encoding_rs::Encoding::for_label(charset(headers).as_bytes()).unwrap_or(encoding_rs::UTF_8);
+    let encoding = match charset(headers) {
+        "" => encoding_rs::UTF_8,
+        label => encoding_rs::Encoding::for_label(label.as_bytes())?,
+    };
     encoding
         .output_encoding()
         .decode_without_bom_handling_and_without_replacement(bytes)

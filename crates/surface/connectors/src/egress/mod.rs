@@ -58,8 +58,9 @@ impl From<skep_http::Error> for Failure {
         match error.kind() {
             ErrorKind::Invalid | ErrorKind::Redirect => error.to_string().into(),
             ErrorKind::BodyTooLarge => format!("{error}; request less, or use a job worker").into(),
-            ErrorKind::Connect | ErrorKind::Timeout | ErrorKind::Transport => {
-                Self::retryable(NO_RESPONSE, error.to_string())
+            ErrorKind::Connect => Self::retryable(NO_RESPONSE, error.to_string()),
+            ErrorKind::Timeout | ErrorKind::Transport => {
+                Self { is_interrupted: true, ..Self::retryable(NO_RESPONSE, error.to_string()) }
             }
         }
     }

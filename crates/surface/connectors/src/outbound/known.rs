@@ -34,12 +34,13 @@ pub(super) fn reject_unread_credential(
 ) -> Result<(), String> {
     let is_unread = |(target, source): &&(String, String)| {
         let name = target.trim();
-        ["credential", "authenticationconfiguration", "accountconfiguration"].iter().any(|it| name.to_lowercase().ends_with(it))
+        let endings = ["credential", "authenticationconfiguration", "accountconfiguration"];
+        endings.iter().any(|it| name.to_lowercase().ends_with(it))
             && source.contains("camunda.vars.")
             && !name.contains('.')
             && !connector.inputs().contains(&name)
 // An agent may map one for its tools.
-&& !connector.is_agent()
+            && !connector.is_agent()
             && mappings.iter().all(|(other, source)| other == target || !source.contains(name))
     };
     mappings.iter().find(is_unread).map_or(Ok(()), |(target, _)| {

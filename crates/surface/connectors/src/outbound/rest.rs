@@ -76,9 +76,16 @@ impl Connector for Rest {
         KNOWN.check_input(&input, &|_| false)?;
         call.reject_null(&input, credential::INPUT)?;
         // A process variable must not choose where a credential goes.
-        if !input.get(credential::INPUT).is_null() && call.agents.omits(&call.job.element_id, "url")
-        {
-            input.0["url"] = Value::Null;
+        if !input.get(credential::INPUT).is_null() {
+            if call.agents.omits(&call.job.element_id, "url") {
+                input.0["url"] = Value::Null;
+            } else if !call.agents.is_known() && !credential::has_url(&input)? {
+                return Err(format!(
+                    "the credential in '{}' has no URL, and the connector cannot read the model to see where 'url' comes \
+                     from; add the URL to the credential, or grant the permission READ_PROCESS_DEFINITION",
+                    credential::INPUT
+                ));
+            }
         }
         credential::resolve(&mut input)?;
         Ok(input)

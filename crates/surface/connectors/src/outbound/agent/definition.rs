@@ -44,6 +44,11 @@ impl Agents {
         self.mappings.get(element_id).map(Vec::as_slice).unwrap_or_default()
     }
 
+    /// Whether the model could be read.
+    pub(in crate::outbound) fn is_known(&self) -> bool {
+        !self.mappings.is_empty()
+    }
+
     /// Whether the element is known to have no input mapping for a variable.
     pub(in crate::outbound) fn omits(&self, element_id: &str, variable: &str) -> bool {
         let sets =
@@ -52,7 +57,7 @@ impl Agents {
     }
 
     pub(super) fn elements_of(&self, container_id: &str) -> Result<&Value, String> {
-        if self.mappings.is_empty() {
+        if !self.is_known() {
             return Err(
                 "the agent cannot read its tools from the model; that needs the view, and the \
                  permission READ_PROCESS_DEFINITION"

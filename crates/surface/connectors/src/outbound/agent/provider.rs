@@ -98,7 +98,10 @@ struct Decoded {
 impl Decoded {
     /// Rejects a response that repeats a credential. Reasoning is not part of the result, so it is only dropped.
     fn without(mut self, secrets: &Mask) -> Result<Self, Failure> {
-        secrets.reject_credential("the model's response", &json!([self.text, self.calls]))?;
+        secrets.reject_credential(
+            "the model's response",
+            &json!([self.text, self.calls, self.finish]),
+        )?;
         self.native.take_if(|it| secrets.has_credential(it));
         Ok(self)
     }
@@ -242,7 +245,12 @@ pub(super) async fn complete(
     let start = Instant::now();
     let sent =
         tokio::time::timeout(provider.timeout, send(call, authenticator, provider, body)).await;
-    if sent.as_ref().is_ok_and(|it| !it.as_ref().is_ok_and(|it| it.status.is_success())) {
+    let may_have_run = match &sent {
+        Ok(Ok(response)) => response.status.is_success(),
+        Ok(Err(failure)) => failure.is_interrupted,
+        Err(_) => true,
+    };
+    if !may_have_run {
         // The provider has rejected the call, or has not got it.
         call.attempts.model_calls -= 1;
     }
@@ -301,10 +309,11 @@ async fn send(
         let sent = call.shared.egress.send(request.clone(), Connection::WITHOUT_READ_TIMEOUT).await;
         let response = sent.map_err(|failure| match failure.is_permanent {
             true => failure,
-            false => Failure::retryable(
-                FAILED_MODEL_CALL,
-                format!("the model call failed: {}", failure.message),
-            ),
+            false => Failure {
+                code: Some(FAILED_MODEL_CALL.to_owned()),
+                message: format!("the model call failed: {}", failure.message),
+                ..failure
+            },
         })?;
         // A cached token may have been revoked.
         if response.status != StatusCode::UNAUTHORIZED || cached.is_none() || rejected.is_some() {

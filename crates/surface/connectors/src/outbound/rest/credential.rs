@@ -6,6 +6,10 @@ use crate::outbound::input::Input;
 
 pub(super) const INPUT: &str = "authenticationConfiguration";
 
+pub(super) fn has_url(input: &Input) -> Result<bool, String> {
+    Ok(input.context(INPUT)?["url"].as_str().is_some_and(|it| !it.is_empty()))
+}
+
 /// Puts the credential's members in place of the inputs `authentication` and `url`.
 pub(super) fn resolve(input: &mut Input) -> Result<(), String> {
     let Value::Object(credential) = input.context(INPUT)? else { return Ok(()) };
