@@ -18,6 +18,7 @@ mod output;
 mod reference;
 mod rest;
 mod search;
+mod spelling;
 
 use std::process::ExitCode;
 

@@ -14,8 +14,11 @@ pub(crate) const HANDLER_STDOUT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// message of a failed job.
 pub(crate) const HANDLER_STDERR_BYTES_MAX: usize = 8 * 1024;
 
-/// Least similarity of a suggested job type, as the share of equal characters: below it, unrelated names match.
-pub(crate) const JOB_TYPE_SIMILARITY_MIN: f64 = 0.5;
+/// Similarity, from 0 to 1, from which a deployed name is suggested for a mistyped one.
+pub(crate) const NAME_SIMILARITY_MIN: f64 = 0.5;
+
+/// Processes that are compared with a mistyped process id.
+pub(crate) const SUGGESTED_PROCESSES_MAX: usize = 10_000;
 
 /// What is read of a handler's file to see which program it asks for, bytes: kernels read no more either.
 pub(crate) const SCRIPT_HEAD_BYTES: u64 = 256;

@@ -24,7 +24,7 @@ const GRPC_PORT_DEFAULT: u16 = 26_500;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Connection")]
 pub(crate) struct RestArgs {
-    /// REST address of the gateway [default: ZEEBE_REST_ADDRESS, else the REST port that the gateway at --address reports, else 8080 beside 26500]
+    /// REST address of the gateway [default: ZEEBE_REST_ADDRESS, else through the gateway at --address]
     #[arg(long, env = "SKEP_REST_ADDRESS", value_name = "HOST:PORT")]
     rest_address: Option<String>,
 }
@@ -40,8 +40,19 @@ impl RestArgs {
         send(&self.server(connection)?, request, body, connection.options().request_timeout)
     }
 
-    /// The REST port of the gateway.
+    /// The REST API of the gateway, for the resources that its gRPC port serves too.
     pub(crate) fn server(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
+        if self.given(connection).is_none()
+            && let Some(server) =
+                tunnel(&connection.gateway()?, connection.options().request_timeout)?
+        {
+            return Ok(server);
+        }
+        self.port(connection)
+    }
+
+    /// The REST port of the gateway.
+    pub(crate) fn port(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
         let timeout = connection.options().request_timeout;
         let server = match self.find(connection, timeout)? {
             Some(server) => server,
@@ -77,11 +88,15 @@ impl RestArgs {
         connection: &ConnectionArgs,
         timeout: Duration,
     ) -> Result<Option<Server>, Failure> {
-        let given = self.rest_address.clone().filter(|address| !address.is_empty());
-        match given.or_else(|| connection.official_rest_address()) {
+        match self.given(connection) {
             Some(address) => connection.rest(&address).map(Some),
             None => discover(&connection.gateway()?, timeout),
         }
+    }
+
+    fn given(&self, connection: &ConnectionArgs) -> Option<String> {
+        let given = self.rest_address.clone().filter(|address| !address.is_empty());
+        given.or_else(|| connection.official_rest_address())
     }
 }
 
@@ -117,7 +132,23 @@ fn send(
     )))
 }
 
-/// The REST API of the gateway at `--address`. Skep's gRPC port names it in its response (421) to a REST request;
+/// The REST API on the gateway's gRPC port, if it says that it has one. No other server can be behind that address.
+fn tunnel(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
+    for node in gateway.resolve()? {
+        let probe = node.clone().with_credentials(Credentials::default());
+        match probe.send(("GET", "/v2/topology"), None, timeout)? {
+            Ok(response) => {
+                let path = response.headers.get("skep-rest-path").and_then(|it| it.to_str().ok());
+                return Ok(path.map(|path| node.with_path(path)));
+            }
+            Err(error) if error.is_unsent() => {}
+            Err(_) => break,
+        }
+    }
+    Ok(None)
+}
+
+/// The REST port of the gateway at `--address`. Skep's gRPC port names it in its response (421) to a REST request;
 /// other servers do not.
 fn discover(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
     for node in gateway.resolve()? {

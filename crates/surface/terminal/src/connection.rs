@@ -4,6 +4,7 @@
 //! apply only to an address that they name themselves: a shell that is set up for another cluster is common.
 
 mod flags;
+mod management;
 mod official;
 mod settings;
 mod source;

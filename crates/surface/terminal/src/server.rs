@@ -87,6 +87,13 @@ impl Server {
         self
     }
 
+    /// The same port, with this path before that of each request.
+    #[must_use]
+    pub fn with_path(mut self, path: &str) -> Self {
+        path.clone_into(&mut self.address.path);
+        self
+    }
+
     /// The same port over TLS, without verifying its certificate, and therefore without credentials.
     #[must_use]
     pub fn with_unverified_tls(self) -> Self {

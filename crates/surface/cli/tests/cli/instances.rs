@@ -174,3 +174,27 @@ fn migration_maps_a_join_with_a_waiting_token() {
     server.json(&["complete", "job", &activate(&server, "deliver")]);
     assert_eq!(server.json(&["show", &key])["state"], "COMPLETED");
 }
+
+#[test]
+fn a_mistyped_process_id_gets_a_suggestion() {
+    let server = Server::start(&["--in-memory"]);
+    server.deploy("order-process", &task("start", "pay"));
+    let stderr = |id| String::from_utf8(server.skep(&["create", "instance", id]).stderr).unwrap();
+    assert!(stderr("oder-process").contains("Did you mean `order-process`?"));
+    assert!(!stderr("invoice").contains("Did you mean"));
+    assert_eq!(server.exit_code(&["create", "instance", "oder-process"]), 4);
+}
+
+#[test]
+fn cancelling_an_ended_instance_says_that_it_has_ended() {
+    let server = Server::start(&["--in-memory"]);
+    server.deploy("order", &task("start", "pay"));
+    let key = server.create(&["order"]);
+    server.json(&["cancel", "instance", &key]);
+    let again = server.skep(&["cancel", "instance", &key]);
+    let message = String::from_utf8_lossy(&again.stderr);
+    assert!(message.contains("has already ended: it was terminated"), "{again:?}");
+    assert_eq!(again.status.code(), Some(4));
+    let unknown = server.skep(&["cancel", "instance", "2251799813699999"]);
+    assert!(!String::from_utf8_lossy(&unknown.stderr).contains("already ended"), "{unknown:?}");
+}

@@ -19,6 +19,7 @@ mod job_limits;
 #[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod kubernetes;
 mod models;
+mod one_address;
 mod protection;
 mod proxy;
 mod restore;

@@ -149,3 +149,21 @@ fn a_worker_warns_of_a_job_type_that_no_process_has_and_keeps_running() {
     assert!(worker.wait().unwrap().success());
     assert_eq!(lines.next(), None);
 }
+
+#[test]
+fn lint_checks_the_projects_of_a_folder_apart() {
+    let models = folder(&[]);
+    let renamed = WAITS.replace("Paid?", "Settled?");
+    let write = |name: &str, text: &str| {
+        let path = models.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
+    };
+    write("shop/src/waits.bpmn", WAITS);
+    write("bank/src/waits.bpmn", &renamed);
+    let (code, output) = skep(&["lint"], models.path());
+    assert_eq!((code, &json(&output)["files"]), (0, &json!(2)), "{output:?}");
+    write("bank/src/copy.bpmn", WAITS);
+    let (code, output) = skep(&["lint"], models.path());
+    assert_eq!((code, &json(&output)["errors"]), (1, &json!(1)), "{output:?}");
+}

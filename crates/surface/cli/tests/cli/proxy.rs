@@ -31,6 +31,8 @@ pub(crate) struct State {
     /// Paths with this prefix get 403.
     pub(crate) forbidden: Option<&'static str>,
     pub(crate) is_exposed: bool,
+    /// The header `skep-ports` of every response.
+    pub(crate) ports: String,
 }
 
 pub(crate) struct Proxy {
@@ -61,10 +63,10 @@ impl Proxy {
         let [grpc, rest, management] =
             listeners.each_ref().map(|it| it.local_addr().unwrap().port());
         let state = Arc::<Mutex<State>>::default();
-        let ports = format!("grpc={grpc}, rest={rest}, management={management}");
+        state.lock().ports = format!("grpc={grpc}, rest={rest}, management={management}");
         let upstreams = [server.grpc.parse().unwrap(), rest_address(server), server.management];
         for (listener, upstream) in listeners.into_iter().zip(upstreams) {
-            let port = Port { upstream, ports: ports.clone(), state: state.clone() };
+            let port = Port { upstream, state: state.clone() };
             runtime.spawn(Arc::new(port).serve(listener, acceptor.clone()));
         }
         Self { grpc, rest, management, state, _runtime: runtime }
@@ -81,7 +83,6 @@ fn rest_address(server: &Server) -> SocketAddr {
 
 struct Port {
     upstream: SocketAddr,
-    ports: String,
     state: Arc<Mutex<State>>,
 }
 
@@ -113,7 +114,7 @@ impl Port {
             tokio::spawn(connection);
             sender.send_request(request).await?
         };
-        response.headers_mut().insert("skep-ports", self.ports.parse().unwrap());
+        response.headers_mut().insert("skep-ports", self.state.lock().ports.parse().unwrap());
         Ok(response.map(Body::new))
     }
 
@@ -130,8 +131,8 @@ impl Port {
             "/console/api/session" => {
                 return Some(axum::Json(json!({"exposed": state.is_exposed})).into_response());
             }
-            // The request that discovers the REST port.
-            "/v2/topology" => return None,
+            // The requests that discover the other ports.
+            "/v2/topology" | "/skep-ports" => return None,
             _ if header != BASIC && token.is_none_or(|it| it <= state.tokens_revoked) => {
                 (StatusCode::UNAUTHORIZED, "16")
             }

@@ -50,14 +50,9 @@ pub(crate) enum BackupCommand {
 /// Whom to ask.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
-    /// Management address of any node
-    #[arg(
-        long,
-        env = "SKEP_MANAGEMENT",
-        value_name = "HOST:PORT",
-        default_value = MANAGEMENT_DEFAULT
-    )]
-    management: String,
+    /// Management address of any node [default: that of the node at --address, else 127.0.0.1:9600]
+    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
+    management: Option<String>,
 
     #[command(flatten)]
     connection: GlobalConnection,
@@ -154,7 +149,7 @@ impl BackupCommand {
 
 impl TargetArgs {
     fn ask(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        let addresses = self.connection.management(&self.management)?;
+        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
         http::ask(&addresses, (method, path), body, PATIENCE, advice)
     }
 
@@ -169,7 +164,8 @@ impl TargetArgs {
         request: impl FnOnce(OfflineStore<'_>) -> Result<T, BackupError>,
     ) -> Result<T, Failure> {
         let implicit = std::env::var("SKEP_MANAGEMENT");
-        if self.management != implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT) {
+        let implicit = implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT);
+        if self.management.as_deref().is_some_and(|it| it != implicit) {
             return Err(Failure::Usage(
                 "--management names a node, and --config or a --backup flag a store; give only one of them"
                     .to_owned(),

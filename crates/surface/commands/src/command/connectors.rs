@@ -54,7 +54,7 @@ impl ConnectorsArgs {
         }
         logging::install(config.log_level, config.log_format)?;
         provide_descriptors();
-        let gateway = self.rest.server(connection)?;
+        let gateway = self.rest.port(connection)?;
         let options = gateway.http_options(connection.options().request_timeout);
         let remote = Remote::new(&gateway.url(), options, gateway.credentials().clone())
             .map_err(|it| Failure::Usage(it.to_string()))?;

@@ -38,14 +38,9 @@ pub(crate) struct ExportersArgs {
 /// Whom to ask.
 #[derive(Debug, Args)]
 struct TargetArgs {
-    /// Management address of any node
-    #[arg(
-        long,
-        env = "SKEP_MANAGEMENT",
-        value_name = "HOST:PORT",
-        default_value = "127.0.0.1:9600"
-    )]
-    management: String,
+    /// Management address of any node [default: that of the node at --address, else 127.0.0.1:9600]
+    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
+    management: Option<String>,
 
     #[command(flatten)]
     connection: GlobalConnection,
@@ -191,7 +186,7 @@ fn size(bytes: u64) -> String {
 
 impl TargetArgs {
     fn ask(&self, method: &str, path: &str) -> Result<Value, Failure> {
-        let addresses = self.connection.management(&self.management)?;
+        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
         http::ask(&addresses, (method, path), None, PATIENCE, advice)
     }
 }

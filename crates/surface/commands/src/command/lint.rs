@@ -7,13 +7,14 @@ use serde_json::{Value, json};
 
 use crate::failure::Failure;
 use crate::models::{self, ModelFile, as_json, as_line};
-use crate::output::{Format, print_line};
+use crate::output::{Format, note, print_line};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Reports the errors for which a deployment of these files would be rejected, and warns of likely
 mistakes. A folder is searched for .bpmn, .dmn and .form files, up to 32 levels deep, skipping hidden
-folders, node_modules and target.
+folders, node_modules and target. Subfolders that define the same ids are checked as separate
+deployments.
 
 --output json prints {files, errors, warnings, findings}. Each finding has file, line, severity (error
 or warning), elementId, elementName, construct and message; unknown fields are null.
@@ -32,6 +33,14 @@ pub(crate) struct LintArgs {
 impl LintArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let mut files = models::read(&self.paths)?;
+        // Files that are named are meant to be deployed together.
+        if self.paths.iter().all(|path| path.is_dir())
+            && let projects @ 2.. = models::projects::separate(&mut files)
+        {
+            note!(
+                "note: several folders define the same ids, so they were checked as {projects} separate deployments"
+            );
+        }
         models::connectors::warn(&mut files, &Default::default());
         let errors: usize = files.iter().map(|file| file.trial.refusals.len()).sum();
         let warnings: usize = files.iter().map(|file| file.trial.warnings.len()).sum();

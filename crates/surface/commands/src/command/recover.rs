@@ -34,14 +34,9 @@ pub(crate) struct RecoverArgs {
     #[arg(long)]
     accept_data_loss: bool,
 
-    /// Management address of a surviving node
-    #[arg(
-        long,
-        env = "SKEP_MANAGEMENT",
-        value_name = "HOST:PORT",
-        default_value = "127.0.0.1:9600"
-    )]
-    management: String,
+    /// Management address of a surviving node [default: that of the node at --address, else 127.0.0.1:9600]
+    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
+    management: Option<String>,
 
     #[command(flatten)]
     connection: GlobalConnection,
@@ -119,7 +114,7 @@ impl RecoverArgs {
     }
 
     fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        let addresses = self.connection.management(&self.management)?;
+        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
         let advice = |status| match status {
             503 => "Check /health on the surviving brokers, then retry.",
             _ => "Nothing was changed.",

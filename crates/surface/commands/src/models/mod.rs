@@ -3,6 +3,7 @@
 pub(crate) mod connectors;
 mod folder;
 mod names;
+pub(crate) mod projects;
 
 use std::path::{Path, PathBuf};
 

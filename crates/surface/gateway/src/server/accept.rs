@@ -16,11 +16,11 @@ use crate::limits::{ACCEPT_PAUSE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT};
 /// Accepts connections until shutdown, then waits for the open ones. Dropping it aborts them.
 pub(super) async fn accept(
     listener: TcpListener,
-    endpoint: Endpoint,
+    endpoint: impl Into<Arc<Endpoint>>,
     connections: Connections,
     stop: CancellationToken,
 ) {
-    let endpoint = Arc::new(endpoint);
+    let endpoint: Arc<Endpoint> = endpoint.into();
     let mut clients = JoinSet::new();
     let mut is_in_trouble = false;
     loop {

@@ -1,8 +1,9 @@
 //! Checks that precede routing: TLS, the right port, a trusted origin, and the connection limit.
 
 use std::convert::Infallible;
-use std::sync::Arc;
+use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use axum::Router;
 use axum::body::Body;
@@ -10,7 +11,7 @@ use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use http::{HeaderValue, StatusCode, Version, header};
+use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Incoming;
 use skep_tls::ServerTls;
 use tower::{Layer, ServiceExt, service_fn};
@@ -23,12 +24,20 @@ use super::drain;
 use super::fast_path::FastPath;
 use super::origin::OriginPolicy;
 use super::tls::{is_probe, scheme};
+use super::tunnel;
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::access::Peer;
 use crate::transport::http::{BasePath, Problem, problem};
 
 /// The response header that names the three ports to a client that has used the wrong one.
 const PORTS_HEADER: &str = "skep-ports";
+
+/// Every port responds to this path as to a client that has used the wrong one.
+const PORTS_PATH: &str = "/skep-ports";
+
+/// The same on all ports of a process, so that a client can tell whether two addresses lead to one node.
+static PROCESS_ID: LazyLock<u64> =
+    LazyLock::new(|| RandomState::new().hash_one(std::process::id()));
 
 /// What a port is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +67,8 @@ pub(super) struct Endpoint {
     base_path: BasePath,
     router: Router,
     fast_path: Option<Arc<FastPath>>,
+    /// On the gRPC port: the REST port.
+    tunnel: Option<Arc<Endpoint>>,
     has_warned: AtomicBool,
 }
 
@@ -78,6 +89,7 @@ impl Endpoint {
             base_path,
             router,
             fast_path: None,
+            tunnel: None,
             has_warned,
         }
     }
@@ -96,6 +108,10 @@ impl Endpoint {
 
     pub(super) fn with_fast_path(self, fast_path: Option<Arc<FastPath>>) -> Self {
         Self { fast_path, ..self }
+    }
+
+    pub(super) fn with_tunnel(self, rest: Arc<Self>) -> Self {
+        Self { tunnel: Some(rest), ..self }
     }
 
     /// Responds by the fast path, or else by the router.
@@ -147,16 +163,26 @@ impl Endpoint {
     }
 
     /// Routes a request, or rejects it.
-    async fn route(self: Arc<Self>, request: Request, connection: &Connection) -> Response {
+    async fn route(mut self: Arc<Self>, mut request: Request, connection: &Connection) -> Response {
         let is_grpc = is_grpc(&request);
-        if let Err(rejection) =
-            self.admit(&request, is_grpc, request.extensions().get(), connection)
+        let mut admitted = self.admit(&request, is_grpc, request.extensions().get(), connection);
+        if let (Err(Rejection::WrongPort(_)), Some(rest), false) =
+            (&admitted, self.tunnel.clone(), is_grpc)
+            && let Some(uri) = tunnel::rest_uri(&request)
         {
+            *request.uri_mut() = uri;
+            let peer = request.extensions().get();
+            admitted = self
+                .check_certificate(&request, peer)
+                .and_then(|()| rest.admit(&request, false, peer, connection));
+            self = rest;
+        }
+        if let Err(rejection) = admitted {
             let names_ports =
                 matches!(rejection, Rejection::WrongPort(_) | Rejection::Plaintext(_));
             let mut response = rejection.respond(is_grpc, request.uri().path());
             if names_ports {
-                response.headers_mut().insert(PORTS_HEADER, self.ports());
+                self.describe(response.headers_mut());
             }
             return response;
         }
@@ -180,15 +206,11 @@ impl Endpoint {
         }
         if is_grpc != (self.purpose == Purpose::Grpc)
             || (is_grpc && request.version() < Version::HTTP_2)
+            || request.uri().path() == PORTS_PATH
         {
             return Err(Rejection::WrongPort(self.directions()));
         }
-        if self.tls.as_ref().is_some_and(ServerTls::requires_certificate)
-            && peer.is_none_or(|peer| peer.certificate.is_none())
-            && (self.purpose == Purpose::Rest || !is_probe(request.uri().path()))
-        {
-            return Err(Rejection::NoCertificate);
-        }
+        self.check_certificate(request, peer)?;
         let (uri, headers) = (request.uri(), request.headers());
         let refused = match &self.cors {
             Some((origins, _)) if origins.allows(headers, request.extensions()) => {
@@ -203,6 +225,30 @@ impl Endpoint {
             return Err(Rejection::Full);
         }
         Ok(())
+    }
+
+    fn check_certificate<B>(
+        &self,
+        request: &Request<B>,
+        peer: Option<&Peer>,
+    ) -> Result<(), Rejection> {
+        if self.tls.as_ref().is_some_and(ServerTls::requires_certificate)
+            && peer.is_none_or(|peer| peer.certificate.is_none())
+            && (self.purpose == Purpose::Rest || !is_probe(request.uri().path()))
+        {
+            return Err(Rejection::NoCertificate);
+        }
+        Ok(())
+    }
+
+    /// Adds the headers by which the CLI finds the other ports.
+    fn describe(&self, headers: &mut HeaderMap) {
+        headers.insert(PORTS_HEADER, self.ports());
+        headers.insert("skep-process", (*PROCESS_ID).into());
+        // It would reject every request if only the REST port has TLS.
+        if self.tunnel.as_ref().is_some_and(|rest| self.tls.is_some() || rest.tls.is_none()) {
+            headers.insert("skep-rest-path", HeaderValue::from_static(tunnel::PREFIX));
+        }
     }
 
     /// A description of the three ports, for error messages.

@@ -4,6 +4,7 @@
 //! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
 //! `trace` and `authenticate` before it reaches a transport; `fast_path` has a shorter way for the most
 //! frequent ones. `tls` and `cors` have the settings of the same names.
+//! `tunnel` serves a part of the REST API on the gRPC port.
 //! `startup` answers probes until the node runs, and `sockets` keeps the ports open across a restore.
 
 mod accept;
@@ -24,6 +25,7 @@ mod sockets;
 mod startup;
 mod tls;
 mod trace;
+mod tunnel;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -282,15 +284,17 @@ impl Listeners {
         };
         let stop = CancellationToken::new();
         let rest = endpoint(Purpose::Rest, rest_port::router(gateway, self.console));
+        let rest = Arc::new(rest.with_cors(self.cors).under(self.base_path));
+        let tunneled = Arc::clone(&rest);
         let rest = tokio::spawn(accept::accept(
             self.rest,
-            rest.with_cors(self.cors).under(self.base_path),
+            rest,
             Connections::new(shares.clients),
             stop.clone(),
         ));
         let (listener, served, stopped) = (self.grpc, gateway.clone(), stop.clone());
         let grpc = tokio::spawn(async move {
-            let endpoint = endpoint(Purpose::Grpc, grpc_router(served).await);
+            let endpoint = endpoint(Purpose::Grpc, grpc_router(served).await).with_tunnel(tunneled);
             accept::accept(listener, endpoint, Connections::new(shares.clients), stopped).await;
         });
         management.set_started();

@@ -1,5 +1,6 @@
 //! `skep create instance`: starts a process instance.
 
+mod unknown_process;
 mod wait_states;
 
 use std::time::Duration;
@@ -80,9 +81,14 @@ impl CreateCommand {
             Self::Worker(args) => return args.without_shell().run(connection, format).await,
         };
         let request = args.request()?;
-        let client = connection.connect().await?;
+        let (client, process_id) = (connection.connect().await?, request.bpmn_process_id.clone());
         if !args.with_result {
-            let answer = client.create_process_instance(request).await?;
+            let answer = match client.create_process_instance(request).await {
+                Ok(answer) => answer,
+                Err(error) => {
+                    return Err(unknown_process::explain(&client, &process_id, error).await);
+                }
+            };
             return format.record(&with_business_id(
                 answer.business_id,
                 json!({
@@ -99,7 +105,7 @@ impl CreateCommand {
             Ok(answer) => answer,
             Err(error) => {
                 let Some(key) = wait_states::instance_of(error.message()) else {
-                    return Err(error.into());
+                    return Err(unknown_process::explain(&client, &process_id, error).await);
                 };
                 wait_states::tell(&client, key, format).await?;
                 return Err(wait_states::failure(key, error));

@@ -6,7 +6,7 @@ use skep_client::search_proto::SearchRequest;
 use skep_client::{Client, Tenants};
 use skep_protocol::DEFAULT_TENANT;
 
-use crate::limits::JOB_TYPE_SIMILARITY_MIN;
+use crate::spelling::closest;
 
 /// The gateway's report on a job type.
 #[derive(Default, Deserialize)]
@@ -62,16 +62,7 @@ impl Usage {
     }
 
     fn closest(&self, job_type: &str) -> Option<&str> {
-        let wanted = job_type.to_lowercase();
-        let similarity = |name: &str| {
-            let name = name.to_lowercase();
-            let edits = strsim::normalized_damerau_levenshtein(&wanted, &name);
-            let is_part = name.contains(&wanted) || wanted.contains(&name);
-            if is_part { edits.max(JOB_TYPE_SIMILARITY_MIN) } else { edits }
-        };
-        let rated = self.items.iter().map(|it| (similarity(it), it.as_str()));
-        let close = rated.filter(|(similarity, _)| *similarity >= JOB_TYPE_SIMILARITY_MIN);
-        close.max_by(|one, other| one.0.total_cmp(&other.0)).map(|(_, name)| name)
+        closest(job_type, self.items.iter().map(String::as_str))
     }
 }
 

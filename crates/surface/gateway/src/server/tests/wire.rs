@@ -103,6 +103,24 @@ async fn http_at_the_grpc_port_is_told_the_way() {
 }
 
 #[tokio::test]
+async fn the_grpc_port_serves_only_the_rest_resources_of_the_cli() {
+    let running = start(FakeBroker::echo(1)).await;
+    for (path, host, status) in [
+        ("/rest/v2/topology", "localhost", "200"),
+        ("/rest/v2/topology", "rebound.example", "403"),
+        ("/rest/v2/backups/runtime", "localhost", "421"),
+        ("/rest/v2/topology-x", "localhost", "421"),
+        ("/rest/v2/timers/../backups/runtime", "localhost", "404"),
+        ("/rest/console", "localhost", "421"),
+    ] {
+        let request = format!("GET {path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n");
+        let response = exchange(running.addresses.grpc, request.as_bytes()).await;
+        assert_eq!(statuses(&response), [status], "{path}: {response}");
+    }
+    running.servers.shutdown().await;
+}
+
+#[tokio::test]
 async fn grpc_at_the_other_ports_is_told_the_way() {
     let running = start(FakeBroker::echo(1)).await;
     let way = format!("gRPC clients connect to port {}", running.addresses.grpc.port());

@@ -47,8 +47,8 @@ struct TargetArgs {
 impl TargetArgs {
     /// The addresses that may be asked, in this order.
     fn addresses(&self) -> Result<Vec<Server>, Failure> {
-        if let Some(text) = &self.management {
-            return self.connection.management(text);
+        if self.management.is_some() || self.connection.address_flag().is_some() {
+            return self.connection.management_or_gateway(self.management.as_deref());
         }
         let folder = admin::full_path(&self.folder.dir)?;
         Ok(running_nodes(&admin::existing(&folder)?))

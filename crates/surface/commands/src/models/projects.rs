@@ -1,0 +1,40 @@
+//! Splits the models of a folder into projects: subfolders that define the same ids are deployed apart.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path};
+
+use super::{ModelFile, tried};
+
+/// Checks the files again by project, if there are several. Returns the number of projects.
+pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
+    let conflicts = files.iter().flat_map(|file| {
+        let others = file.trial.conflicts.iter().filter_map(|other| files.get(*other));
+        others.map(|other| common_depth(&file.path, &other.path))
+    });
+    let Some(depth) = conflicts.flatten().min() else { return 1 };
+    let mut projects: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for file in files.drain(..) {
+        let folder: Vec<_> =
+            folders(&file.path).take(depth + 1).map(|it| it.as_os_str().to_owned()).collect();
+        let entry = (file.resource.content.to_vec(), file.path, file.resource.name);
+        projects.entry(folder).or_default().push(entry);
+    }
+    let mut count = 0;
+    for project in projects.into_values() {
+        let mut project = tried(project);
+        count += separate(&mut project);
+        files.append(&mut project);
+    }
+    files.sort_by(|one, other| one.path.cmp(&other.path));
+    count
+}
+
+fn folders(file: &Path) -> impl Iterator<Item = Component<'_>> {
+    file.parent().into_iter().flat_map(Path::components)
+}
+
+/// How many folders two paths share; `None` if the files are in the same one.
+fn common_depth(one: &Path, other: &Path) -> Option<usize> {
+    let shared = folders(one).zip(folders(other)).take_while(|(one, other)| one == other).count();
+    (one.parent() != other.parent()).then_some(shared)
+}
