@@ -65,7 +65,7 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 
-    /// Business ID, such as an order number; unique among the running instances of the process
+    /// Business ID, such as an order number; by default unique among the running instances of the process
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 }
