@@ -60,19 +60,41 @@ fn only_one_of_many_claims_of_an_id_succeeds() {
     }
 }
 
-/// `format3.txt` is a packed backup in base64 that 393a4a5c wrote with the id `u64::MAX`: six instances in two partitions,
-/// one of them completed.
-#[tokio::test]
-async fn a_backup_of_format_3_restores_and_its_id_blocks_no_later_one() {
-    let folder = tempfile::tempdir().unwrap();
-    let (data, backups) = (folder.path().join("data"), folder.path());
-    let packed = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/node/backup/format3.txt");
+/// A store with the backup of a fixture, which is a packed folder in base64.
+fn unpack(fixture: &str, backups: &Path) -> FolderStore {
+    let packed = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/node/backup").join(fixture);
     let mut decode =
         Program::new("base64").arg("-d").arg(packed).stdout(Stdio::piped()).spawn().unwrap();
     let unpack =
         Program::new("tar").arg("-xzC").arg(backups).stdin(decode.stdout.take().unwrap()).status();
     assert!(unpack.unwrap().success() && decode.wait().unwrap().success());
-    let store = FolderStore::new(Arc::new(OsDisk), backups);
+    FolderStore::new(Arc::new(OsDisk), backups)
+}
+
+/// `format4.txt` is a backup that 7789150c wrote with the id 4: six instances in two partitions.
+#[tokio::test]
+async fn a_backup_of_format_4_restores_and_the_next_has_format_5() {
+    let folder = tempfile::tempdir().unwrap();
+    let (data, backups) = (folder.path().join("data"), folder.path());
+    let store = unpack("format4.txt", backups);
+    assert_eq!(read_manifest(&store, 4).unwrap().format_version, 4);
+    restore(&store, &settings(4, &data), &Environment::system()).await.unwrap();
+
+    let broker = start(&data, backups).await;
+    assert_eq!(found(&broker, "process-instances").await.len(), 6);
+    broker.backups().unwrap().take(5).await.unwrap();
+    assert_eq!(completed(&broker, 5).await.state, BackupState::Completed);
+    assert_eq!(read_manifest(&store, 5).unwrap().format_version, 5);
+    broker.shutdown().await;
+}
+
+/// `format3.txt` is a backup that 393a4a5c wrote with the id `u64::MAX`: six instances in two partitions,
+/// one of them completed.
+#[tokio::test]
+async fn a_backup_of_format_3_restores_and_its_id_blocks_no_later_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let (data, backups) = (folder.path().join("data"), folder.path());
+    let store = unpack("format3.txt", backups);
     assert_eq!(read_manifest(&store, u64::MAX).unwrap().format_version, 3);
     restore(&store, &settings(u64::MAX, &data), &Environment::system()).await.unwrap();
 
