@@ -29,17 +29,18 @@ requests! {
         pub changeset: Option<TaskAttributes>,
         pub action: Option<String>,
     }
+}
 
-    /// An absent attribute is unchanged; an empty string or list clears it.
-    #[derive(Clone, Debug, Default, PartialEq)]
-    pub struct TaskAttributes {
-        pub assignee: Option<String>,
-        pub due_date: Option<String>,
-        pub follow_up_date: Option<String>,
-        pub candidate_groups: Option<Vec<String>>,
-        pub candidate_users: Option<Vec<String>>,
-        pub priority: Option<i32>,
-    }
+/// An absent attribute is unchanged; an empty string or list clears it. Other attributes are ignored.
+#[derive(Clone, Debug, Default, PartialEq, serde::Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TaskAttributes {
+    pub assignee: Option<String>,
+    pub due_date: Option<String>,
+    pub follow_up_date: Option<String>,
+    pub candidate_groups: Option<Vec<String>>,
+    pub candidate_users: Option<Vec<String>>,
+    pub priority: Option<i32>,
 }
 
 #[derive(serde::Deserialize, schemars::JsonSchema)]

@@ -142,7 +142,10 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
     }
     context.settle_history(command.key, Some(&job.record.lease_token));
     let process_instance_key = job.record.process_instance_key;
-    context.event_with(command.key, |_| Payload::Job(JobIntent::Completed, job.record));
+    // The history shows a denial. Other results have records of their own.
+    let result = value.result.as_ref().filter(|result| result.denied).cloned();
+    let completed = JobRecord { result, ..job.record };
+    context.event_with(command.key, |_| Payload::Job(JobIntent::Completed, completed));
     let response = JobRecord { process_instance_key, ..JobRecord::default() };
     context.respond_accepted(command.key, Payload::Job(JobIntent::Completed, response));
     let variables = value.variables.clone();

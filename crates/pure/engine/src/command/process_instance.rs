@@ -23,10 +23,12 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
             return context.respond_accepted(key, payload);
         }
         let cause = context.termination_status(key);
+        let kind =
+            if cause.is_some() { RejectionType::InvalidState } else { RejectionType::NotFound };
         let cause =
             cause.as_deref().unwrap_or("no such process was found. It may have ended already.");
         let reason = format!("Expected to cancel a process instance with key '{key}', but {cause}");
-        return context.reject(command, RejectionType::NotFound, reason);
+        return context.reject(command, kind, reason);
     };
     if instance.record.parent_process_instance_key != NO_KEY {
         let root = context.state.root_process_instance_key(key);

@@ -28,6 +28,9 @@ impl Scope {
         let Value::Object(fields) = filter else {
             return Err(GatewayError::invalid("Expected the filter to be an object"));
         };
+        if kind == BatchOperationType::CancelProcessInstance {
+            check_cancellable(&filter["state"])?;
+        }
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
         let in_tenant = ViewSearch::of_filter(entity, &json!({"tenantId": tenant}))?;
         let is_of_decisions = kind == BatchOperationType::DeleteDecisionInstance;
@@ -111,6 +114,18 @@ fn eligible(kind: BatchOperationType) -> (&'static Entity, &'static str, Value) 
         | BatchOperationType::Unspecified => json!({"state": "ACTIVE"}),
     };
     (&entity::PROCESS_INSTANCES, "processInstanceKey", eligible)
+}
+
+/// Rejects a condition that asks for an ended state.
+fn check_cancellable(state: &Value) -> Result<(), GatewayError> {
+    let listed = state["$in"].as_array().into_iter().flatten();
+    let mut named = [state, &state["$eq"]].into_iter().chain(listed).filter_map(Value::as_str);
+    match named.find(|it| ["COMPLETED", "TERMINATED"].contains(it)) {
+        Some(ended) => Err(GatewayError::invalid(format!(
+            "Expected to cancel ACTIVE or SUSPENDED instances, but the filter asks for {ended}; remove that state"
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// The keys of a condition that only lists keys.

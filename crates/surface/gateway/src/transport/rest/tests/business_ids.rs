@@ -10,7 +10,7 @@ const PROCESS: &str = r#"<process id="p" isExecutable="true">
     </process>"#;
 
 #[tokio::test]
-async fn a_worker_sees_the_one_that_an_instance_began_with_or_got() {
+async fn a_job_has_the_one_that_its_instance_had_at_its_creation() {
     let engine = Engine::with(PROCESS).await;
     engine.create(json!({"businessId": "order-1"})).await;
     assert_eq!(engine.job("pay", false).await.0["businessId"], "order-1");
@@ -24,7 +24,7 @@ async fn a_worker_sees_the_one_that_an_instance_began_with_or_got() {
     assert_eq!(assign("").await, 400);
     assert_eq!((assign("order-2").await, assign("order-2").await), (204, 204), "a retry");
     assert_eq!(assign("order-3").await, 409);
-    assert_eq!(engine.job("pay", false).await.0["businessId"], "order-2");
+    assert_eq!(engine.job("pay", false).await.0["businessId"], Value::Null);
     engine.create(json!({})).await;
     assert_eq!(engine.job("pay", false).await.0["businessId"], Value::Null);
     let nobody = "/v2/process-instances/2251799813999999/business-id-assignment";
@@ -57,7 +57,7 @@ async fn messages_completions_and_grpc_carry_one() {
         business_id: "D".to_owned(),
     };
     engine.grpc.assign_process_instance_business_id(tonic::Request::new(request)).await.unwrap();
-    assert_eq!(engine.job("pay", false).await.0["businessId"], "D");
+    assert_eq!(call(&engine.router, "GET", &instance, None).await.1["businessId"], "D");
 }
 
 #[tokio::test]

@@ -127,7 +127,7 @@ async fn a_terminating_instance_names_the_job_of_its_cancel_listener() {
     let target = &job["processDefinitionKey"];
     let migration = json!({"targetProcessDefinitionKey": target, "mappingInstructions": [mapping]});
     for (action, body, code) in [
-        ("cancellation", json!({}), 404),
+        ("cancellation", json!({}), 409),
         ("suspension", json!({}), 404),
         ("modification", json!({"activateInstructions": [{"elementId": "a"}]}), 404),
         ("migration", migration, 404),
