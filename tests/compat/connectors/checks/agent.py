@@ -276,6 +276,13 @@ def check_a_call_counts_although_an_event_replaces_its_job(world):
     equal(len(model.requests), 1)
 
 
+def check_a_call_counts_although_its_response_breaks_off(world):
+    model = Model(world.httpbin, Response([b"{"], headers={"Content-Length": "100"}))
+    task = model.task(retries=5, **{"data.limits.maxModelCalls": 2})
+    contains(world.skep.run(task).incident(), "its limit of 2 model calls")
+    equal(len(model.requests), 2)
+
+
 def check_leftovers_of_a_template_are_harmless(world):
     leftovers = {"provider.bedrock.model.parameters.seed": 1, "data.memory.maxMessages": 20}
     world.skep.run(Model(world.httpbin, "ok").task(**leftovers)).completed()
