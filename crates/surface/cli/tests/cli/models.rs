@@ -165,5 +165,5 @@ fn lint_checks_the_projects_of_a_folder_apart() {
     assert_eq!((code, &json(&output)["files"]), (0, &json!(2)), "{output:?}");
     write("bank/src/copy.bpmn", WAITS);
     let (code, output) = skep(&["lint"], models.path());
-    assert_eq!((code, &json(&output)["errors"]), (1, &json!(1)), "{output:?}");
+    assert_eq!((code, &json(&output)["errors"]), (1, &json!(2)), "{output:?}");
 }

@@ -27,7 +27,7 @@ fn a_command_does_not_reach_another_cluster_on_the_reported_ports() {
     assert_eq!(meant.json(&["job-limits", "show", "pay"])["paused"], true);
     assert_eq!(other.exit_code(&["job-limits", "show", "pay"]), 4);
 
-    let refused = run(&meant, &address, &format!("exporters pause {flags}"));
+    let refused = run(&meant, &address, &format!("exporters pause archive {flags}"));
     let message = String::from_utf8_lossy(&refused.stderr);
     assert!(message.contains("set --management"), "{refused:?}");
 }

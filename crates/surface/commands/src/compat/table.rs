@@ -26,6 +26,7 @@ pub(crate) const TABLES: &[(&str, &str)] = &[
     embedded!("newer.txt"),
     embedded!("operators.txt"),
     embedded!("operators_in_tests.txt"),
+    embedded!("patterns.txt"),
     embedded!("processes.txt"),
     embedded!("temporal.txt"),
     embedded!("unary_tests.txt"),
