@@ -53,7 +53,7 @@ class Server:
         except urllib.error.HTTPError as error:
             status, content, kind = error.code, error.read(), "application/json"
         parsed = json.loads(content) if content and kind == "application/json" else content
-        self.traffic.record(method, path, status, parsed)
+        self.traffic.record(method, path, body, status, parsed)
         return status, parsed
 
     def get(self, path: str) -> Answer:

@@ -2,7 +2,10 @@
 
 Every search operation is sent each of its sort fields, filter fields and operators; answers are held against their schema, and
 what they find against the same condition over a plain list of all rows. Every other operation has to succeed
-at least once, with a response that matches its schema.
+at least once, with a response that matches its schema, and so has every alternative of a request body. `rules` tests
+the behaviour that the contract describes in prose.
+
+`main.py TEXT` runs only the rules with this text in their name.
 """
 
 import json
@@ -10,6 +13,7 @@ import os
 import re
 import sys
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -20,6 +24,7 @@ import commands
 import contract
 import data
 import documents
+import rules
 import truth
 from contract import Contract, Schema
 from identity import Identity
@@ -34,6 +39,9 @@ OWN_SERVERS = re.compile(
 )
 
 WINDOW = 10_000
+
+# Some rules wait for a timeout, so several run at once.
+RULE_THREADS = 4
 
 # What a filter is sent where no answer shows the field.
 SAMPLES: dict[str, Any] = {"string": "2", "integer": 1, "boolean": True, "date-time": "2026-01-31T12:00:00Z"}
@@ -61,6 +69,14 @@ class Checks:
             name = body.__name__.replace("_", " ")
             if self.check(name, partial(body, server)):
                 print(f"ok   {name}", flush=True)
+
+    def run_rules(self, server: data.Server, selected: list[rules.Rule], threads: int) -> None:
+        with ThreadPoolExecutor(threads) as pool:
+            outcomes = [(name, pool.submit(rules.verify, name, body, server)) for name, body in selected]
+            for name, outcome in outcomes:
+                if self.check(name, outcome.result):
+                    reason = rules.known_difference(name)
+                    print(f"known difference {name}: {reason}" if reason else f"ok   {name}", flush=True)
 
 
 def identity(row: Any) -> str:
@@ -122,6 +138,8 @@ class Search:
                 assert back == self.rows[:2], f"before {before} are others than after"
         assert found == expected, f"cursors give {len(found)} rows or another order instead of {len(expected)}"
         assert self.find(page={"from": 1, "limit": 1})["items"] == self.rows[1:2], "from skips another row"
+        last = self.find(page={"from": len(expected) - 1, "limit": 1})["page"]["startCursor"]
+        assert self.find(page={"before": last, "limit": 2})["items"] == self.rows[-3:-1], "others precede the last row"
         empty = self.find(page={"limit": 0})
         total = empty["page"]["totalItems"]
         assert (empty["items"], total) == ([], len(expected)), f"{total} rows are counted, there are {len(expected)}"
@@ -269,10 +287,16 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
     return keys
 
 
-def check_protected(checks: Checks, known: Contract, traffic: Traffic, models: Path) -> None:
-    """Checks what needs authentication, backups or virtual time, as the administrator of a second server."""
+def protected_server(traffic: Traffic) -> data.Server | None:
+    """The second server, as its administrator. There is none beside an existing server."""
+    if "SKEP_COMPAT_PROTECTED_ADDRESS" not in os.environ:
+        return None
     password = Path(os.environ["SKEP_COMPAT_PASSWORD_FILE"]).read_text().strip()
-    server = data.Server(os.environ["SKEP_COMPAT_PROTECTED_ADDRESS"], traffic, f"admin:{password}")
+    return data.Server(os.environ["SKEP_COMPAT_PROTECTED_ADDRESS"], traffic, f"admin:{password}")
+
+
+def check_protected(checks: Checks, server: data.Server, known: Contract, models: Path) -> None:
+    """Checks what needs authentication, backups or virtual time."""
     data.deploy(server, models)
     task = data.audited_task(server)
     # This role adds authorizations by property.
@@ -302,15 +326,7 @@ def get_all(checks: Checks, server: data.Server, known: Contract, keys: dict[str
             print(f"ok   GET {template}", flush=True)
 
 
-def main() -> bool:
-    checks = Checks()
-    try:
-        known = contract.load(Path(sys.prefix).parent)
-    except contract.Missing as missing:
-        print(f"SKIPPED: {missing}")
-        return False
-    traffic = Traffic(known)
-    server = data.Server(os.environ["SKEP_REST_ADDRESS"], traffic)
+def check_operations(checks: Checks, server: data.Server, protected: data.Server | None, known: Contract) -> None:
     models = Path(os.environ["SKEP_COMPAT_MODELS"])
     data.deploy(server, models)
     checks.run(server, agents.agents)
@@ -326,17 +342,48 @@ def main() -> bool:
     finally:
         data.clean(server)
     checks.run(server, data.audited_task, *commands.CHECKS, *documents.CHECKS, admin.cluster_status)
-    has_own_servers = "SKEP_COMPAT_PROTECTED_ADDRESS" in os.environ
-    if has_own_servers:
-        check_protected(checks, known, traffic, models)
-    for name in traffic.expected():
-        if has_own_servers or not OWN_SERVERS.search(name):
-            checks.check(name, partial(traffic.verify, name))
+    if protected:
+        check_protected(checks, protected, known, models)
+
+
+def check_rules(checks: Checks, server: data.Server, protected: data.Server | None, known: Contract, only: str) -> None:
+    shared, exclusive = rules.shared(), rules.exclusive(known)
+    checks.check("known differences", partial(rules.verify_names, shared + exclusive))
+    checks.run_rules(server, [rule for rule in shared if only in rule[0]], RULE_THREADS)
+    if protected:
+        checks.run_rules(protected, [rule for rule in exclusive if only in rule[0]], 1)
+    else:
+        print(f"not checked on an existing server: {len(exclusive)} rules", flush=True)
+
+
+def check_coverage(checks: Checks, traffic: Traffic, has_own_servers: bool) -> None:
+    expected = dict.fromkeys(traffic.expected(), traffic.verify)
+    expected |= dict.fromkeys(traffic.expected_alternatives(), traffic.verify_alternative)
+    for name, verify in expected.items():
+        is_protected_page = name.startswith(tuple(f"POST {template} " for template in PROTECTED))
+        if has_own_servers or not (is_protected_page or OWN_SERVERS.search(name)):
+            checks.check(name, partial(verify, name))
         else:
             print(f"not checked on an existing server: {name}", flush=True)
+
+
+def main(only: str = "") -> bool:
+    checks = Checks()
+    try:
+        known = contract.load(Path(sys.prefix).parent)
+    except contract.Missing as missing:
+        print(f"SKIPPED: {missing}")
+        return False
+    traffic = Traffic(known)
+    server, protected = data.Server(os.environ["SKEP_REST_ADDRESS"], traffic), protected_server(traffic)
+    if not only:
+        check_operations(checks, server, protected, known)
+    check_rules(checks, server, protected, known, only)
+    if not only:
+        check_coverage(checks, traffic, protected is not None)
     print(f"{checks.passed} passed, {checks.failed} failed", flush=True)
     return checks.failed == 0
 
 
 if __name__ == "__main__":
-    sys.exit(0 if main() else 1)
+    sys.exit(0 if main(*sys.argv[1:2]) else 1)

@@ -1,12 +1,15 @@
-"""Validates every successful response of the suite, and finds the operations that had none."""
+"""Validates every successful response of the suite, and finds the operations and request alternatives that had none."""
 
+import json
 import re
 from collections.abc import Iterator
 from typing import Any
 
+from alternatives import Alternatives, body_schema
 from contract import Contract
 
 OPERATIONS = 244
+ALTERNATIVES = 231
 
 
 class Traffic:
@@ -23,12 +26,18 @@ class Traffic:
         names = sorted(self.operations, key=lambda name: name.count("{"))
         self.patterns = {name: re.compile(re.sub(r"{\w+}", "[^/]+", name)) for name in names}
         self.violations: dict[str, set[str]] = {}
+        self.alternatives = Alternatives(known)
+        self.sent: set[str] = set()
 
-    def record(self, method: str, path: str, status: int, answer: Any) -> None:
+    def record(self, method: str, path: str, body: bytes | None, status: int, answer: Any) -> None:
         request = f"{method} {path.partition('?')[0]}"
         if status >= 300:
             return
         name = next(name for name, pattern in self.patterns.items() if pattern.fullmatch(request))
+        if body and (schema := body_schema(self.operations[name])):
+            self.sent.update([f"{name} {one}" for one in self.alternatives.used(json.loads(body), schema)])
+        if name == "POST /process-instances":
+            self.alternatives.instance_keys.add(answer["processInstanceKey"])
         found = self.violations.setdefault(name, set())
         response = self.operations[name]["responses"].get(str(status))
         if response is None:
@@ -45,3 +54,12 @@ class Traffic:
     def verify(self, name: str) -> None:
         assert name in self.violations, "no request has succeeded"
         assert not self.violations[name], "; ".join(sorted(self.violations[name])[:5])
+
+    def expected_alternatives(self) -> list[str]:
+        declared = self.alternatives.declared
+        names = [f"{name} {one}" for name, it in self.operations.items() for one in declared(body_schema(it))]
+        assert len(names) == ALTERNATIVES, f"the contract has changed: it has {len(names)} alternatives"
+        return names
+
+    def verify_alternative(self, name: str) -> None:
+        assert name in self.sent, "no request with this alternative has succeeded"

@@ -21,13 +21,15 @@ const LANGUAGES: [Language; 5] = [
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 9] = [
+const PYTHON_TESTS: [&str; 11] = [
     "examples/agent/stand_in.py",
     "tests/compat/camunda8",
     "tests/compat/connectors",
+    "tests/compat/contract/alternatives.py",
     "tests/compat/contract/commands.py",
     "tests/compat/contract/documents.py",
     "tests/compat/contract/identity.py",
+    "tests/compat/contract/rules",
     "tests/compat/contract/traffic.py",
     "tests/compat/mcp",
     "tests/compat/python-rest/operations.py",
