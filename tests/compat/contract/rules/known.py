@@ -4,15 +4,19 @@ import re
 
 # The reason, by the name of a rule. `*` matches any text.
 KNOWN_DIFFERENCES: dict[str, str] = {
-    # Deliberate.
+    # Skep behaves differently.
     "batches: * (whatever the * filter)": "the filter applies, so it never selects more than the client asked for",
     "batches: cancellation by keys skips ended instances": "each listed key is an item, and an ended instance fails",
     "events: business id does not affect a catch event (*)": "the instance must have the message's business id",
-    "protected: backup needs an id (runtime)": "the backup gets a free id",
     "resources: history deletion during the drain is a conflict": "it is accepted",
+    "searches: usage metrics of another tenant are empty": "without multi-tenancy, other tenants are rejected",
     "user tasks: update (ignores the assignee)": "it is rejected",
     # Skep accepts more than the contract.
-    "constraint: *.tenantId minLength": "an empty id is the default tenant",
+    "protected: backup needs an id (runtime)": "the backup gets a free id",
+    "resources: json content is only for rpa": "a generic file is served too",
+    "searches: batch filters exclude each other": "both together are accepted",
+    "constraint: POST /*/*.tenantId minLength": "an empty id is the default tenant",
+    "constraint: POST /process-instances *.tenantId minLength": "an empty id is the default tenant",
     "constraint: *.tenantIds[] minLength": "an empty id is the default tenant",
     "constraint: * /jobs/*.jobLeaseToken minLength": "an empty token is no token",
     "constraint: *.tags uniqueItems": "repeated tags are accepted",

@@ -45,9 +45,13 @@ def binary_content_is_served_unchanged(server: Server) -> None:
 
 
 @rule
-def json_content_is_only_for_rpa(server: Server) -> None:
+def rpa_content_is_json(server: Server) -> None:
     key, content = deploy_file(server, "rpa")
     equal(json.loads(content), server.do_get(f"/resources/{key}/content"))
+
+
+@rule
+def json_content_is_only_for_rpa(server: Server) -> None:
     responds(server, 406, f"/resources/{deploy_file(server, 'txt')[0]}/content", None, "GET")
 
 

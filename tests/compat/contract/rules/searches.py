@@ -1,12 +1,16 @@
 """The searches and filters that are more than a comparison with a field of the result."""
 
+from datetime import UTC, datetime, timedelta
 from typing import Any
+from urllib.parse import urlencode
 
 from data import Server, equal, finish
 
 from .bpmn import MESSAGE_CATCH, MESSAGE_START, START, chain, service, sub_process
 from .decisions import deploy_decision
 from .support import MISSING_KEY, Process, cases, eventually, family, new_id, responds, rule, search
+
+BATCH_FILTERS = ("batchOperationId", "batchOperationKey")
 
 
 @cases({"of an instance": ("process-instances",), "of an element": ("element-instances",)})
@@ -88,14 +92,17 @@ def definitions_are_found_in_every_state(server: Server) -> None:
 
 
 @rule
-def batch_filter_has_two_exclusive_names(server: Server) -> None:
+def batch_filter_has_two_names(server: Server) -> None:
     instance = Process(server).start()
     batch = finish(server, "/process-instances/cancellation", {"filter": {"processInstanceKey": instance.key}})
-    names = ("batchOperationId", "batchOperationKey")
-    for name in names:
+    for name in BATCH_FILTERS:
         rows = search(server, "process-instances", **{name: batch["batchOperationKey"]})
         equal([instance.key], [row["processInstanceKey"] for row in rows])
-    responds(server, 400, "/process-instances/search", {"filter": dict.fromkeys(names, MISSING_KEY)})
+
+
+@rule
+def batch_filters_exclude_each_other(server: Server) -> None:
+    responds(server, 400, "/process-instances/search", {"filter": dict.fromkeys(BATCH_FILTERS, MISSING_KEY)})
 
 
 @rule
@@ -130,3 +137,37 @@ def resources_exclude_models(server: Server) -> None:
 def statistics_need_their_filter(server: Server, path: str) -> None:
     for body in ({}, {"filter": {}}):
         responds(server, 400, path, body)
+
+
+def around_now() -> list[str]:
+    return [(datetime.now(UTC) + timedelta(hours=hours)).isoformat() for hours in (-1, 1)]
+
+
+def usage_path() -> str:
+    begin, end = around_now()
+    return f"/system/usage-metrics?{urlencode({'startTime': begin, 'endTime': end})}"
+
+
+@rule
+def usage_metrics_have_tenants_on_request(server: Server) -> None:
+    Process(server).start()
+    path = usage_path()
+    eventually(True, lambda: "<default>" in server.do_get(f"{path}&withTenants=true")["tenants"])
+    equal({}, server.do_get(path)["tenants"])
+
+
+@rule
+def usage_metrics_of_another_tenant_are_empty(server: Server) -> None:
+    Process(server).start()
+    equal(0, server.do_get(f"{usage_path()}&tenantId={new_id()}")["processInstances"])
+
+
+@rule
+def job_statistics_are_limited_to_a_type(server: Server) -> None:
+    process = Process(server)
+    process.start()
+    process.work("a", "failure", retries=1)
+    process.work("a")
+    begin, end = around_now()
+    path = f"/jobs/statistics/global?{urlencode({'from': begin, 'to': end, 'jobType': f'{process.id}-a'})}"
+    eventually([1, 1, 1], lambda: [server.do_get(path)[name]["count"] for name in ("created", "failed", "completed")])

@@ -129,6 +129,16 @@ def unassignment_waits_for_the_listener(server: Server) -> None:
 
 
 @rule
+def variable_update_waits_for_the_listener(server: Server) -> None:
+    task = Task(server, listener("updating"))
+    (scope,) = task.instance.elements("task")
+    task.path = f"/element-instances/{scope}"
+    job, status = task.intercept("PUT", "/variables", {"variables": {"x": 1}, "local": True})
+    equal((["variables"], 204), (job["userTask"]["changedAttributes"], status))
+    equal({"x": 1}, task.instance.variables(scope))
+
+
+@rule
 def task_in_a_transition_is_a_conflict(server: Server) -> None:
     task = Task(server, listener("creating"))
     for _, method, suffix, body, _ in COMMANDS.values():
