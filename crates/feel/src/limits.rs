@@ -44,7 +44,7 @@ pub const REGEX_DEPTH_MAX: u32 = 50;
 /// Steps of one search by backtracking, which can need exponential time: about a tenth of a second.
 pub const REGEX_STEPS_MAX: u64 = 1_000_000;
 
-/// Open choices and saved registers of one search by backtracking, of at most 32 bytes each.
+/// Open choices and saved registers of one search by backtracking, of at most 48 bytes each.
 pub const REGEX_STACK_MAX: usize = 1_000_000;
 
 /// Bytes of text that are compared or passed over in about the time of a step: longer texts cost

@@ -6,6 +6,7 @@ mod dialects;
 mod dmn_tables;
 mod extremes;
 mod generated;
+mod patterns;
 mod robustness;
 mod robustness_dmn;
 mod tables;

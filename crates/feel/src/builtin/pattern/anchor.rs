@@ -42,16 +42,25 @@ pub(super) fn holds(
     }
 }
 
+type Table = LazyLock<Option<Class>>;
+
+static MARKS: Table = LazyLock::new(|| class_of(r"\p{Mn}", false));
+static BASES: Table = LazyLock::new(|| class_of(r"[\p{L}\p{Nd}]", false));
+
+fn has(table: &Table, character: char) -> bool {
+    table.as_ref().is_some_and(|class| contains(class, character))
+}
+
+pub(super) fn is_combining_mark(character: char) -> bool {
+    !character.is_ascii() && has(&MARKS, character)
+}
+
 /// Whether the last character of a text, given in reverse, is of a word. So is a combining mark on a letter or digit.
 fn ends_with_word(
     mut reversed: impl Iterator<Item = char>,
     is_unicode: bool,
     work: &mut u64,
 ) -> bool {
-    type Table = LazyLock<Option<Class>>;
-    static MARKS: Table = LazyLock::new(|| class_of(r"\p{Mn}", false));
-    static BASES: Table = LazyLock::new(|| class_of(r"[\p{L}\p{Nd}]", false));
-    let has = |table: &Table, it: char| table.as_ref().is_some_and(|class| contains(class, it));
     match reversed.next() {
         None => false,
         Some(last) if last.is_ascii() => last.is_ascii_alphanumeric() || last == '_',

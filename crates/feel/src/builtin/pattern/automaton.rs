@@ -6,6 +6,7 @@
 use regex_automata::meta::Regex;
 use regex_syntax::hir::{self, Hir, Look};
 
+use super::anchor::is_combining_mark;
 use super::syntax::{Anchor, Node, Terminators};
 use crate::limits::REGEX_MEMORY_BYTES_MAX;
 
@@ -44,6 +45,9 @@ impl Automaton {
                 !text.is_empty() && !text.ends_with(it.characters()) && knows(it)
             }
             Anchor::LineEnd(it) => knows(it),
+            Anchor::WordBoundary { is_unicode: false, is_negated: false } => {
+                !text.contains(is_combining_mark)
+            }
             Anchor::WordBoundary { .. } => text.is_ascii(),
             _ => true,
         })

@@ -2,6 +2,7 @@
 //! can hold a partition. `fancy-regex` reports no such count, and has other rules for loops and anchors than Java.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use super::anchor;
 use super::program::{Address, Instruction, Program, Register};
@@ -29,9 +30,23 @@ pub(super) struct TooExpensive;
 struct Choice {
     address: Address,
     position: usize,
-    /// So many more times, each a character earlier.
-    retreats: usize,
+    retreat: Retreat,
     undo_length: usize,
+}
+
+/// How a choice is tried again, each time a character earlier.
+#[derive(Clone, Copy)]
+enum Retreat {
+    Times(usize),
+    DownTo { floor: usize, memo: Option<usize> },
+}
+
+/// The last run of characters that a repetition has scanned. Without it, a leading `.*` would take quadratic time.
+#[derive(Clone)]
+struct Run {
+    positions: RangeInclusive<usize>,
+    /// What follows the repetition has failed at all later positions of the run.
+    last_candidate: usize,
 }
 
 /// One search in one text.
@@ -47,6 +62,7 @@ pub(super) struct Search<'a> {
     choices: Vec<Choice>,
     /// The positions at which an iteration of a memoized loop was tried.
     tried: BTreeSet<(Address, usize)>,
+    memos: Vec<Option<Run>>,
     work: u64,
 }
 
@@ -62,7 +78,8 @@ impl<'a> Search<'a> {
             undo: Vec::new(),
             choices: Vec::new(),
             tried: BTreeSet::new(),
-            work: program.registers as u64,
+            memos: vec![None; program.memos],
+            work: (program.registers + program.memos) as u64,
         }
     }
 
@@ -106,8 +123,8 @@ impl<'a> Search<'a> {
     /// Returns whether the instruction succeeds.
     fn execute(&mut self, instruction: &Instruction) -> bool {
         match *instruction {
-            Instruction::Characters { ref class, min, max } => {
-                return self.characters(class, min, max);
+            Instruction::Characters { ref class, min, max, memo } => {
+                return self.characters(class, min, max, memo);
             }
             Instruction::Anchor(anchor) => {
                 let positions = (self.position, self.previous_match);
@@ -117,7 +134,7 @@ impl<'a> Search<'a> {
             Instruction::Back { min, max } => return self.back(min, max),
             Instruction::At(register) => return self.position == self.get(register),
             Instruction::Fail | Instruction::Match => return false,
-            Instruction::Fork(address) => self.fork(address, self.position, 0),
+            Instruction::Fork(address) => self.fork(address),
             Instruction::Jump(address) => self.address = address,
             Instruction::Save(register) => self.set(register, self.position),
             Instruction::Capture { group, start } => {
@@ -157,8 +174,9 @@ impl<'a> Search<'a> {
         (group <= self.program.groups && start != UNSET).then_some((start, end))
     }
 
-    fn fork(&mut self, address: Address, position: usize, retreats: usize) {
-        self.choices.push(Choice { address, position, retreats, undo_length: self.undo.len() });
+    fn fork(&mut self, address: Address) {
+        let (position, undo_length) = (self.position, self.undo.len());
+        self.choices.push(Choice { address, position, retreat: Retreat::Times(0), undo_length });
     }
 
     /// Resumes the last choice. Returns false if there is none.
@@ -171,28 +189,63 @@ impl<'a> Search<'a> {
         }
         let Some(choice) = choice else { return false };
         (self.address, self.position) = (choice.address, choice.position);
-        self.allow_retreats(choice.retreats);
+        if let Retreat::DownTo { memo: Some(memo), .. } = choice.retreat
+            && let Some(Some(run)) = self.memos.get_mut(memo)
+        {
+            run.last_candidate = choice.position;
+        }
+        self.allow(choice.retreat);
         true
     }
 
-    /// Lets the next instruction be tried up to `count` characters earlier.
-    fn allow_retreats(&mut self, count: usize) {
-        if count > 0 && self.position > 0 {
-            self.fork(self.address, self.text.floor_char_boundary(self.position - 1), count - 1);
-        }
+    /// Lets the next instruction be tried a character earlier.
+    fn allow(&mut self, retreat: Retreat) {
+        let retreat = match retreat {
+            Retreat::Times(count) if count > 0 && self.position > 0 => Retreat::Times(count - 1),
+            Retreat::DownTo { floor, .. } if self.position > floor => retreat,
+            _ => return,
+        };
+        let (address, undo_length) = (self.address, self.undo.len());
+        let position = self.text.floor_char_boundary(self.position - 1);
+        self.choices.push(Choice { address, position, retreat, undo_length });
     }
 
-    fn characters(&mut self, class: &Class, min: usize, max: usize) -> bool {
-        let rest = self.text.get(self.position..).unwrap_or("").chars();
+    fn characters(&mut self, class: &Class, min: usize, max: usize, memo: Option<usize>) -> bool {
+        if self.advance(class, min, None) < min {
+            return false;
+        }
+        let floor = self.position;
+        let known = memo.and_then(|it| self.memos.get_mut(it)?.take());
+        self.advance(class, max - min, known.as_ref());
+        if let Some(slot) = memo.and_then(|it| self.memos.get_mut(it)) {
+            let run = match known.filter(|it| it.positions.contains(&self.position)) {
+                Some(run) => Run {
+                    positions: floor.min(*run.positions.start())..=*run.positions.end(),
+                    ..run
+                },
+                None => Run { positions: floor..=self.position, last_candidate: self.position },
+            };
+            self.position = run.last_candidate;
+            *slot = Some(run);
+        }
+        self.allow(Retreat::DownTo { floor, memo });
+        self.position >= floor
+    }
+
+    /// Consumes up to `max` characters of a class, or up to a known run, and returns their number.
+    fn advance(&mut self, class: &Class, max: usize, known: Option<&Run>) -> usize {
         let mut count = 0;
-        for character in rest.take(max).take_while(|it| contains(class, *it)) {
+        for character in self.text.get(self.position..).unwrap_or("").chars().take(max) {
+            if !contains(class, character)
+                || known.is_some_and(|it| it.positions.contains(&self.position))
+            {
+                break;
+            }
             self.position += character.len_utf8();
             count += 1;
         }
         self.work += count as u64;
-        let Some(spare) = usize::checked_sub(count, min) else { return false };
-        self.allow_retreats(spare);
-        true
+        count
     }
 
     fn back(&mut self, min: usize, max: usize) -> bool {
@@ -202,7 +255,7 @@ impl<'a> Search<'a> {
             let Some((position, _)) = before.char_indices().nth_back(skipped) else { return false };
             self.position = position;
         }
-        self.allow_retreats(max - min);
+        self.allow(Retreat::Times(max - min));
         true
     }
 
@@ -214,12 +267,12 @@ impl<'a> Search<'a> {
         } else if iterations < it.min as usize {
             // The next iteration is mandatory.
         } else if !it.is_greedy {
-            self.fork(self.address, self.position, 0);
+            self.fork(self.address);
             self.address = exit;
         } else if is_memoized && self.was_tried() {
             self.address = exit;
         } else {
-            self.fork(exit, self.position, 0);
+            self.fork(exit);
         }
     }
 

@@ -16,6 +16,8 @@ pub(super) enum Instruction {
         class: Class,
         min: usize,
         max: usize,
+        /// The number of its memo, if it is unbounded and what follows depends on the position alone.
+        memo: Option<usize>,
     },
     Anchor(Anchor),
     BackReference(BackReference),
@@ -62,13 +64,33 @@ pub(super) struct Program {
     pub(super) instructions: Vec<Instruction>,
     pub(super) groups: usize,
     pub(super) registers: usize,
+    pub(super) memos: usize,
+    has_back_references: bool,
+}
+
+/// What decides whether the instructions after a node succeed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Continuation {
+    /// The position alone, up to the end of the pattern.
+    Stateless,
+    /// The position alone, up to the end of a look-ahead or an atomic group.
+    Local,
+    /// Registers too.
+    Stateful,
 }
 
 impl Program {
     pub(super) fn of(pattern: &Pattern) -> Program {
         let (groups, root) = (pattern.groups, &pattern.root);
-        let mut program = Program { instructions: Vec::new(), groups, registers: 2 * (groups + 1) };
-        program.compile(root, !root.any(&|node| matches!(node, Node::BackReference(_))));
+        let has_back_references = root.any(&|node| matches!(node, Node::BackReference(_)));
+        let mut program = Program {
+            instructions: Vec::new(),
+            groups,
+            registers: 2 * (groups + 1),
+            memos: 0,
+            has_back_references,
+        };
+        program.compile(root, Continuation::Stateless);
         program.push(Instruction::Match);
         program
     }
@@ -96,29 +118,31 @@ impl Program {
         }
     }
 
-    /// `is_stateless`: no register affects what follows the node.
-    fn compile(&mut self, node: &Node, is_stateless: bool) {
+    fn compile(&mut self, node: &Node, next: Continuation) {
+        let next = if self.has_back_references { Continuation::Stateful } else { next };
         let last = match node {
-            Node::Class(class) => Instruction::Characters { class: class.clone(), min: 1, max: 1 },
+            Node::Class(class) => {
+                Instruction::Characters { class: class.clone(), min: 1, max: 1, memo: None }
+            }
             Node::Anchor(anchor) => Instruction::Anchor(*anchor),
             Node::BackReference(reference) => Instruction::BackReference(*reference),
             Node::Group(group, body) => {
                 let start = self.allocate(1);
                 self.push(Instruction::Save(start));
-                self.compile(body, is_stateless);
+                self.compile(body, next);
                 Instruction::Capture { group: *group, start }
             }
             Node::Atomic(body) => {
                 let mark = self.allocate(2);
                 self.push(Instruction::Mark(mark));
-                self.compile(body, false);
+                self.compile(body, Continuation::Local);
                 Instruction::Cut(mark)
             }
             Node::Sequence(nodes) => {
-                return nodes.iter().for_each(|node| self.compile(node, is_stateless));
+                return nodes.iter().for_each(|node| self.compile(node, next));
             }
-            Node::Alternatives(nodes) => return self.alternatives(nodes, is_stateless),
-            Node::Repeat(quantifier, body) => return self.repeat(*quantifier, body, is_stateless),
+            Node::Alternatives(nodes) => return self.alternatives(nodes, next),
+            Node::Repeat(quantifier, body) => return self.repeat(*quantifier, body, next),
             Node::LookAround { is_behind, is_negated, node } => {
                 return self.look_around(*is_behind, *is_negated, node);
             }
@@ -126,32 +150,36 @@ impl Program {
         self.push(last);
     }
 
-    fn alternatives(&mut self, nodes: &[Node], is_stateless: bool) {
+    fn alternatives(&mut self, nodes: &[Node], next: Continuation) {
         let Some((last, others)) = nodes.split_last() else { return };
         let mut jumps = Vec::new();
         for node in others {
             let fork = self.push(Instruction::Fork(0));
-            self.compile(node, is_stateless);
+            self.compile(node, next);
             jumps.push(self.push(Instruction::Jump(0)));
             self.patch(fork);
         }
-        self.compile(last, is_stateless);
+        self.compile(last, next);
         jumps.into_iter().for_each(|jump| self.patch(jump));
     }
 
-    fn repeat(&mut self, quantifier: Quantifier, body: &Node, is_stateless: bool) {
+    fn repeat(&mut self, quantifier: Quantifier, body: &Node, next: Continuation) {
         if let (Node::Class(class), true) = (body, quantifier.is_greedy) {
             let min = quantifier.min as usize;
             let max = quantifier.max.map_or(usize::MAX, |it| it as usize);
-            self.push(Instruction::Characters { class: class.clone(), min, max });
+            let memo =
+                (quantifier.max.is_none() && next != Continuation::Stateful).then_some(self.memos);
+            self.memos += usize::from(memo.is_some());
+            self.push(Instruction::Characters { class: class.clone(), min, max, memo });
             return;
         }
         let count = self.allocate(2);
-        let is_memoized = is_stateless && quantifier.is_greedy && quantifier.max.is_none();
+        let is_memoized =
+            next == Continuation::Stateless && quantifier.is_greedy && quantifier.max.is_none();
         self.push(Instruction::ResetLoop(count));
         let head = self.push(Instruction::Loop { count, quantifier, exit: 0, is_memoized });
         self.push(Instruction::Iterate(count));
-        self.compile(body, is_stateless && quantifier.max == Some(1));
+        self.compile(body, if quantifier.max == Some(1) { next } else { Continuation::Stateful });
         self.push(Instruction::Jump(head));
         self.patch(head);
     }
@@ -164,7 +192,7 @@ impl Program {
             let (min, max) = body.lengths();
             self.push(Instruction::Back { min, max });
         }
-        self.compile(body, false);
+        self.compile(body, if is_behind { Continuation::Stateful } else { Continuation::Local });
         self.push(if is_behind {
             Instruction::At(mark + 1)
         } else {
