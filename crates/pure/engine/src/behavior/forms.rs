@@ -37,9 +37,9 @@ impl Context<'_> {
         let found = self.state.bound_version(DefinitionKind::Form, &name, binding, deployment);
         found.map(FoundForm::Deployed).ok_or_else(|| {
             let message = format!(
-                "Expected to find a form with id '{id}'{}, but no form with this id is found. \
-                 Deploy it, then resolve this incident.",
-                which(binding)
+                "Expected to find a form with id '{id}'{}, but no form with this id is found. {}",
+                which(binding),
+                remedy(binding)
             );
             Problem::new(ErrorType::FormNotFound, message)
         })
@@ -60,10 +60,10 @@ impl Context<'_> {
                 self.state.bound_version(DefinitionKind::Resource, &id, &binding, deployment);
             let Some(found) = found else {
                 let message = format!(
-                    "Expected to find a resource with id '{}'{}, but no such resource was found. Deploy it, then \
-                     resolve this incident.",
+                    "Expected to find a resource with id '{}'{}, but no such resource was found. {}",
                     resource.id,
-                    which(&binding)
+                    which(&binding),
+                    remedy(&binding)
                 );
                 return Err(Problem::new(ErrorType::ResourceNotFound, message));
             };
@@ -76,6 +76,16 @@ impl Context<'_> {
             ));
         }
         Ok(header("linkedResources", format!("[{}]", list.join(","))))
+    }
+}
+
+/// The advice for a missing definition. A later deployment does not change the one that an instance is bound to.
+pub(crate) fn remedy(binding: &Binding) -> &'static str {
+    match binding {
+        Binding::Deployment => {
+            "Deploy both together, migrate the instance to that version, then resolve this incident."
+        }
+        Binding::Latest | Binding::VersionTag(_) => "Deploy it, then resolve this incident.",
     }
 }
 

@@ -98,8 +98,8 @@ impl Context<'_> {
                 Binding::VersionTag(tag) => format!(" with version tag '{tag}'"),
             };
             called_element_error(format!(
-                "Expected process with BPMN process id '{process_id}' to be deployed{which}, but not found. \
-                 Deploy it, then resolve this incident."
+                "Expected process with BPMN process id '{process_id}' to be deployed{which}, but not found. {}",
+ crate::behavior::forms::remedy(binding)
             ))
         })
     }
