@@ -198,3 +198,12 @@ fn cancelling_an_ended_instance_says_that_it_has_ended() {
     let unknown = server.skep(&["cancel", "instance", "2251799813699999"]);
     assert!(!String::from_utf8_lossy(&unknown.stderr).contains("already ended"), "{unknown:?}");
 }
+
+#[test]
+fn deleting_a_definition_says_whether_it_drains() {
+    let server = Server::start(&["--in-memory"]);
+    let [used, unused] = ["used", "unused"].map(|id| server.deploy(id, &task("start", "pay")));
+    server.create(&["used"]);
+    let drains = |key| server.text(&["delete", "resource", key]).0.contains("it drains");
+    assert_eq!((drains(&used), drains(&unused)), (true, false));
+}

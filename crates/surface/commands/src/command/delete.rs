@@ -2,12 +2,14 @@
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use skep_client::Client;
 use skep_client::proto::DeleteResourceRequest;
 
 use super::buffered_message::DeleteMessageArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::search::search_history;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DeleteCommand {
@@ -49,8 +51,12 @@ impl DeleteCommand {
             operation_reference: args.operation_reference,
             delete_history: args.delete_history.then_some(true),
         };
-        let response = connection.connect().await?.delete_resource(request).await?;
+        let client = connection.connect().await?;
+        let response = client.delete_resource(request).await?;
         let mut text = format!("deleted resource {key}");
+        if has_running_instances(&client, key).await {
+            text.push_str("; it drains until its running instances have ended");
+        }
         let mut json = json!({"resourceKey": key.to_string()});
         if let Some(operation) = response.batch_operation {
             text = format!(
@@ -61,4 +67,12 @@ impl DeleteCommand {
         }
         format.done(&text, &json)
     }
+}
+
+/// False also if the caller cannot search.
+async fn has_running_instances(client: &Client, definition: i64) -> bool {
+    let running = json!({"$in": ["ACTIVE", "SUSPENDED"]});
+    let filter = json!({"processDefinitionKey": definition.to_string(), "state": running});
+    let found = search_history(client, "process-instances", &filter, json!([]), 1).await;
+    found.is_ok_and(|it| !it.items.is_empty())
 }
