@@ -147,6 +147,12 @@ impl Feel {
         Self { name, expression }.evaluate(&scope).map(Some)
     }
 
+    /// Its first call that cannot have a result.
+    pub(crate) fn lint(&self, is_function: &dyn Fn(&str) -> bool) -> Option<String> {
+        let warning = self.expression.lint(is_function).into_iter().next()?;
+        Some(format!("In {}, {}.", self.name, warning.message))
+    }
+
     /// The result, as a variable would store it.
     pub(crate) fn evaluate(&self, scope: &Scope) -> Result<Value, String> {
         to_json(self.name, &self.value(scope)?.to_msgpack())

@@ -53,5 +53,6 @@ pub use secrets::Secrets;
 pub fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> {
     inbound::check(usage)?;
     outbound::check(usage)
-        .map_err(|cause| format!("The connector will raise an incident: {cause}."))
+        .map_err(|cause| format!("The connector will raise an incident: {cause}."))?;
+    outbound::lint(usage).map_or(Ok(()), Err)
 }

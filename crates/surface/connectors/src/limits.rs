@@ -245,3 +245,6 @@ pub(crate) const CORRECTIONS_MAX: usize = 2;
 
 /// Tags times the sum of tags and lines, of an HTML mail that is converted to text. Each level of nesting visits all lines.
 pub(crate) const MAIL_HTML_COMPLEXITY_MAX: usize = 100_000_000;
+
+/// Similarity, from 0 to 1, from which lint takes an unused input mapping for a typo of a connector's input.
+pub(crate) const INPUT_SIMILARITY_MIN: f64 = 0.8;

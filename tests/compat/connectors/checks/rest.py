@@ -120,6 +120,20 @@ def check_response_as_document(world):
     equal(document["metadata"]["contentType"], "application/pdf")
 
 
+def check_return_format(world):
+    def call(content, choice, **more):
+        route = world.httpbin.route(Response(content, content_type="text/plain"))
+        inputs = bpmn.prefixed("documentReturnFormat", choice=choice, **more)
+        return world.skep.call(route.url, **inputs)
+
+    equal(call(b"[1]", "TEXT").result()["body"], "[1]")
+    equal(call(b"M\xfcller", "TEXT", encoding="ISO-8859-1").result()["body"], "Müller")
+    equal(call(b"12", "JSON").result()["body"], 12)
+    equal(world.skep.download(call(b"[1]", "DOCUMENT").result()["document"]), b"[1]")
+    contains(call(b"<html>", "JSON").incident(), "its response is not JSON")
+    contains(call(b"[1]", "XML").incident(), "DOCUMENT, TEXT or JSON")
+
+
 def check_url_from_a_cluster_variable(world):
     name = bpmn.unique()
     world.skep.api("POST", "cluster-variables/global", {"name": name, "value": world.httpbin.url})

@@ -9,6 +9,7 @@ mod input;
 mod job;
 mod known;
 mod mcp;
+mod misspelled;
 mod model;
 mod outcome;
 mod rest;
@@ -36,6 +37,11 @@ pub(crate) trait Connector: Send + Sync {
 
     /// The variables that it reads.
     fn inputs(&self) -> &'static [&'static str];
+
+    /// The paths that it reads below an input that may also have helper variables.
+    fn members(&self) -> &'static [&'static str] {
+        &[]
+    }
 
     /// The input that the other methods get.
     fn resolve(&self, _call: &Call<'_>, input: Input) -> Result<Input, String> {
@@ -100,6 +106,19 @@ pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> 
         known::reject_unread_credential(&**connector, &Vec::from_iter(usage.inputs.clone()))?;
     }
     Ok(())
+}
+
+/// Finds a mistake that raises no incident by itself, or not in every run.
+pub(crate) fn lint(usage: &skep_bpmn::connectors::Usage) -> Option<String> {
+    let connector = all().into_iter().find(|it| it.job_type() == usage.connector_type)?;
+    let inputs = [connector.inputs(), connector.members()].concat();
+    // An agent may map any variable for its tools.
+    match misspelled::find(&usage.inputs, &inputs).filter(|_| !connector.is_agent()) {
+        Some((target, input)) => {
+            Some(format!("The connector ignores the input '{target}'; did you mean '{input}'?"))
+        }
+        None => outcome::Expressions::read(&usage.headers).ok()?.lint(),
+    }
 }
 
 #[cfg(test)]

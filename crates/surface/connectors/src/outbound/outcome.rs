@@ -163,6 +163,12 @@ impl Expressions {
         })
     }
 
+    pub(super) fn lint(&self) -> Option<String> {
+        let in_result = self.result.expression.as_ref().and_then(|it| it.lint(&|_| false));
+        in_result
+            .or_else(|| self.error.as_ref()?.lint(&|name| FUNCTIONS.iter().any(|it| it.0 == name)))
+    }
+
     /// A failure is masked before the expression sees it, which could otherwise re-encode a secret.
     pub(super) fn decide(
         &self,

@@ -5,6 +5,7 @@ mod authenticator;
 mod body;
 mod credential;
 mod oauth;
+mod return_format;
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -17,6 +18,7 @@ use skep_http::{Request, Response};
 
 pub(super) use self::authenticator::Authenticator;
 use self::oauth::Tokens;
+use self::return_format::ReturnFormat;
 use super::input::invalid;
 use super::known::{Known, Names};
 use super::model::spellings;
@@ -26,7 +28,6 @@ use crate::documents::File;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
 use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
-use crate::secrets::Mask;
 use crate::{feel, media, packed};
 
 const METHODS: [Method; 7] = [
@@ -40,9 +41,12 @@ const METHODS: [Method; 7] = [
 ];
 
 /// Templates that are built on this connector have helper inputs of their own, also under `authentication`.
-const TLS_INPUTS: Names = &[("clientTls", "clientCertificate clientPrivateKey trustedCertificate")];
+const GROUPS: Names = &[
+    ("clientTls", "clientCertificate clientPrivateKey trustedCertificate"),
+    (return_format::INPUT, "choice encoding"),
+];
 
-static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[TLS_INPUTS]));
+static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[GROUPS]));
 
 #[derive(Default)]
 pub(super) struct Rest {
@@ -60,7 +64,17 @@ impl Connector for Rest {
         &[
             "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
             "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "skipEncoding",
-            credential::INPUT,
+            credential::INPUT, return_format::INPUT,
+        ]
+    }
+
+    #[rustfmt::skip]
+    fn members(&self) -> &'static [&'static str] {
+        &[
+            "authentication.type", "authentication.username", "authentication.password", "authentication.token",
+            "authentication.name", "authentication.value", "authentication.apiKeyLocation", "authentication.clientId",
+            "authentication.clientSecret", "authentication.oauthTokenEndpoint", "authentication.clientAuthentication",
+            "authentication.scopes", "authentication.audience", "authentication.refreshToken",
         ]
     }
 
@@ -101,7 +115,7 @@ impl Connector for Rest {
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
-        let (connection, stores_response) = (connection(&input)?, input.flag("storeResponse")?);
+        let (connection, format) = (connection(&input)?, ReturnFormat::read(&input)?);
         let mut request = request(&input)?;
         let grant = authentication::apply(&input, &mut request, &mut call.mask)?;
         if !request.method.is_safe() {
@@ -130,7 +144,7 @@ impl Connector for Rest {
             }
             rejected = token;
         };
-        Box::pin(result(call, response, stores_response)).await
+        Box::pin(result(call, response, format)).await
     }
 }
 
@@ -191,17 +205,19 @@ fn connection(input: &Input) -> Result<Connection, String> {
 async fn result(
     call: &Call<'_>,
     response: Response,
-    stores_response: bool,
+    format: ReturnFormat,
 ) -> Result<FeelValue, Failure> {
     let Response { status, headers, body } = response;
     call.job.response.get_or_init(|| body.clone());
     let reason = status.canonical_reason().unwrap_or_default();
-    let no_mask = Mask::default();
-    let parsed =
-        |mask| if body.is_empty() { FeelValue::Null } else { packed::parse(&headers, &body, mask) };
     if status.as_u16() >= 400 {
+        let body = if body.is_empty() {
+            FeelValue::Null
+        } else {
+            packed::parse(&headers, &body, &call.mask)
+        };
         let headers = feel::from_json(&call.mask.value(headers_json(call, &headers)));
-        let response = feel::context([("headers", headers), ("body", parsed(&call.mask))]);
+        let response = feel::context([("headers", headers), ("body", body)]);
         return Err(Failure {
             variables: Some(feel::context([("response", response)])),
             ..Failure::retryable(status.as_str(), reason)
@@ -211,7 +227,7 @@ async fn result(
         "status": status.as_u16(), "reason": reason, "headers": headers_json(call, &headers),
         "body": null, "document": null,
     });
-    if stores_response {
+    if format == ReturnFormat::Document {
         let file = File::new(file_name(&headers), media::content_type(&headers), body.clone());
         let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
         result["document"] = file
@@ -219,10 +235,8 @@ async fn result(
             .await?;
     }
     let mut result = feel::from_json(&result);
-    if let FeelValue::Context(entries) = &mut result
-        && !stores_response
-    {
-        *entries = entries.with("body", parsed(&no_mask));
+    if let FeelValue::Context(entries) = &mut result {
+        *entries = entries.with("body", format.body(&headers, &body)?);
     }
     Ok(result)
 }

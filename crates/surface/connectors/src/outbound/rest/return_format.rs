@@ -1,0 +1,55 @@
+//! The inputs `documentReturnFormat` and `storeResponse`: what becomes of the body of a successful response.
+
+use encoding_rs::Encoding;
+use http::HeaderMap;
+use skep_feel::Value;
+
+use crate::outbound::input::{Input, invalid};
+use crate::secrets::Mask;
+use crate::{media, packed};
+
+pub(super) const INPUT: &str = "documentReturnFormat";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ReturnFormat {
+    /// JSON if it is valid, and otherwise text.
+    Detected,
+    Document,
+    /// Without an encoding, in the charset of the response.
+    Text(Option<&'static Encoding>),
+    Json,
+}
+
+impl ReturnFormat {
+    pub(super) fn read(input: &Input) -> Result<Self, String> {
+        let (choice, encoding) = (format!("{INPUT}.choice"), format!("{INPUT}.encoding"));
+        Ok(match input.text(&choice)?.as_deref() {
+            None if input.flag("storeResponse")? => Self::Document,
+            None => Self::Detected,
+            Some("DOCUMENT") => Self::Document,
+            Some("JSON") => Self::Json,
+            Some("TEXT") => {
+                let known = |label: String| {
+                    Encoding::for_label(label.as_bytes())
+                        .ok_or_else(|| invalid(&encoding, "a charset, such as UTF-8"))
+                };
+                Self::Text(input.text(&encoding)?.map(known).transpose()?)
+            }
+            Some(_) => return Err(invalid(&choice, "DOCUMENT, TEXT or JSON")),
+        })
+    }
+
+    /// The member `body` of the result.
+    pub(super) fn body(self, headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
+        Ok(match self {
+            _ if body.is_empty() => Value::Null,
+            Self::Document => Value::Null,
+            Self::Detected => packed::parse(headers, body, &Mask::default()),
+            Self::Text(None) => Value::from(&*media::text(headers, body)),
+            Self::Text(Some(encoding)) => Value::from(&*encoding.decode(body).0),
+            Self::Json => packed::json(&media::text(headers, body), &Mask::default()).map_err(|cause| {
+                format!("the call has succeeded, but its response is not JSON ({cause}); set '{INPUT}.choice' to TEXT")
+            })?,
+        })
+    }
+}
