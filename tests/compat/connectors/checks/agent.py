@@ -254,6 +254,17 @@ def check_rate_limit_uses_neither_a_retry_nor_a_call(world):
     contains(world.skep.run(Model(world.httpbin, unpaid).task()).incident(), "Requests: Pay")
 
 
+def check_many_throttled_agents_raise_no_incident(world):
+    limited = reply({"error": {"message": "Slow down"}}, 429)
+    model = Model(world.httpbin, *[limited] * 200, "ok")
+    with Skep(world.workspace, allow=[world.httpbin], secrets={"TOKEN": TOKEN}) as skep:
+        definition = skep.deploy(model.task())
+        for instance in [skep.create(definition) for _ in range(150)]:
+            instance.completed()
+        equal(skep.search("incidents"), [])
+    equal(len(model.requests), 350)
+
+
 def check_the_model_is_told_of_a_wrong_call(world):
     model = Model(world.httpbin, [BOTH[0], Call("echo", {"text": "bye"})], BOTH, "5")
     instance = world.skep.run(model.sub_process(ADD, ECHO, version=2))

@@ -2,10 +2,11 @@
 
 from support import bpmn
 from support.bpmn import prefixed, tag
-from support.expect import contains, equal
+from support.expect import contains, equal, until
 from support.httpbin_server import reply
 from support.language_model import Call, Model, child, extend
 from support.mcp_server import mcp_task
+from support.skep import Skep
 from support.world import TOKEN
 from werkzeug import Response
 
@@ -69,6 +70,23 @@ def check_a_tool_that_may_have_run_is_called_again_only_by_an_operator(world):
     instance.resolve()
     contains(instance.incident(), "timed out")
     assert len(world.mcp.requests(check)) > once
+
+
+def check_a_crash_does_not_repeat_a_tool_call(world):
+    def run(skep, check, **operation):
+        mode = {"type": "standalone"} | prefixed("operation", type="tools/call", **operation)
+        transport = {"timeout": "PT5M", "headers": {"X-Check": check}}
+        return skep.run(mcp_task(world.mcp.url("mcp"), mode, transport, retries=3))
+
+    control, check = bpmn.unique(), bpmn.unique()
+    with Skep(world.workspace, allow=[world.mcp], durable=True) as skep:
+        run(skep, control, toolName="add", toolArguments={"a": 2, "b": 3}).completed()
+        once = len(world.mcp.requests(control))
+        instance = run(skep, check, toolName="hang")
+        until("the tool call", lambda: len(world.mcp.requests(check)) == once)
+        skep.crash_and_restart()
+        contains(instance.incident(), "the worker stopped during the tool call")
+    equal(len(world.mcp.requests(check)), once)
 
 
 def check_image_becomes_a_document(world):
