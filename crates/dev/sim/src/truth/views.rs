@@ -8,7 +8,9 @@ use std::time::Duration;
 use skep_check::check::Violation;
 use skep_protocol::{Key, PartitionId};
 use skep_search::{Condition, Search, Test};
-use skep_view::{Entity, Phase, ProblemKind, SearchQuery, View, ViewError, ViewQuery, ViewRequest};
+use skep_view::{
+    Entity, Phase, ProblemKind, Report, SearchQuery, View, ViewError, ViewQuery, ViewRequest,
+};
 
 use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
@@ -62,17 +64,21 @@ pub(super) async fn catch_up(
     (!(is_refused && (is_fetching || is_replaced))).then_some(Violation { checker: VIEWS, what })
 }
 
-/// Waits until the views of these replicas follow the log and know of no gap.
+/// Waits until these replicas have views, and all views follow the log and know of no gap. A cluster change whose
+/// request had an unknown outcome may have added a replica since the cluster healed.
 pub(super) async fn await_repairs(cluster: &SimCluster, replicas: &[(NodeId, PartitionId)]) {
-    let is_repaired = |&(node, partition): &(NodeId, PartitionId)| {
-        let reports = cluster.view(node).map(|view| view.reports()).unwrap_or_default();
-        reports.iter().any(|report| {
-            report.partition == partition
-                && matches!(report.phase, Phase::Searchable(_))
-                && !report.progress.is_incomplete
-        })
+    let reports = |node| cluster.view(node).map(|view| view.reports()).unwrap_or_default();
+    let has_view = |&(node, partition): &(NodeId, PartitionId)| {
+        reports(node).iter().any(|report| report.partition == partition)
     };
-    cluster.wait_until(REPAIR_MAX, |_| replicas.iter().all(is_repaired)).await;
+    let is_repaired = |node| {
+        let is_complete =
+            |it: &Report| matches!(it.phase, Phase::Searchable(_)) && !it.progress.is_incomplete;
+        reports(node).iter().all(is_complete)
+    };
+    let is_done =
+        || replicas.iter().all(has_view) && cluster.brokers().into_iter().all(is_repaired);
+    cluster.wait_until(REPAIR_MAX, |_| is_done()).await;
 }
 
 /// Checks the view of one replica against the records up to a position. What has ended by `expired_ms` must be gone.

@@ -216,3 +216,8 @@ fn every_file_is_read() {
 fn a_rolled_back_replica_of_two_with_the_longer_log_leads() {
     holds("a-rolled-back-replica-of-two-has-the-longer-log");
 }
+
+#[test]
+fn a_late_replica_joins_while_the_only_view_is_stopped() {
+    holds("a-late-replica-joins-while-the-only-view-is-stopped");
+}
