@@ -32,7 +32,7 @@ pub(crate) type Histories = BTreeMap<u32, FolderHistory>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Stored {
-    /// Histories count only within one incarnation: a restore or a forced reconfiguration accepts a loss.
+    /// The peers' histories count only within one incarnation: a restore or a forced reconfiguration accepts a loss.
     incarnation: Option<u64>,
     own: FolderHistory,
     peers: Histories,
@@ -130,7 +130,9 @@ impl ProgressRecord {
         let (mut state, stored) = (self.state.lock(), self.local.stored());
         let claim: &Claim = &stored.claim;
         if (state.stored.incarnation, state.stored.own.folder) != (claim.id(), claim.folder) {
-            let own = FolderHistory::new(claim.folder);
+            // The folder's clock never goes back: a peer may still receive an announcement of the last incarnation.
+            let kept = Some(state.stored.own.clone()).filter(|it| it.folder == claim.folder);
+            let own = kept.unwrap_or_else(|| FolderHistory::new(claim.folder));
             state.stored = Stored { incarnation: claim.id(), own, ..Stored::default() };
             (state.has_linked, state.has_conflict, state.began_empty) = (false, false, true);
             state.version += 1;

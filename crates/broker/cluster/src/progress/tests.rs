@@ -147,3 +147,19 @@ fn a_replaced_folder_that_has_gone_on_without_a_witness_is_a_conflict() {
     c.link(&old);
     assert!(matches!(old.check(&a), Err(Obstacle::Conflict(_))));
 }
+
+#[test]
+fn a_late_announcement_of_the_last_incarnation_is_no_rollback() {
+    let [mut a, mut b] = [0, 1].map(Broker::new);
+    a.link(&b);
+    let late = b.record.own();
+    for broker in [&mut a, &mut b] {
+        let stored: Stored = serde_json::from_slice(&broker.copy()).unwrap();
+        let of_another = Stored { incarnation: Some(7), ..stored };
+        broker.restart(Some(&serde_json::to_vec(&of_another).unwrap()));
+    }
+    a.record.witness(1, &late);
+    b.record.linked(true);
+    a.link(&b);
+    assert!(!b.record.is_rolled_back());
+}
