@@ -6,7 +6,7 @@ use smallvec::smallvec;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
-use crate::value::{Function, IndexKey, same};
+use crate::value::{IndexKey, same};
 use crate::{Dialect, List, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
@@ -29,7 +29,7 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("distinct values", &["list"], distinct_values),
     Overload::new("duplicate values", &["list"], duplicate_values),
     Overload::new("flatten", &["list"], flatten),
-    Overload::new("sort", &["list", "precedes"], sort),
+    Overload::new("sort", &["list", "precedes"], super::sort::sort),
     Overload::new("string join", &["list"], string_join),
     Overload::new("string join", &["list", "delimiter"], string_join),
     Overload::new("string join", &["list", "delimiter", "prefix", "suffix"], string_join),
@@ -301,52 +301,6 @@ fn flatten_into(list: &List, values: &mut Vec<Value>) {
             other => values.push(other),
         }
     }
-}
-
-fn sort(call: &mut Call<'_, '_>) -> Outcome {
-    let (list, precedes) = (call.list(0)?, call.function(1)?);
-    if precedes.parameters().len() != 2 {
-        return null("expected a function with two parameters");
-    }
-    let values = list.iter().collect();
-    let sorted = merge_sort(call, values, precedes)?;
-    call.list_value(sorted)
-}
-
-/// A stable sort by a function that may fail, from runs of one element to one run.
-fn merge_sort(
-    call: &mut Call<'_, '_>,
-    mut values: Vec<Value>,
-    precedes: &Function,
-) -> Result<Vec<Value>, Failure> {
-    let mut run = 1;
-    while run < values.len() {
-        let mut merged = Vec::with_capacity(values.len());
-        for pair in values.chunks(run * 2) {
-            let (mut left, mut right) = pair.split_at(run.min(pair.len()));
-            while let (Some((first_left, rest_left)), Some((first_right, rest_right))) =
-                (left.split_first(), right.split_first())
-            {
-                let arguments = smallvec![first_right.clone(), first_left.clone()];
-                let right_first = call.evaluator.call_function(precedes, arguments)?;
-                if right_first.as_bool().is_none() && !call.dialect().is_dmn() {
-                    return null("expected a function that returns a boolean");
-                }
-                if right_first.as_bool() == Some(true) {
-                    merged.push(first_right.clone());
-                    right = rest_right;
-                } else {
-                    merged.push(first_left.clone());
-                    left = rest_left;
-                }
-            }
-            merged.extend_from_slice(left);
-            merged.extend_from_slice(right);
-        }
-        values = merged;
-        run *= 2;
-    }
-    Ok(values)
 }
 
 fn string_join(call: &mut Call<'_, '_>) -> Outcome {
