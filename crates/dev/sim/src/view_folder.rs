@@ -20,6 +20,9 @@ use crate::life::Crash;
 /// folder is used.
 const TMPFS: &str = "/dev/shm";
 
+/// Offset of `isInit` in SQLite's WAL index, which is 0 until the WAL has been recovered.
+const INITIALIZED_OFFSET: usize = 12;
+
 /// Offset of `nBackfillAttempted` in SQLite's WAL index: the frames that a checkpoint may have copied, even if it failed.
 const BACKFILL_OFFSET: usize = 128;
 
@@ -74,7 +77,9 @@ impl ViewFolder {
         for (name, index) in indexes {
             // SQLite syncs a WAL only before a checkpoint copies from it.
             let is_synced = index.iter().skip(BACKFILL_OFFSET).take(4).any(|byte| *byte != 0);
-            if how == Some(Crash::PowerLoss) && !is_synced {
+            // After a failed recovery the index says nothing, and an earlier checkpoint may have synced the WAL.
+            let is_recovered = index.get(INITIALIZED_OFFSET).is_some_and(|byte| *byte != 0);
+            if how == Some(Crash::PowerLoss) && is_recovered && !is_synced {
                 files.remove(&name.replace("-shm", "-wal"));
             }
         }

@@ -221,3 +221,8 @@ fn a_rolled_back_replica_of_two_with_the_longer_log_leads() {
 fn a_late_replica_joins_while_the_only_view_is_stopped() {
     holds("a-late-replica-joins-while-the-only-view-is-stopped");
 }
+
+#[test]
+fn the_power_fails_after_a_failed_checkpoint_of_a_view() {
+    holds("the-power-fails-after-a-failed-checkpoint-of-a-view");
+}
