@@ -231,7 +231,7 @@ impl Reader<'_> {
         Some(Node::BackReference(BackReference { group: number, folding, is_unset_empty: true }))
     }
 
-    /// What follows a backslash, as a class.
+    /// An escape sequence, as a class.
     fn escape(&mut self) -> Option<String> {
         Some(match self.next()? {
             'n' => r"\n".into(),

@@ -99,7 +99,7 @@ impl Context<'_> {
             };
             called_element_error(format!(
                 "Expected process with BPMN process id '{process_id}' to be deployed{which}, but not found. {}",
- crate::behavior::forms::remedy(binding)
+                crate::behavior::forms::remedy(binding)
             ))
         })
     }

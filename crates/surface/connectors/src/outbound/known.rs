@@ -39,7 +39,7 @@ pub(super) fn reject_unread_credential(
             && source.contains("camunda.vars.")
             && !name.contains('.')
             && !connector.inputs().contains(&name)
-// An agent may map one for its tools.
+            // An agent may map one for its tools.
             && !connector.is_agent()
             && mappings.iter().all(|(other, source)| other == target || !source.contains(name))
     };

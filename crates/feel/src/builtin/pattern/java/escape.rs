@@ -1,4 +1,4 @@
-//! What follows a backslash.
+//! Escape sequences.
 
 use super::{Parsed, Parser, invalid, property, unsupported};
 use crate::builtin::pattern::syntax::{Anchor, BackReference, Class, Node, range};
