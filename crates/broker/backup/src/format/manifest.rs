@@ -384,7 +384,7 @@ pub(crate) mod tests {
         );
         let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 6");
         assert!(
-            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 5")
+            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("has format 6")
         );
         for length in 0..text.len() {
             assert!(Manifest::decode(7, &text.as_bytes()[..length]).is_err(), "{length}");
