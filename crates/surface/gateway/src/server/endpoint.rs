@@ -166,9 +166,9 @@ impl Endpoint {
     async fn route(mut self: Arc<Self>, mut request: Request, connection: &Connection) -> Response {
         let is_grpc = is_grpc(&request);
         let mut admitted = self.admit(&request, is_grpc, request.extensions().get(), connection);
-        if let (Err(Rejection::WrongPort(_)), Some(rest), false) =
-            (&admitted, self.tunnel.clone(), is_grpc)
+        if let (Err(Rejection::WrongPort(_)), false) = (&admitted, is_grpc)
             && let Some(uri) = tunnel::rest_uri(&request)
+            && let Some(rest) = self.tunnel.clone()
         {
             *request.uri_mut() = uri;
             let peer = request.extensions().get();
