@@ -89,6 +89,7 @@ pub(crate) fn remedy(binding: &Binding) -> &'static str {
     }
 }
 
+/// The words after the id of a definition that was not found.
 fn which(binding: &Binding) -> String {
     match binding {
         Binding::Latest => String::new(),

@@ -11,15 +11,13 @@ use skep_protocol::{
     PartitionId, Payload,
 };
 
+use super::deployment::DEPLOYMENT_PARTITION;
 use super::resource_deletion::delete_resource;
 use crate::context::Context;
 use crate::distribute;
 use crate::state::State;
 
-/// The deployment partition.
-const COORDINATOR: PartitionId = 1;
-
-/// The coordinator begins to wait for the other partitions.
+/// The deployment partition begins to wait for the other partitions.
 pub(super) fn begin(context: &mut Context<'_>, definition: Key) {
     if context.feature_level >= Feature::DEFINITION_DRAIN.level {
         for partition in context.others() {
@@ -47,9 +45,10 @@ pub(super) fn request_all(context: &mut Context<'_>) {
     definitions.into_iter().for_each(|definition| request(context, definition));
 }
 
-/// Whether the coordinator has to keep a definition for another partition.
+/// Whether the deployment partition has to keep a definition for another partition.
 pub(super) fn runs_elsewhere(context: &Context<'_>, definition: Key) -> bool {
-    context.settings.partition_id == COORDINATOR && !awaited(&context.state, definition).is_empty()
+    context.settings.partition_id == DEPLOYMENT_PARTITION
+        && !awaited(&context.state, definition).is_empty()
 }
 
 /// Confirms for this partition, if that is awaited and the definition is gone.
@@ -60,11 +59,16 @@ pub(super) fn confirm_if_drained(context: &mut Context<'_>, definition: Key) {
     {
         context.event(definition, payload(Intent::Confirmed, definition, own));
         let key = context.next_key();
-        distribute::start(context, key, &payload(Intent::Confirm, definition, own), &[COORDINATOR]);
+        distribute::start(
+            context,
+            key,
+            &payload(Intent::Confirm, definition, own),
+            &[DEPLOYMENT_PARTITION],
+        );
     }
 }
 
-/// AWAIT from the coordinator, or CONFIRM from another partition.
+/// AWAIT from the deployment partition, or CONFIRM from another partition.
 pub(super) fn receive(
     context: &mut Context<'_>,
     command: &Command,

@@ -71,7 +71,8 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
     context.event(deletion_key, event(ResourceDeletionIntent::Deleted));
     let response = (deletion_key, event(ResourceDeletionIntent::Deleted));
     // An earlier version may be the latest now.
-    let latest = process_id.and_then(|id| context.latest_definition_key(&id));
+    let latest = process_id.filter(|_| context.partition_count() > 1);
+    let latest = latest.and_then(|id| context.latest_definition_key(&id));
     let start_subscriptions = deployment::start_subscriptions(context, latest);
     let delete = ResourceDeletionRecord { start_subscriptions, ..value };
     let delete = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, delete);
@@ -132,7 +133,7 @@ fn delete_definition(context: &mut Context<'_>, key: Key, starts: &[StartSubscri
     }
     context.event(key, Payload::Process(ProcessIntent::Deleting, process.clone()));
     if was_latest && let Some(previous) = context.latest_definition_key(&id) {
-        deployment::open_start_events(context, previous, starts);
+        deployment::open_start_events(context, previous, starts, None);
     }
     context.forget_drained_definition(key);
 }

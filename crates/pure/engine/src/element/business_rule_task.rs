@@ -6,6 +6,7 @@ use skep_protocol::{DecisionCaller, DecisionEvaluationRecord, DecisionRecord, Er
 use super::Current;
 use crate::behavior::decision::Noted;
 use crate::behavior::expression::ScopeVariables;
+use crate::behavior::forms::remedy;
 use crate::behavior::{secrets, variables};
 use crate::context::Context;
 use crate::document;
@@ -76,12 +77,10 @@ impl Context<'_> {
                 ),
                 Binding::Deployment => format!(
                     "Expected to evaluate decision '{decision_id}' with binding type 'deployment', but no such \
-                     decision found in the deployment '{}' of this process. Deploy both together and migrate the \
-                     instance or create a new one.",
-                    current.definition.deployment_key
+                     decision found in the deployment '{}' of this process. {}", current.definition.deployment_key, remedy(binding)
                 ),
                 Binding::VersionTag(tag) => format!(
-                    "Expected to evaluate decision '{decision_id}' with version tag '{tag}', but no such decision found. Deploy it, then resolve this incident."
+                    "Expected to evaluate decision '{decision_id}' with version tag '{tag}', but no such decision found. {}", remedy(binding)
                 ),
             };
             Problem::new(ErrorType::CalledDecisionError, message)
