@@ -34,6 +34,7 @@ pub(crate) fn read(text: &str, options: &Options) -> Result<Model, Violations> {
     }
     check_namespaces(&mut reader, root);
     check_ids(&mut reader, root);
+    check_camunda_7(&mut reader, root);
     reader.check_language(root);
     let id = definitions_id(&mut reader, root);
     let name = reader.required(root, "name").unwrap_or_default();
@@ -57,6 +58,28 @@ pub(crate) fn read(text: &str, options: &Options) -> Result<Model, Violations> {
         findings,
     };
     Ok(Model::new(head, dialect, types, imports, graph))
+}
+
+/// Warns of the attributes that Camunda 7 and its forks read.
+fn check_camunda_7(reader: &mut Reader, root: Node<'_>) {
+    for node in root.descendants() {
+        let foreign = node
+            .attributes()
+            .filter(|it| it.namespace().is_some_and(|it| it.ends_with("/schema/1.0/dmn")));
+        for attribute in foreign {
+            let instead = match attribute.name() {
+                "inputVariable" => "write `?` for the input in its cells",
+                "versionTag" => "use zeebe:versionTag",
+                "historyTimeToLive" => "the retention of the history is a setting of the cluster",
+                _ => continue,
+            };
+            let name = attribute.name();
+            reader.report.warn(
+                node,
+                format!("`{name}` is a setting of Camunda 7, and has no effect; {instead}"),
+            );
+        }
+    }
 }
 
 fn no_model(root: Node<'_>) -> String {

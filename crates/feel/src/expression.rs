@@ -118,7 +118,7 @@ impl Expression {
         crate::paths::of(&self.0.program, variable)
     }
 
-    /// The calls that cannot have a result: of unknown functions, and with constant patterns that cannot run.
+    /// The calls that cannot have a result: of unknown functions and methods, and with constant patterns that cannot run.
     /// `is_function` says whether a variable may hold a function.
     pub fn lint(&self, is_function: &dyn Fn(&str) -> bool) -> Vec<Warning> {
         crate::lint::of(&self.0.program, is_function)

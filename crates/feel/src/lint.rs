@@ -23,6 +23,12 @@ pub(crate) fn of(program: &Program, is_function: &dyn Fn(&str) -> bool) -> Vec<W
             {
                 Some((WarningKind::NoFunctionFound, unknown(&call.name, program.dialect)))
             }
+            Kind::Invoke(call)
+                if let Some(owner) = owner(&call.target, program)
+                    && !is_function(owner) =>
+            {
+                Some((WarningKind::NoFunctionFound, method(&call.name, owner)))
+            }
             _ => None,
         };
         if let Some((kind, message)) = finding {
@@ -49,6 +55,25 @@ fn is_variable(node: &Node, captures: &[bool]) -> bool {
         Kind::Scoped(scoped) => is_variable(&scoped.outside, captures),
         _ => false,
     }
+}
+
+/// The variable at the start of a path, such as `order` in `order.items.size`.
+fn owner<'a>(node: &Node, program: &'a Program) -> Option<&'a str> {
+    match &node.kind {
+        Kind::Path(path) => match &path.target.kind {
+            Kind::Global(slot) => program.variables.get(*slot as usize).map(|name| &**name),
+            _ => owner(&path.target, program),
+        },
+        _ => None,
+    }
+}
+
+fn method(name: &str, owner: &str) -> String {
+    let [name, owner] = [name, owner]
+        .map(|it| it.chars().take(crate::limits::WARNING_VALUE_CHARACTERS_MAX).collect::<String>());
+    format!(
+        "`{name}` is called as a method of `{owner}`, but variables have no methods, so the call returns null; read an entry, or use a built-in function"
+    )
 }
 
 fn wrong_arguments(name: &str, dialect: Dialect) -> String {
@@ -99,6 +124,7 @@ mod tests {
                 "items[frobnicate(item)]",
                 "no function `frobnicate`, so the call returns null; use a",
             ),
+            ("order.items.size() > 1", "`size` is called as a method of `order`"),
             // An entry is not in its own scope, in feel-scala too.
             ("{f: function(n) f(n - 1)}", "no function `f`"),
             ("sort(a, function(x, y) less(x, y))", "no function `less`"),
@@ -124,7 +150,8 @@ mod tests {
             "known(1)",
             "{f: function(a) a, b: f(1)}",
             "{g: function(f) f(1), b: function(x) g(x)}",
-            "rules.check(1)",
+            "known.check(1)",
+            "{rules: {check: function(a) a}, b: rules.check(1)}",
             "matches(a, b)",
             r##"matches(a, "#(", "x")"##,
             r#"matches(a, "^[\w-\.]+@(?=x)")"#,

@@ -4,6 +4,7 @@
 mod ad_hoc;
 mod attributes;
 pub(crate) mod camunda;
+mod camunda7;
 mod compensation;
 mod draft;
 mod elements;
@@ -50,6 +51,7 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
     let globals = Globals::read(&mut report, definitions);
     for global in bpmn_children(definitions).filter(|child| !is_bpmn(*child, "process")) {
         camunda::check(&mut report, global);
+        camunda7::check(&mut report, global);
     }
     let executable = bpmn_children(definitions)
         .filter(|child| is_bpmn(*child, "process") && scope::is_true(*child, "isExecutable"));
@@ -59,6 +61,7 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
         elements::read(&mut report, &globals, &mut draft);
         rules::check(&mut report, &globals, &mut draft);
         camunda::check(&mut report, process);
+        camunda7::check(&mut report, process);
         let warnings = report.take_warnings();
         drafts.push((draft, warnings));
     }

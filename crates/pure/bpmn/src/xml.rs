@@ -5,8 +5,6 @@ pub(crate) use skep_xml::{Node, ZEEBE, text_of};
 
 /// Namespace of BPMN 2.0 models.
 pub(crate) const BPMN: &str = "http://www.omg.org/spec/BPMN/20100524/MODEL";
-/// Namespace of the extensions of Camunda 7, which have no meaning here.
-pub(crate) const CAMUNDA_7: &str = "http://camunda.org/schema/1.0/bpmn";
 
 /// How BPMN files are spoken of.
 pub(crate) const BPMN_FILE: FileKind = FileKind {

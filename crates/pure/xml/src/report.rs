@@ -85,6 +85,12 @@ impl Report {
         }
     }
 
+    /// Whether somebody reads the warnings.
+    #[must_use]
+    pub fn is_for_deployment(&self) -> bool {
+        self.purpose == Purpose::Deploy
+    }
+
     /// Refuses the file for a reason that stands before all others.
     pub fn refuse_file(&mut self, reason: &str) {
         self.violations.push((0, Violation::of_file(0, reason)));
@@ -101,9 +107,14 @@ impl Report {
 
     /// Says something about this node that does not make the file wrong.
     pub fn warn(&mut self, node: Node<'_>, text: impl Into<String>) {
-        if self.warnings.len() < FILE_WARNINGS_MAX {
-            self.warnings.push(self.finding(node, text.into()));
-        }
+        let text = match self.warnings.len().cmp(&FILE_WARNINGS_MAX) {
+            Ordering::Less => text.into(),
+            Ordering::Equal => {
+                format!("warnings beyond the first {FILE_WARNINGS_MAX} are not shown")
+            }
+            Ordering::Greater => return,
+        };
+        self.warnings.push(self.finding(node, text));
     }
 
     /// The place of a node, as a finding without a reason.

@@ -4,7 +4,7 @@ use skep_xml::Report;
 
 use crate::read::attributes;
 use crate::read::tag::Tag;
-use crate::xml::{BPMN, CAMUNDA_7, Node, ZEEBE, bpmn_children, construct_of, is_bpmn};
+use crate::xml::{BPMN, Node, ZEEBE, bpmn_children, construct_of, is_bpmn};
 
 /// Where extension elements are found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl<'a> Extensions<'a> {
             report.refuse(child, "has to be inside bpmn:extensionElements; move it there");
         }
         let mut found = Vec::new();
-        let mut has_camunda_7 = false;
+
         let holders = bpmn_children(node).filter(|child| is_bpmn(*child, "extensionElements"));
         let children = holders.flat_map(|holder| holder.children().filter(Node::is_element));
         let children: Vec<Node<'a>> = children.collect();
@@ -63,13 +63,11 @@ impl<'a> Extensions<'a> {
                     );
                     report.refuse(child, reason);
                 }
-                Some(CAMUNDA_7) => has_camunda_7 = true,
+
                 _ => {}
             }
         }
-        if has_camunda_7 {
-            report.warn(node, "extension elements of Camunda 7 have no meaning here");
-        }
+
         Extensions { found }
     }
 

@@ -2,7 +2,8 @@
 
 use skep_xml::shorten;
 
-use crate::xml::{BPMN, CAMUNDA_7, Node, ZEEBE, construct_of};
+use super::camunda7::NAMESPACES;
+use crate::xml::{BPMN, Node, ZEEBE, construct_of};
 
 /// Namespace of what the modeler notes about a file for itself.
 const MODELER: &str = "http://camunda.org/schema/modeler/1.0";
@@ -46,5 +47,5 @@ pub(crate) fn is_camunda_7(definitions: Node<'_>) -> bool {
                 || node.attributes().any(|attribute| attribute.namespace() == Some(wanted))
         })
     };
-    has(CAMUNDA_7) && !has(ZEEBE)
+    NAMESPACES.iter().any(|(namespace, _)| has(namespace)) && !has(ZEEBE)
 }

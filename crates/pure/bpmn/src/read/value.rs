@@ -188,6 +188,7 @@ fn parse_feel(report: &mut Report, node: Node<'_>, what: &str, feel: &str) -> Op
         return None;
     }
     match Expression::parse(feel) {
+        Ok(expression) if !report.is_for_deployment() => Some(expression),
         Ok(expression) => {
             // A process variable cannot hold a function.
             for warning in expression.lint(&|_| false) {

@@ -143,7 +143,52 @@ fn extensions_of_camunda_7() {
         r#"<serviceTask id="it" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" camunda:type="external">{}</serviceTask>"#,
         extensions(r#"<z:taskDefinition type="work"/><camunda:field name="x"/>"#)
     ));
-    assert_warned(&xml, "Camunda 7");
+    assert_warned(
+        &xml,
+        "`camunda:type` is a setting of Camunda 7, and has no effect; use zeebe:taskDefinition",
+    );
+    assert_warned(&xml, "`camunda:field` is a setting of Camunda 7");
+}
+
+#[test]
+fn each_leftover_of_a_conversion_names_its_replacement() {
+    let task = |attributes: &str, inner: &str| {
+        doing(&format!(
+            r#"<userTask id="it" xmlns:c="http://camunda.org/schema/1.0/bpmn"
+                xmlns:o="http://operaton.org/schema/1.0/bpmn" {attributes}>{}</userTask>"#,
+            extensions(&format!("<z:userTask/>{inner}"))
+        ))
+    };
+    for (attributes, inner, text) in [
+        (r#"c:assignee="ada""#, "", "zeebe:assignmentDefinition with `assignee`"),
+        (
+            r#"o:formKey="embedded:a""#,
+            "",
+            "`operaton:formKey` is a setting of Camunda 7, and has no effect; use zeebe:formDefinition",
+        ),
+        (r#"c:invented="1""#, "", "it has no counterpart"),
+        (
+            "",
+            r#"<o:inputOutput><o:inputParameter name="a"/></o:inputOutput>"#,
+            "use zeebe:ioMapping",
+        ),
+        (
+            "",
+            r#"<z:assignmentDefinition assignee="=order.getOwner()"/>"#,
+            "`getOwner` is called as a method of `order`",
+        ),
+        ("", r#"<z:assignmentDefinition assignee="team-${id}"/>"#, "is not evaluated"),
+        (
+            "",
+            r#"<z:taskHeaders><z:header key="a" value="${id}"/></z:taskHeaders>"#,
+            "in an input mapping",
+        ),
+    ] {
+        let xml = task(attributes, inner);
+        assert_warned(&xml, text);
+        assert_eq!(accepted(&xml).warnings.len(), 1, "{xml}");
+    }
+    assert!(accepted(&task(r#"c:modelerTemplate="a""#, "")).warnings.is_empty());
 }
 
 #[test]
