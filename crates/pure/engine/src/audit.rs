@@ -187,6 +187,7 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
         Payload::ProcessInstanceCreation(..) => ("create_instance", INSTANCE, "CREATE"),
         Payload::ProcessInstanceImport(Import::Resume, _) => ("resume_import", INSTANCE, "RESUME"),
         Payload::ProcessInstanceImport(..) => ("import_instance", INSTANCE, "CREATE"),
+        Payload::MessageImport(..) => ("import_message", "RESOURCE", "CREATE"),
         Payload::ProcessInstance(ProcessInstanceIntent::Suspend, _) => ("suspend_instance", INSTANCE, "SUSPEND"),
         Payload::ProcessInstance(ProcessInstanceIntent::Resume, _) => ("resume_instance", INSTANCE, "RESUME"),
         Payload::ProcessInstance(..) => ("cancel_instance", INSTANCE, "CANCEL"),
@@ -263,6 +264,7 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         Payload::ProcessInstanceImport(_, value) => {
             format!("{} from {}", value.source_key, value.source).trim_start().to_owned()
         }
+        Payload::MessageImport(_, value) => format!("{} from {}", value.source_key, value.source),
         Payload::ProcessInstanceMigration(_, value) => {
             format!("to process definition {}", value.target_process_definition_key)
         }

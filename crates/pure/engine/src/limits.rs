@@ -221,6 +221,10 @@ pub const JOB_LIMIT_NAME_CHARS_MAX: usize = 256;
 /// Characters of a header value that name its pool. A longer value is named by its start and a hash.
 pub const JOB_POOL_VALUE_CHARS_MAX: usize = 200;
 
+/// Header values of a job limit that have jobs on one partition. Jobs with further values of an expression wait until
+/// there are fewer: a change of the limit updates all of them in one command.
+pub const JOB_POOLS_MAX: u32 = 10_000;
+
 /// Longest period of a job limit's rate, in milliseconds: 31 days, for a monthly quota.
 pub const JOB_RATE_PERIOD_MS_MAX: i64 = 31 * 24 * 60 * 60 * 1000;
 
@@ -469,6 +473,9 @@ pub const AGENT_PENDING_ITEMS_MAX: u64 = 2_000;
 
 /// Imported hierarchies that one command resumes: with a few jobs each, about as much work as a slice.
 pub const IMPORTS_RESUMED_MAX: usize = 200;
+
+/// Imported process definitions whose start events one command opens. Each is a distribution to all partitions.
+pub(crate) const HOLDS_RELEASED_MAX: usize = 20;
 
 /// Past firings of cycles through which one import computes due dates, one by one: some milliseconds.
 pub const IMPORTED_FIRINGS_MAX: u32 = 10_000;

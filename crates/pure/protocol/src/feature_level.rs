@@ -7,9 +7,10 @@ use std::fmt;
 use crate::access::is_revocable;
 use crate::{
     BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, HistoryDeletionIntent,
-    IdentityIntent, MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
-    Payload, ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection,
-    RejectionType, TimerIntent, identity_payload, tenant_or_default,
+    IdentityIntent, JobPermitIntent, MessageIntent, MessageStartEventSubscriptionIntent,
+    MessageSubscriptionIntent, Payload, ProcessInstanceBatchIntent,
+    ProcessMessageSubscriptionIntent, Rejection, RejectionType, TimerIntent, identity_payload,
+    tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -26,7 +27,7 @@ impl FeatureLevel {
     /// and the models of Camunda 8.10: secrets, agents, cancel listeners and business ids on messages.
     pub const V3: Self = Self(3);
     /// Definitions that drain on all partitions, distinct lease tokens, creation by version tag, business ids that
-    /// repeat, and two BPMN constructs.
+    /// repeat, two BPMN constructs, imports that wait for their resumption, and job limits by priority and expression.
     pub const V4: Self = Self(4);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V4;
@@ -135,6 +136,16 @@ impl Feature {
     pub const CREATION_BY_VERSION_TAG: Self = Self::v4("processDefinitionVersionTag");
     /// PROCESS_INSTANCE_BUSINESS_ID SHARED. Below it, business ids are always unique.
     pub const SHARED_BUSINESS_ID: Self = Self::v4("a business id that repeats");
+    /// DEFINITION_HOLD records. A leader at level 3 would open the start events at once.
+    pub const DEFINITION_HOLD: Self = Self::v4("holding imported start events");
+    /// MESSAGE_IMPORT records.
+    pub const MESSAGE_IMPORT: Self = Self::v4("importing a buffered message");
+    /// A leader at level 3 would leave the inputs out.
+    pub const IMPORTED_INPUTS: Self = Self::v4("mapping the inputs of an imported instance");
+    /// JOB_PERMIT TRANSFERRED. Below it, a job keeps its permit when one of a higher priority arrives.
+    pub const PERMIT_TRANSFER: Self = Self::v4("transferring a job's permit");
+    /// JOB_PERMIT EVALUATED. Below it, the text of the expression names the pool.
+    pub const POOL_EXPRESSION: Self = Self::v4("a job limit for each value of an expression");
 
     /// A feature of level 2.
     #[must_use]
@@ -187,6 +198,8 @@ impl Payload {
             }
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::IdentityIndex(..) => Some(Feature::IDENTITY_INDEX),
+            Self::JobPermit(JobPermitIntent::Transferred, _) => Some(Feature::PERMIT_TRANSFER),
+            Self::JobPermit(JobPermitIntent::Evaluated, _) => Some(Feature::POOL_EXPRESSION),
             Self::JobLimit(..) | Self::JobPermit(..) => Some(Feature::JOB_LIMITS),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
             Self::ClusterVariable(_, it) if it.is_connector_state() => {
@@ -208,6 +221,14 @@ impl Payload {
                 MessageStartEventSubscriptionIntent::Blocked,
                 _,
             ) => Some(Feature::MESSAGE_BUSINESS_ID),
+            Self::DefinitionHold(..) => Some(Feature::DEFINITION_HOLD),
+            Self::Deployment(_, it)
+                if it.import.as_ref().is_some_and(|it| !it.source.is_empty()) =>
+            {
+                Some(Feature::DEFINITION_HOLD)
+            }
+            Self::MessageImport(..) => Some(Feature::MESSAGE_IMPORT),
+            Self::ProcessInstanceImport(_, it) if it.maps_inputs => Some(Feature::IMPORTED_INPUTS),
             Self::ProcessInstanceImport(..)
             | Self::ImportedKey(..)
             | Self::MultiInstance(crate::MultiInstanceIntent::Imported, _) => Some(Feature::IMPORT),

@@ -51,6 +51,7 @@ intents! {
         Settle = 20 "SETTLE", Reindexed = 21 "REINDEXED",
         Report = 22 "REPORT", Reported = 23 "REPORTED", Recorded = 24 "RECORDED",
         Grant = 25 "GRANT", Granted = 26 "GRANTED", Admitted = 27 "ADMITTED", Revoked = 28 "REVOKED",
+        Transferred = 29 "TRANSFERRED", Evaluated = 30 "EVALUATED",
     }
     /// Intents of DEPLOYMENT.
     DeploymentIntent {
@@ -261,6 +262,10 @@ intents! {
     ProcessInstanceImportIntent {
         Import = 20 "IMPORT", Imported = 21 "IMPORTED", Resume = 22 "RESUME", Resumed = 23 "RESUMED",
     }
+    /// Intents of DEFINITION_HOLD. RELEASE carries a resumption to the other partitions.
+    DefinitionHoldIntent { Updated = 20 "UPDATED", Release = 21 "RELEASE", Released = 22 "RELEASED", }
+    /// Intents of MESSAGE_IMPORT.
+    MessageImportIntent { Import = 20 "IMPORT", Imported = 21 "IMPORTED", }
     /// Intents of IMPORTED_KEY.
     ImportedKeyIntent { Mapped = 20 "MAPPED", }
     /// Intents of SCALE: more partitions.

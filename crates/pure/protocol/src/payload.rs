@@ -151,6 +151,8 @@ payloads! {
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
     217 BusinessIdClaim "BUSINESS_ID_CLAIM" BusinessIdClaimIntent BusinessIdClaimRecord,
     218 DefinitionDrain "DEFINITION_DRAIN" DefinitionDrainIntent DefinitionDrainRecord,
+    219 DefinitionHold "DEFINITION_HOLD" DefinitionHoldIntent DefinitionHoldRecord,
+    220 MessageImport "MESSAGE_IMPORT" MessageImportIntent Box<MessageImportRecord>,
     230 JobPermit "JOB_PERMIT" JobPermitIntent JobPermitRecord,
     240 SecretReference "SECRET_REFERENCE" SecretReferenceIntent SecretReferenceRecord,
     241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
@@ -187,6 +189,7 @@ impl Payload {
             Self::VariableDocument(_, value) => &value.variables,
             Self::Message(_, value) => &value.variables,
             Self::MessageCorrelation(_, value) => &value.variables,
+            Self::MessageImport(_, value) => value.message.as_ref().map_or(&[], |it| &it.variables),
             Self::Signal(_, value) => &value.variables,
             Self::ConditionalEvaluation(_, value) => &value.variables,
             Self::DecisionEvaluation(_, value) => &value.variables,
@@ -289,6 +292,8 @@ impl Payload {
             Self::SecretReference(..)
             | Self::BusinessIdClaim(..)
             | Self::DefinitionDrain(..)
+            | Self::DefinitionHold(..)
+            | Self::MessageImport(..)
             | Self::AgentDefinition(..)
             | Self::AgentInstance(..)
             | Self::AgentHistory(..) => self.encoded_len(),

@@ -30,7 +30,7 @@ tenants! {
         Deployment Process Decision DecisionRequirements Form Resource ResourceDeletion
         ProcessInstance ProcessInstanceCreation ProcessInstanceResult ProcessInstanceBatch
         ProcessInstanceModification ProcessInstanceMigration ProcessInstanceBusinessId HistoryDeletion
-        ProcessInstanceImport ImportedKey
+        ProcessInstanceImport ImportedKey DefinitionHold MessageImport
         ProcessEvent Escalation MultiInstance AdHocSubProcessInstruction CompensationSubscription
         Job JobLimit JobPermit UserTask Incident Timer Variable VariableDocument DecisionEvaluation
         Message MessageCorrelation MessageSubscription ProcessMessageSubscription MessageStartEventSubscription

@@ -18,9 +18,11 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 14] = [
+const NOT_BY_DEFAULT: [ValueType; 16] = [
     ValueType::BusinessIdClaim,
     ValueType::DefinitionDrain,
+    ValueType::DefinitionHold,
+    ValueType::MessageImport,
     ValueType::JobBatch,
     ValueType::JobLimit,
     ValueType::JobPermit,

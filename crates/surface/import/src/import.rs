@@ -69,7 +69,8 @@ pub fn resume(
     for tenant_id in cluster.tenants(tenant_id)? {
         let request = ImportResumption { source: source.to_owned(), tenant_id };
         loop {
-            let ResumedImports { resumed } = cluster.post("/v2/imports/resumption", &request)?;
+            let ResumedImports { resumed, .. } =
+                cluster.post("/v2/imports/resumption", &request)?;
             if resumed == 0 {
                 break;
             }
@@ -183,7 +184,12 @@ impl Sink for Importer<'_> {
         tenant_id: String,
         deployment: VersionedDeployment,
     ) -> Result<Outcome, Failure> {
-        let request = DeploymentImport { deployment, tenant_id, dry_run: self.is_dry_run };
+        let request = DeploymentImport {
+            deployment,
+            tenant_id,
+            dry_run: self.is_dry_run,
+            ..Default::default()
+        };
         let outcome =
             |status| Outcome::of_deployment(&request.tenant_id, &request.deployment, status);
         let versions = request.deployment.versions.iter();

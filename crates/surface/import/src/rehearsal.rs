@@ -30,7 +30,7 @@ impl Rehearsal {
         tenant_id: &str,
         deployment: &VersionedDeployment,
     ) -> Result<(), Rejected> {
-        let command = deployment_command(tenant_id, deployment, false);
+        let command = deployment_command("", tenant_id, deployment, false);
         command.and_then(|it| self.execute(it)).map(drop).map_err(|error| Rejected(error.message))
     }
 

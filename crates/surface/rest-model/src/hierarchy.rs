@@ -79,6 +79,8 @@ documents! {
     } {
         /// What runs when the instances are resumed, in order.
         steps: Vec<HierarchyStep>,
+        /// The input mappings have not run in the source, so they set the local variables that an element lacks.
+        map_inputs: bool,
     }
 
     /// An active element instance, or with `process` a process instance.
@@ -157,7 +159,7 @@ documents! {
         original_due_date: Option<Time>,
         /// The firings that are left; -1 for no end.
         repetitions: Option<i32>,
-        /// The date from which a cycle of months or years is counted.
+        /// The date from which the timer is counted: for a cycle of months or years, and for an absent due date.
         anchor_date: Option<Time>,
         /// The firings so far, from which an absent due date and absent repetitions are derived.
         firings: u32,
@@ -268,6 +270,32 @@ documents! {
         superseded: bool,
         /// The source keeps this version of a process only for its running instances.
         deleted: bool,
+        /// The process is suspended in the source, so its start events stay closed when the import is resumed.
+        suspended: bool,
+        /// The schedules of the timer start events of a process.
+        start_timers: Vec<StartTimer>,
+    }
+
+    StartTimer {
+        element_id: String,
+    } {
+        /// It has fired for the last time.
+        closed: bool,
+        timer: Option<HierarchyTimer>,
+    }
+
+    /// A message in the buffer of the source.
+    MovedMessage {
+        key: String,
+        name: String,
+        expiration_date: Time,
+    } {
+        correlation_key: String,
+        message_id: String,
+        business_id: String,
+        variables: Option<RawObject>,
+        /// The ids of the processes that have taken it. None of their instances takes it again.
+        correlated_processes: Vec<String>,
     }
 }
 

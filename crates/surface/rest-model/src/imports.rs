@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::Key;
-use crate::hierarchy::{DefinitionType, Hierarchy, VersionedDeployment};
+use crate::hierarchy::{DefinitionType, Hierarchy, MovedMessage, StartTimer, VersionedDeployment};
 
 documents! {
     InstanceImport {
@@ -19,6 +19,17 @@ documents! {
 
     DeploymentImport {
         deployment: VersionedDeployment,
+    } {
+        /// The import whose resumption opens the start events. Without it, they open at once.
+        source: String,
+        tenant_id: String,
+        /// Validate, and change nothing.
+        dry_run: bool,
+    }
+
+    MessageImport {
+        source: String,
+        messages: Vec<MovedMessage>,
     } {
         tenant_id: String,
         /// Validate, and change nothing.
@@ -55,6 +66,12 @@ documents! {
         after: Option<Key>,
     }
 
+    TenantPage {} {
+        tenant_id: String,
+        /// The `next` of the previous page.
+        after: Option<Key>,
+    }
+
     DeploymentExport {} {
         tenant_id: String,
         /// The `next` of the previous page.
@@ -80,7 +97,7 @@ responses! {
     pub struct ImportResult {
         pub source_key: String,
         pub status: ImportStatus,
-        /// The key of the root process instance here.
+        /// The key of the root process instance here; null for a message.
         pub process_instance_key: Option<Key>,
         /// Why it was not imported.
         pub reason: Option<String>,
@@ -102,11 +119,47 @@ responses! {
         pub key: Option<Key>,
         /// This version was deployed already, with the same content.
         pub is_duplicate: bool,
+        /// It is a duplicate whose start events are still closed, and the request has another schedule for them.
+        pub updates_start_events: bool,
     }
 
     pub struct ResumedImports {
         /// The call hierarchies that this request has resumed. Repeat it until that is 0.
         pub resumed: i64,
+        /// The process definitions that no longer wait for the resumption.
+        pub resumed_definitions: i64,
+    }
+
+    pub struct HoldPage {
+        /// It may be empty although more follows.
+        pub items: Vec<DefinitionHold>,
+        /// Null on the last page.
+        pub next: Option<Key>,
+    }
+
+    /// An imported process definition whose start events are closed.
+    pub struct DefinitionHold {
+        pub process_definition_key: Key,
+        pub process_definition_id: String,
+        pub process_definition_version: u32,
+        /// The import whose resumption it waits for. Null after that: only a new version has start events again.
+        pub source: Option<String>,
+        /// The resumption does not open its start events.
+        pub stays_closed: bool,
+        pub start_timers: Vec<StartTimer>,
+    }
+
+    pub struct MessagePage {
+        /// It may be empty although more follows.
+        pub items: Vec<ExportedMessage>,
+        /// Null on the last page.
+        pub next: Option<Key>,
+    }
+
+    pub struct ExportedMessage {
+        pub message: MovedMessage,
+        /// What an import will not restore.
+        pub warnings: Vec<String>,
     }
 
     pub struct HierarchyPage {

@@ -20,6 +20,8 @@ responses! {
         pub due_date: Time,
         /// The due date that the model gave it; null unless it was changed.
         pub original_due_date: Option<Time>,
+        /// The date from which the intervals of a cycle are counted.
+        pub anchor_date: Option<Time>,
         /// How often it still fires, this time included; -1 for a cycle without end.
         pub repetitions: i64,
         /// START_EVENT, CATCH_EVENT, BOUNDARY_EVENT, EVENT_SUB_PROCESS or EVENT_BASED_GATEWAY.

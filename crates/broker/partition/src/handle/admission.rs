@@ -29,7 +29,7 @@ impl AdmissionLevel {
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
             | Payload::Message(MessageIntent::Delete, _)
             | Payload::HistoryDeletion(..)
-            | Payload::DefinitionDrain(..)
+            | Payload::DefinitionDrain(..) | Payload::DefinitionHold(..)
             | Payload::Purge(..)
             // Access must be revocable at any time.
             | skep_protocol::identity_payload!()

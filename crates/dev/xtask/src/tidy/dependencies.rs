@@ -114,7 +114,10 @@ const LAW: &[(&str, &[&str])] = &[
     ("random", &["text", "feel", "dmn", "bpmn"]),
     ("terminal", &["text", "http", "client", "env"]),
     ("bench", &["text", "env", "client", "terminal"]),
-    ("import", &["text", "protocol", "bpmn", "engine", "env", "gateway", "rest-model", "terminal"]),
+    (
+        "import",
+        &["text", "feel", "protocol", "bpmn", "engine", "env", "gateway", "rest-model", "terminal"],
+    ),
     (
         "config",
         &[

@@ -23,6 +23,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &
         ProcessIntent::Deleting => {
             state.version_deleted(key);
             state.process_versions.remove(&(id, value.version));
+            state.definition_holds.remove_if_there(&key);
         }
         ProcessIntent::Deleted => {
             state.version_deleted(key);

@@ -1,8 +1,8 @@
-//! PROCESS_INSTANCE_IMPORT and IMPORTED_KEY.
+//! PROCESS_INSTANCE_IMPORT, IMPORTED_KEY, DEFINITION_HOLD and MESSAGE_IMPORT.
 
 use skep_protocol::{
-    ImportedKeyRecord, ImportedKind, Key, NO_KEY, ProcessInstanceImportIntent,
-    ProcessInstanceImportRecord,
+    DefinitionHoldIntent, DefinitionHoldRecord, ImportedKeyRecord, ImportedKind, Key,
+    MessageImportRecord, NO_KEY, ProcessInstanceImportIntent, ProcessInstanceImportRecord,
 };
 
 use crate::state::{Import, Lifecycle, MessageLock, State, TenantName, WaitingImport};
@@ -96,5 +96,27 @@ pub(super) fn forget(state: &mut State, key: Key) {
     state.imports_waiting.remove(&(source.clone(), key));
     if !waiting.has_run {
         state.imports.remove(&(source, origin.source_key));
+    }
+}
+
+pub(super) fn apply_hold(
+    state: &mut State,
+    intent: DefinitionHoldIntent,
+    value: &DefinitionHoldRecord,
+) {
+    let key = value.process_definition_key;
+    match intent {
+        DefinitionHoldIntent::Updated => state.definition_holds.insert(key, value.clone()),
+        DefinitionHoldIntent::Released => state.definition_holds.remove(&key),
+        DefinitionHoldIntent::Release => {}
+    }
+}
+
+/// The message with this key is in the buffer.
+pub(super) fn apply_message(state: &mut State, key: Key, value: &MessageImportRecord) {
+    let source = TenantName::new(&value.tenant_id, &value.source);
+    state.imported_messages.insert((source, value.source_key.clone()), key);
+    for process_id in &value.correlated_process_ids {
+        state.message_correlations.insert((key, process_id.clone()), ());
     }
 }

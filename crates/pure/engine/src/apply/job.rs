@@ -146,6 +146,9 @@ fn remove(state: &mut State, key: Key) {
         Some(job) => leave_indexes(state, key, &job),
         None => leave_active(state, key, deadline_ms),
     }
+    if !state.job_pool_values.is_unused() {
+        state.job_pool_values.remove_if_there(&key);
+    }
     state.element_instances.update(&element_key, |instance| instance.job_key = NO_KEY);
 }
 

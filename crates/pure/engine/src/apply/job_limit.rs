@@ -7,7 +7,9 @@ use skep_protocol::{
 };
 
 use super::job::reindex;
-use crate::state::job_limits::{JobLimit, JobPool, LimitPhase, first_pool, keys_in, name_after};
+use crate::state::job_limits::{
+    JobLimit, JobPool, LimitPhase, PoolValue, first_pool, keys_in, name_after,
+};
 use crate::state::job_permits::{DUE_AT_ONCE, unenforced_key};
 use crate::state::{State, TenantName};
 
@@ -19,7 +21,10 @@ pub(super) fn apply(state: &mut State, value: &JobLimitRecord, now_ms: i64) {
     if before.revision == value.revision {
         return;
     }
+    let (from, to) = (first_pool(&name, ""), first_pool(&name_after(&name), ""));
+    let pools = keys_in(&state.job_pools, &from, &to, usize::MAX);
     let limit = JobLimit {
+        pools: u32::try_from(pools.len()).unwrap_or(u32::MAX),
         record: value.clone(),
         phase: LimitPhase::Reindexing as i32,
         next_ms: i64::MIN,
@@ -28,8 +33,7 @@ pub(super) fn apply(state: &mut State, value: &JobLimitRecord, now_ms: i64) {
     };
     state.job_limits.insert(name.clone(), limit);
     state.job_limits_due.insert(unenforced_key(&name), ());
-    let (from, to) = (first_pool(&name, ""), first_pool(&name_after(&name), ""));
-    for pool in keys_in(&state.job_pools, &from, &to, usize::MAX) {
+    for pool in pools {
         state.update_pool(&pool, JobPool::forget_reports);
     }
     let keeps_window = value.rate_count > 0 && value.header == before.header;
@@ -89,6 +93,13 @@ pub(super) fn apply_permit(
                 process_ids.into_iter().for_each(|id| it.defer(id, now_ms));
             });
         }
+        Intent::Transferred => {
+            for [admitted, held] in value.job_keys.as_chunks().0 {
+                reindex(state, *admitted);
+                state.admit_job(*held, now_ms);
+            }
+        }
+        Intent::Evaluated => evaluated(state, &name, &limit, value),
         Intent::Settle | Intent::Report | Intent::Grant => {}
     }
 }
@@ -108,6 +119,24 @@ fn reindexed(
     } else {
         state.job_limits.remove(name);
         state.job_limits_due.remove(&unenforced_key(name));
+    }
+}
+
+fn evaluated(
+    state: &mut State,
+    name: &TenantName,
+    limit: &JobLimitRecord,
+    value: &JobPermitRecord,
+) {
+    for (key, value) in value.job_keys.iter().zip(&value.values) {
+        state
+            .job_pool_values
+            .insert(*key, PoolValue { header: limit.header.clone(), value: value.clone() });
+        reindex(state, *key);
+    }
+    // The jobs that are left make the limit due again.
+    for pool in state.unevaluated_pools(name, &limit.header) {
+        state.update_pool(&pool, JobPool::forget_backlog);
     }
 }
 

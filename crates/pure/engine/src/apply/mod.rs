@@ -141,11 +141,13 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::MessageSubscription(..)
         | Payload::ProcessMessageSubscription(..)
         | Payload::MessageStartEventSubscription(..)
+        | Payload::MessageImport(..)
         | Payload::BusinessIdClaim(..) => apply_messaging(state, record),
         Payload::Process(..)
         | Payload::Decision(..)
         | Payload::DecisionRequirements(..)
         | Payload::Form(..)
+        | Payload::DefinitionHold(..)
         | Payload::Resource(..) => apply_definition(state, record),
         Payload::CommandDistribution(..)
         | Payload::BatchOperationCreation(..)
@@ -188,6 +190,7 @@ fn apply_messaging(state: &mut State, record: &Record) {
         Payload::MessageStartEventSubscription(intent, value) => {
             message_start::apply(state, *intent, value);
         }
+        Payload::MessageImport(_, value) => import::apply_message(state, key, value),
         Payload::BusinessIdClaim(intent, value) => claim::apply(state, *intent, value, record),
         other => unreachable!("{} has another applier", other.value_type().name()),
     }
@@ -198,6 +201,7 @@ fn apply_definition(state: &mut State, record: &Record) {
     let key = record.key;
     match &record.payload {
         Payload::Process(intent, value) => deployment::apply(state, key, *intent, value),
+        Payload::DefinitionHold(intent, value) => import::apply_hold(state, *intent, value),
         Payload::Decision(intent, value) => decision::apply(state, key, *intent, value),
         Payload::DecisionRequirements(intent, value) => {
             decision::apply_requirements(state, key, *intent, value);

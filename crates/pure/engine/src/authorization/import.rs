@@ -3,7 +3,8 @@
 use skep_protocol::access::Permission;
 use skep_protocol::hierarchy::Hierarchy;
 use skep_protocol::{
-    DeploymentRecord, ProcessInstanceImportIntent, ProcessInstanceImportRecord, permission,
+    DeploymentRecord, MessageImportRecord, ProcessInstanceImportIntent,
+    ProcessInstanceImportRecord, permission,
 };
 
 use super::{Check, Verdict};
@@ -34,6 +35,15 @@ impl Check<'_, '_> {
                 self.internal()
             }
         }
+    }
+
+    pub(super) fn on_message_import(&self, value: &MessageImportRecord) -> Verdict {
+        self.member_of(&value.tenant_id)?;
+        self.on_all(IMPORT)?;
+        self.on_named(
+            permission!(Message: Create),
+            value.message.as_ref().map_or("", |it| &it.name),
+        )
     }
 
     pub(super) fn on_deployment(&self, value: &DeploymentRecord) -> Verdict {

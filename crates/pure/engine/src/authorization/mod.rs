@@ -60,6 +60,7 @@ impl Check<'_, '_> {
         match &command.payload {
             Payload::Deployment(DeploymentIntent::Create, value) => self.on_deployment(value),
             Payload::ProcessInstanceImport(intent, value) => self.on_import(*intent, value),
+            Payload::MessageImport(_, value) => self.on_message_import(value),
             // With a key, this and a broadcast are distributions from another partition.
             Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) if key == NO_KEY => {
                 self.delete_resource(value)
@@ -131,7 +132,7 @@ impl Check<'_, '_> {
             | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
             | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
             | Payload::ImportedKey(..) | Payload::Variable(..) | Payload::JobPermit(..)
-            | Payload::DefinitionDrain(..) => self.internal(),
+            | Payload::DefinitionDrain(..) | Payload::DefinitionHold(..) => self.internal(),
         }
     }
 

@@ -32,19 +32,49 @@ impl Context<'_> {
             let targets = mappings.iter().filter_map(|mapping| mapping.target.first());
             scope = scope.hiding(targets.map(|name| &**name).collect());
         }
-        let (mapped, fields) = if self.is_traced(element) {
-            self.trace_inputs(mappings, &scope, scope_key)?
-        } else {
-            let mapped = evaluate_mappings(mappings, &scope, |mapping, seen| {
-                self.evaluate_source(&mapping.source, scope_key, seen)
-            })?;
-            (mapped, Vec::new())
-        };
+        let (mapped, fields) = self.evaluate_inputs(element, mappings, &scope, scope_key)?;
         let results = mapped.entries().map(|(name, mapped)| result(name, mapped, None));
         let results = results.collect::<Outcome<_>>()?;
         self.record_secret_references(scope_key, fields);
         self.set_local_all(scope_key, results);
         Ok(())
+    }
+
+    /// Evaluates the input mappings whose variables an imported element lacks, and returns the names of those.
+    pub(crate) fn map_missing_inputs(
+        &mut self,
+        element: &Element,
+        scope_key: Key,
+    ) -> Outcome<Vec<String>> {
+        let is_missing = |it: &&Mapping| {
+            it.target
+                .first()
+                .is_some_and(|name| variables::get(&self.state, scope_key, name).is_none())
+        };
+        let mappings: Vec<Mapping> = element.inputs.iter().filter(is_missing).cloned().collect();
+        let scope = ScopeVariables::new(&self.state, scope_key);
+        let (mapped, _) = self.evaluate_inputs(element, &mappings, &scope, scope_key)?;
+        let results = mapped.entries().map(|(name, mapped)| result(name, mapped, None));
+        let results = results.collect::<Outcome<Vec<_>>>()?;
+        let names = results.iter().map(|(name, _)| name.clone()).collect();
+        self.set_local_all(scope_key, results);
+        Ok(names)
+    }
+
+    fn evaluate_inputs<'a>(
+        &self,
+        element: &Element,
+        mappings: &'a [Mapping],
+        scope: &ScopeVariables<'_>,
+        scope_key: Key,
+    ) -> Outcome<(Mapped<'a>, Vec<SecretField>)> {
+        if self.is_traced(element) {
+            return self.trace_inputs(mappings, scope, scope_key);
+        }
+        let mapped = evaluate_mappings(mappings, scope, |mapping, seen| {
+            self.evaluate_source(&mapping.source, scope_key, seen)
+        })?;
+        Ok((mapped, Vec::new()))
     }
 
     /// Finds the secret references of an element whose input mappings ran in another engine, and sets no variable. They come

@@ -1,4 +1,6 @@
 //! PROCESS_INSTANCE_IMPORT: IMPORT installs a call hierarchy once, and RESUME lets a slice of those of a source run.
+//!
+//! The start events open first, because a resumed instance may signal them.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -10,6 +12,7 @@ use skep_protocol::{
     ProcessInstanceImportRecord, ProcessInstanceIntent, Rejection, RejectionType,
 };
 
+use super::deployment::hold;
 use crate::context::Context;
 use crate::limits::IMPORTS_RESUMED_MAX;
 use crate::outcome::Effect;
@@ -36,7 +39,14 @@ pub(super) fn process(context: &mut Context<'_>, command: &Command) {
     } else if *intent == Intent::Import {
         import(context, command, value);
     } else {
-        resume(context, value);
+        let released_keys = hold::release(context, &value.tenant_id, &value.source);
+        if released_keys.is_empty() {
+            return resume(context, value);
+        }
+        context.respond_accepted(
+            NO_KEY,
+            payload(Intent::Resumed, Import { released_keys, ..(**value).clone() }),
+        );
     }
 }
 

@@ -12,6 +12,7 @@ use skep_protocol::{
     RejectionType,
 };
 
+use super::job_pool;
 use crate::authorization::UPDATE;
 use crate::context::Context;
 use crate::distribute;
@@ -65,7 +66,7 @@ fn settle(context: &mut Context<'_>, name: &TenantName, slice: usize, values: &[
     {
         reindex(context, &limit, slice);
     }
-    report(context, name);
+    report(context, name, slice);
     allocate(context, name, values.iter());
 }
 
@@ -83,6 +84,7 @@ pub(super) fn before_activation(
         request.tenant_ids.iter().map(|id| if id == DEFAULT_TENANT { "" } else { id.as_str() });
     let tenants: BTreeSet<&str> =
         named.chain(request.tenant_ids.is_empty().then_some("")).collect();
+    let mut limits = Vec::new();
     for tenant_id in tenants.into_iter().filter(|id| rights.is_none_or(|it| it.has_tenant(id))) {
         let name = TenantName::new(tenant_id, &request.job_type);
         // A worker may overtake the SETTLE that follows a change.
@@ -99,13 +101,15 @@ pub(super) fn before_activation(
             revoke_unused(context, &limit.record, eligibility);
         }
         if context.settings.partition_id == COORDINATOR {
-            report(context, &name);
+            report(context, &name, JOB_PERMIT_SLICE);
         }
+        limits.push(limit);
     }
+    job_pool::transfer_permits(context, &limits, request, rights);
 }
 
 /// A record about a limit, without details.
-fn about(context: &Context<'_>, limit: &JobLimitRecord) -> JobPermitRecord {
+pub(super) fn about(context: &Context<'_>, limit: &JobLimitRecord) -> JobPermitRecord {
     JobPermitRecord {
         job_type: limit.job_type.clone(),
         tenant_id: limit.tenant_id.clone(),
@@ -147,6 +151,7 @@ fn reindex(context: &mut Context<'_>, limit: &JobLimit, slice: usize) {
     } else if job_keys.len() < slice {
         next = None;
     }
+    job_pool::evaluate_active(context, record, &job_keys);
     let (is_complete, (next_ms, next_key)) = (next.is_none(), next.unwrap_or_default());
     let releases = !record.is_restrictive();
     let value =
@@ -158,18 +163,31 @@ fn reindex(context: &mut Context<'_>, limit: &JobLimit, slice: usize) {
 }
 
 /// Tells partition 1 of the pools that have changed.
-fn report(context: &mut Context<'_>, name: &TenantName) {
-    let state = &context.state;
-    let Some(limit) = state.job_limit(name).filter(|it| !it.is(LimitPhase::Reindexing)) else {
+fn report(context: &mut Context<'_>, name: &TenantName, slice: usize) {
+    let Some(limit) = context.state.job_limit(name).filter(|it| !it.is(LimitPhase::Reindexing))
+    else {
         return;
     };
+    let has_more = job_pool::evaluate_held(context, name, &limit, slice);
+    let evaluates = job_pool::evaluates(context);
+    let state = &context.state;
     let (from, to) = (first_pool(name, ""), first_pool(&name_after(name), ""));
-    let pools = keys_in(&state.job_pools_unreported, &from, &to, JOB_PERMIT_SLICE);
+    let mut pools = keys_in(&state.job_pools_unreported, &from, &to, JOB_PERMIT_SLICE);
     let is_complete = limit.is(LimitPhase::Reporting) && pools.len() < JOB_PERMIT_SLICE;
+    let is_unevaluated = |value: &str| evaluates && value.starts_with('=');
+    // It stays unreported, and so due.
+    pools.retain(|pool| !(has_more && is_unevaluated(&pool.2)));
     if pools.is_empty() && !is_complete {
         return;
     }
-    let reports = pools.into_iter().map(|pool| state.job_pools.expect(&pool).report(pool.2));
+    let reports = pools.into_iter().map(|pool| {
+        let report = state.job_pools.expect(&pool).report(pool.2);
+        // A job needs its value before it gets a permit.
+        JobPoolReport {
+            held: if is_unevaluated(&report.value) { 0 } else { report.held },
+            ..report
+        }
+    });
     let value = JobPermitRecord {
         reports: reports.collect(),
         is_complete,

@@ -23,9 +23,11 @@ mod job;
 mod job_batch;
 mod job_limit;
 mod job_permit;
+mod job_pool;
 mod job_selection;
 pub(crate) mod message;
 mod message_correlation;
+mod message_import;
 mod message_subscription;
 mod migration;
 mod modification;
@@ -45,12 +47,12 @@ use skep_protocol::{
     AdHocSubProcessInstructionIntent, AgentInstanceIntent as Agent, AuditIntent,
     BatchOperationCreationIntent, BatchOperationExecutionIntent, CheckpointIntent, Command,
     CommandDistributionIntent, ConditionalEvaluationIntent, DecisionEvaluationIntent,
-    DefinitionDrainIntent as Drain, DeploymentIntent, HistoryDeletionIntent as Deletion,
-    IncidentIntent, MessageBatchIntent, MessageCorrelationIntent, Payload,
-    ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
-    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
-    ReaderIntent, Rejection, RejectionType, ResourceDeletionIntent, SignalIntent,
-    VariableDocumentIntent,
+    DefinitionDrainIntent as Drain, DefinitionHoldIntent, DeploymentIntent,
+    HistoryDeletionIntent as Deletion, IncidentIntent, MessageBatchIntent,
+    MessageCorrelationIntent, MessageImportIntent, Payload, ProcessInstanceBatchIntent,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, ReaderIntent, Rejection,
+    RejectionType, ResourceDeletionIntent, SignalIntent, VariableDocumentIntent,
 };
 
 use crate::audit;
@@ -176,6 +178,14 @@ fn dispatch_administration(context: &mut Context<'_>, command: &Command) {
         }
         Payload::DefinitionDrain(intent @ (Drain::Await | Drain::Confirm), value) => {
             drain::receive(context, command, *intent, value);
+        }
+        Payload::DefinitionHold(DefinitionHoldIntent::Release, value) => {
+            distribute::receive(context, command, |context| {
+                deployment::hold::receive(context, value)
+            });
+        }
+        Payload::MessageImport(MessageImportIntent::Import, value) => {
+            message_import::import(context, command, value)
         }
         Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) => {
             resource_deletion::delete(context, command, value);

@@ -15,6 +15,11 @@ pub(crate) fn of(payload: &Payload) -> Option<Vec<String>> {
         ]),
         Payload::HistoryDeletion(_, it) if it.is_of_definition() => keys([it.resource_key]),
         Payload::DefinitionDrain(_, it) => keys([it.process_definition_key]),
+        // The id orders it with the deployment of a later version, which closes its start events.
+        Payload::DefinitionHold(_, it) => vec![
+            named("process", &it.tenant_id, &it.bpmn_process_id),
+            it.process_definition_key.to_string(),
+        ],
         Payload::Signal(_, it) => vec![named("signal", &it.tenant_id, &it.signal_name)],
         Payload::ClusterVariable(_, it) => vec![named("variable", &it.tenant_id, &it.name)],
         Payload::GlobalListener(_, it) => vec![named("listener", "", &it.id)],

@@ -29,6 +29,12 @@ impl Installer<'_, '_> {
         if node.place.role == Role::Iteration {
             self.add_iteration_variables(node);
         }
+        if self.maps_inputs && node.place.is_element() && !node.is(ElementState::Activating) {
+            let mapped = self.context.map_missing_inputs(node.element(), key);
+            for name in mapped.map_err(|problem| node.underivable("an input", &problem))? {
+                self.note_derived(&format!("input '{name}'"), id);
+            }
+        }
         if node.place.is_element()
             && let Err(problem) = self.context.find_secret_references(node.element(), key)
             && given.job.is_some()

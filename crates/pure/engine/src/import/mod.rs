@@ -68,6 +68,7 @@ pub(crate) fn install(
         context,
         plan: &plan,
         source: &command.source,
+        maps_inputs: command.maps_inputs,
         keys: Vec::with_capacity(plan.nodes.len()),
         implied_steps: Vec::new(),
         firings_left: IMPORTED_FIRINGS_MAX,
@@ -92,6 +93,8 @@ struct Installer<'a, 'c> {
     context: &'a mut Context<'c>,
     plan: &'a Plan<'a>,
     source: &'a str,
+    /// See [`ProcessInstanceImportRecord::maps_inputs`].
+    maps_inputs: bool,
     /// The new keys of the nodes that are installed.
     keys: Vec<Key>,
     /// Steps that follow from the state alone, such as that of a join with all its tokens.

@@ -241,7 +241,8 @@ impl Installer<'_, '_> {
         Ok(())
     }
 
-    /// Completes a timer as if it had been created at the start of its element. It has no due date if it fires no more.
+    /// Completes a timer as if it had been created at its anchor date, or else at the start of its element. It has no due
+    /// date if it fires no more.
     fn derive_timer(
         &mut self,
         open: &Open<'_>,
@@ -251,7 +252,8 @@ impl Installer<'_, '_> {
         let (node, id) = (open.node, open.event.id);
         self.note_derived(if given.due_ms.is_none() { "due date" } else { "repetitions" }, id);
         let (key, now_ms) = (self.key(node), self.context.now_ms);
-        let since_ms = Some(node.given.started_ms).filter(|it| *it > 0).unwrap_or(now_ms);
+        let started_ms = Some(node.given.started_ms).filter(|it| *it > 0);
+        let since_ms = given.counted_from_ms.or(started_ms).unwrap_or(now_ms);
         self.context.now_ms = since_ms;
         let first = self.context.first_firing(event, key.into());
         self.context.now_ms = now_ms;

@@ -108,7 +108,7 @@ impl State {
             job_limits: record.revision, phase;
             job_pools: held, admitted, active;
         }
-        keys! { definition_drains }
+        keys! { definition_drains definition_holds imported_messages job_pool_values }
         digest
     }
 }

@@ -8,8 +8,8 @@ use std::ops::ControlFlow;
 use skep_protocol::{JobLimitRecord, JobPoolReport, JobRecord, Key, NO_KEY, fnv};
 
 use super::job_queues::{JobQueue, position};
-use super::{Rows, State, TableKey, TableValue, TenantName};
-use crate::limits::{JOB_POOL_VALUE_CHARS_MAX, UNSERVED_PROCESS_DEFERRAL_MS};
+use super::{Eligibility, Rows, State, TableKey, TableValue, TenantName};
+use crate::limits::{JOB_PERMIT_SLICE, JOB_POOL_VALUE_CHARS_MAX, UNSERVED_PROCESS_DEFERRAL_MS};
 
 /// (job type, header, header value): the jobs that share a limit's capacity.
 pub(crate) type PoolKey = (TenantName, String, String);
@@ -43,6 +43,9 @@ pub(crate) struct JobLimit {
     /// Process id to when a permit of its jobs was last revoked.
     #[prost(btree_map = "string, int64", tag = "5")]
     pub(crate) unserved: BTreeMap<String, i64>,
+    /// Its rows in `job_pools`. An earlier release does not count them, so the number may be low until the next revision.
+    #[prost(uint32, tag = "6")]
+    pub(crate) pools: u32,
 }
 
 impl JobLimit {
@@ -94,13 +97,22 @@ pub(crate) struct LimitedJob {
 }
 
 impl LimitedJob {
-    fn pool(&self) -> PoolKey {
+    pub(crate) fn pool(&self) -> PoolKey {
         (self.name.clone(), self.header.clone(), self.value.clone())
     }
 
     fn held_key(&self, key: Key) -> HeldKey {
         (self.pool(), self.process_id.clone(), self.rank, key)
     }
+}
+
+/// The result of the expression in a job's header. It is evaluated once.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct PoolValue {
+    #[prost(string, tag = "1")]
+    pub(crate) header: String,
+    #[prost(string, tag = "2")]
+    pub(crate) value: String,
 }
 
 /// The jobs of a pool, and what partition 1 knows of them.
@@ -152,6 +164,10 @@ impl JobPool {
         (self.received, self.started) = (0, 0);
     }
 
+    pub(crate) fn forget_backlog(&mut self) {
+        self.reported_held = 0;
+    }
+
     /// Partition 1 knows nothing of the pool any more.
     pub(crate) fn forget_reports(&mut self) {
         (self.reported_held, self.reported_permits, self.received) = (0, 0, 0);
@@ -189,10 +205,31 @@ pub(crate) fn keys_in<K: TableKey, V: TableValue>(
     keys
 }
 
-/// The value that names a job's pool. Jobs without the header share the empty one.
-fn pool_value(job: &JobRecord, header: &str) -> String {
+/// Ends the name of a group of leased jobs. The released keys of `jobs_held` have one text for the group.
+const LEASED: &str = " leased";
+
+/// The jobs of a process that the same workers may take: its leased ones, or the others.
+fn group_name(job: &JobRecord) -> String {
+    let suffix = if job.lease_token.is_empty() { "" } else { LEASED };
+    format!("{}{suffix}", job.bpmn_process_id)
+}
+
+impl Eligibility<'_> {
+    /// Whether the worker may take the held jobs of a group.
+    pub(crate) fn allows_held(self, group: &str) -> bool {
+        let leased = group.strip_suffix(LEASED);
+        self.allows_group(leased.unwrap_or(group), leased.is_some())
+    }
+}
+
+/// The text of a job's header. Jobs without it share the empty one.
+pub(crate) fn header_value<'a>(job: &'a JobRecord, header: &str) -> &'a str {
     let found = job.headers.iter().rfind(|it| !header.is_empty() && it.key == header);
-    let value = found.map_or("", |it| it.value.as_str());
+    found.map_or("", |it| it.value.as_str())
+}
+
+/// The name of the pool of a header value.
+pub(crate) fn pool_name(value: &str) -> String {
     if value.chars().nth(JOB_POOL_VALUE_CHARS_MAX).is_none() {
         return value.to_owned();
     }
@@ -237,14 +274,12 @@ impl State {
         let Some(header) = self.job_limits.read(&name, header_of).flatten() else { return false };
         let row = LimitedJob {
             name,
-            value: pool_value(job, &header),
+            value: self
+                .evaluated_value(key, &header)
+                .unwrap_or_else(|| pool_name(header_value(job, &header))),
             header,
-            // Leased jobs are deferred apart from the others of their process: other workers take them.
-            process_id: if job.lease_token.is_empty() {
-                job.bpmn_process_id.clone()
-            } else {
-                format!("{} leased", job.bpmn_process_id)
-            },
+
+            process_id: group_name(job),
             rank: position(job, key).0,
             stage: stage as i32,
             admitted_ms: 0,
@@ -255,6 +290,17 @@ impl State {
         self.update_pool(&row.pool(), |pool| *pool.count(stage) += 1);
         self.limited_jobs.insert(key, row);
         true
+    }
+
+    /// The pool that the expression in this header of a job has named.
+    pub(crate) fn evaluated_value(&self, job_key: Key, header: &str) -> Option<String> {
+        self.job_pool_values.get(&job_key).filter(|it| it.header == header).map(|it| it.value)
+    }
+
+    /// The pools of the jobs whose header is an expression that has yet to be evaluated.
+    pub(crate) fn unevaluated_pools(&self, name: &TenantName, header: &str) -> Vec<PoolKey> {
+        let pool = |value: &str| (name.clone(), header.to_owned(), value.to_owned());
+        keys_in(&self.job_pools, &pool("="), &pool(">"), JOB_PERMIT_SLICE)
     }
 
     /// Removes a job from its pool, if it is in one. Returns whether it was held.
@@ -319,10 +365,15 @@ impl State {
             (true, false) => self.job_pools_unreported.remove(key),
             _ => {}
         }
-        if pool != JobPool::default() {
+        let exists = pool != JobPool::default();
+        if exists {
             self.job_pools.insert(key.clone(), pool);
         } else if before.is_some() {
             self.job_pools.remove(key);
+        }
+        if exists != before.is_some() && self.job_limits.contains(&key.0) {
+            let change = if exists { 1 } else { -1 };
+            self.job_limits.update(&key.0, |it| it.pools = it.pools.saturating_add_signed(change));
         }
     }
 
@@ -378,20 +429,15 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use skep_protocol::Header;
-
     use super::*;
 
     #[test]
     fn long_header_values_have_distinct_pools_with_short_names() {
-        let value_of = |value: String| {
-            let headers = vec![Header { key: "host".to_owned(), value }];
-            pool_value(&JobRecord { headers, ..JobRecord::default() }, "host")
-        };
+        let value_of = |value: String| pool_name(&value);
         let long = "ä".repeat(JOB_POOL_VALUE_CHARS_MAX);
         assert_eq!(value_of(long.clone()), long);
         let [one, other] = ["a", "b"].map(|end| value_of(format!("{long}{}", end.repeat(9_000))));
         assert!(one != other && one.starts_with(&long) && one.len() < long.len() + 20);
-        assert_eq!(pool_value(&JobRecord::default(), "host"), "");
+        assert_eq!(header_value(&JobRecord::default(), "host"), "");
     }
 }

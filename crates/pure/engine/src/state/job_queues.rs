@@ -27,12 +27,12 @@ impl<'a> JobQueue<'a> {
 }
 
 /// The order within a queue: the negated priority, and the key.
-pub(super) type Position = (i64, Key);
+pub(crate) type Position = (i64, Key);
 
 /// Precedes every job.
 pub(super) const START: Position = (i64::MIN, NO_KEY);
 
-pub(super) fn position(job: &JobRecord, key: Key) -> Position {
+pub(crate) fn position(job: &JobRecord, key: Key) -> Position {
     (-i64::from(job.priority), key)
 }
 

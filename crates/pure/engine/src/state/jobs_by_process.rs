@@ -35,7 +35,7 @@ impl Eligibility<'_> {
         self.allows_group(&job.bpmn_process_id, !job.lease_token.is_empty())
     }
 
-    fn allows_group(self, process_id: &str, is_leased: bool) -> bool {
+    pub(super) fn allows_group(self, process_id: &str, is_leased: bool) -> bool {
         self.processes.contains(process_id) && (self.takes_leased || !is_leased)
     }
 }

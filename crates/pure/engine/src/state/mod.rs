@@ -75,7 +75,7 @@ pub(crate) use identity_index::{IDENTITY_INDEX_ROW, IdentityIndexProgress};
 pub(crate) use imports::{Import, WaitingImport};
 pub(crate) use incident_counts::IncidentCounts;
 use job_heads::JobHeads;
-pub(crate) use job_queues::JobQueue;
+pub(crate) use job_queues::{JobQueue, position as job_position};
 pub(crate) use jobs_by_process::Eligibility;
 pub(crate) use key::TableKey;
 pub(crate) use name::Name;
@@ -543,6 +543,12 @@ tables! {
     123 definition_drains: (Key, PartitionId) => (),
     /// Process instance to the first key of the entities that have its late business id.
     124 late_business_ids: Key => Key,
+    /// Imported process definitions whose start events are closed.
+    125 definition_holds: Key => skep_protocol::DefinitionHoldRecord,
+    /// (source, source key) to the key of every message that was imported.
+    126 imported_messages: (TenantName, String) => Key,
+    /// Job to the value of the header expression that names its pool.
+    127 job_pool_values: Key => job_limits::PoolValue,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

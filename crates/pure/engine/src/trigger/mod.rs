@@ -29,7 +29,7 @@ pub(crate) use condition::Change;
 pub(crate) use error::{Thrown, unhandled};
 pub(crate) use message::to_message_side;
 pub(crate) use moved::MovedEvents;
-pub(crate) use timer::NOT_BEGUN;
+pub(crate) use timer::{Firing, NOT_BEGUN};
 
 /// What an element will wait for, evaluated.
 #[derive(Default)]

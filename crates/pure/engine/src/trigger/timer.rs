@@ -152,7 +152,12 @@ impl Context<'_> {
     }
 
     /// The cycle that an event has at a time.
-    fn cycle_at(&self, event: &TimerEvent, site: Site<'_>, now_ms: i64) -> Outcome<Cycle> {
+    pub(crate) fn cycle_at(
+        &self,
+        event: &TimerEvent,
+        site: Site<'_>,
+        now_ms: i64,
+    ) -> Outcome<Cycle> {
         let text = self.evaluate_temporal_text(&event.value, site, now_ms)?;
         Cycle::parse(&text).map_err(|error| problem(&error, site.scope_key))
     }

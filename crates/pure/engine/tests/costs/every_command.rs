@@ -79,6 +79,40 @@ fn import(world: &mut World, jobs: usize) {
     }
 }
 
+/// Imports and resumes a definition, and imports a message that so many processes have taken.
+fn import_others(world: &mut World, processes: usize) {
+    let model = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL">
+        <process id="held" isExecutable="true"><startEvent id="s"/></process></definitions>"#;
+    let versions = vec![ImportedVersion { id: "held".into(), version: 1, ..Default::default() }];
+    let deployment = DeploymentRecord {
+        resources: vec![ResourceRecord { name: "held.bpmn".into(), content: model.into() }],
+        import: Some(Box::new(DeploymentImport {
+            versions,
+            source: "other".into(),
+            is_dry_run: false,
+        })),
+        ..Default::default()
+    };
+    send(world, Payload::Deployment(DeploymentIntent::Create, deployment));
+    let resumption = ProcessInstanceImportRecord { source: "other".into(), ..Default::default() };
+    send(
+        world,
+        Payload::ProcessInstanceImport(ProcessInstanceImportIntent::Resume, Box::new(resumption)),
+    );
+    let message = MessageImportRecord {
+        source: "other".into(),
+        source_key: "1".into(),
+        message: Some(MessageRecord {
+            name: "moved".into(),
+            deadline_ms: i64::MAX,
+            ..Default::default()
+        }),
+        correlated_process_ids: (0..processes).map(|n| n.to_string()).collect(),
+        ..Default::default()
+    };
+    send(world, Payload::MessageImport(MessageImportIntent::Import, Box::new(message)));
+}
+
 /// The commands that scripts do not have.
 fn administer(world: &mut World, argument: usize) {
     use EntityType::*;
@@ -110,6 +144,7 @@ fn administer(world: &mut World, argument: usize) {
         }
     }
     import(world, argument);
+    import_others(world, argument);
     send(world, Payload::Audit(AuditIntent::Record, Box::default()));
     send(world, Payload::Purge(PurgeIntent::Status, PurgeRecord::default()));
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use skep_engine::limits::{JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS};
+use skep_engine::limits::{JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS, JOB_POOLS_MAX};
 use skep_engine::read::{JobLimitQuery, JobLimitUsage, Reading, StateQuery, StateResult};
 use skep_engine::state::{NoBacking, table_name};
 use skep_engine::{Effect, Engine, Outcome, RequestId, Response, Settings};
@@ -30,18 +30,22 @@ fn at_most(max_active: u32) -> JobLimitRecord {
     JobLimitRecord { job_type: TYPE.into(), max_active, ..Default::default() }
 }
 
+fn per_user(max_active: u32) -> JobLimitRecord {
+    JobLimitRecord { header: "user".into(), ..at_most(max_active) }
+}
+
 fn per_host(max_active: u32) -> JobLimitRecord {
     JobLimitRecord { header: "host".into(), ..at_most(max_active) }
 }
 
-/// A process with one job, whose header `host` is the process id.
+/// A process with one job. Its header `host` is the process id, and `user` the variable of that name.
 fn deployment(tenant_id: &str, id: &str) -> Payload {
     let model = format!(
         r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
             xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"><process id="{id}" isExecutable="true">
             <startEvent id="start"/><sequenceFlow id="f" sourceRef="start" targetRef="task"/>
             <serviceTask id="task"><extensionElements><zeebe:taskDefinition type="{TYPE}"/>
-            <zeebe:taskHeaders><zeebe:header key="host" value="{id}"/></zeebe:taskHeaders>
+            <zeebe:taskHeaders><zeebe:header key="host" value="{id}"/><zeebe:header key="user" value="=user"/></zeebe:taskHeaders>
             </extensionElements></serviceTask></process></definitions>"#
     );
     let resources = vec![ResourceRecord { name: "p.bpmn".into(), content: model.into() }];
@@ -223,6 +227,34 @@ impl Cluster {
         self.settle();
     }
 
+    /// Creates an instance of `a` for each JSON value of `user`, without running due work.
+    fn create_for(
+        &mut self,
+        partition: PartitionId,
+        users: impl IntoIterator<Item = impl std::fmt::Display>,
+    ) {
+        for user in users {
+            let Payload::ProcessInstanceCreation(intent, mut record) = creation("", "a") else {
+                unreachable!()
+            };
+            let mut variables = Vec::new();
+            skep_feel::Value::from_json(&format!(r#"{{"user":{user}}}"#))
+                .unwrap()
+                .write_msgpack(&mut variables);
+            record.variables = variables.into();
+            self.run(
+                partition,
+                Command::new(NO_KEY, Payload::ProcessInstanceCreation(intent, record)),
+                true,
+            );
+        }
+    }
+
+    fn prioritize(&mut self, job: Key, priority: i32) {
+        let update = JobRecord { priority, changes_priority: true, ..Default::default() };
+        self.request(job, Payload::Job(JobIntent::Update, update));
+    }
+
     fn activate(
         &mut self,
         partition: PartitionId,
@@ -285,7 +317,7 @@ impl Cluster {
     /// The tables of job limits that have rows.
     fn tables(&self) -> BTreeSet<&'static str> {
         let rows = self.engines.values().flat_map(|(engine, _)| engine.dump());
-        rows.filter(|row| (116..=122).contains(&row.0)).map(|row| table_name(row.0)).collect()
+        rows.filter(|row| matches!(row.0, 116..=122 | 127)).map(|row| table_name(row.0)).collect()
     }
 }
 
@@ -314,9 +346,8 @@ fn one_partition_admits_jobs_in_the_activation_and_by_priority() {
     cluster.create(1, "a", 2);
     cluster.create(1, "b", 2);
     let jobs = Vec::from_iter(cluster.jobs.keys().copied());
-    let urgent = JobRecord { priority: 1, changes_priority: true, ..Default::default() };
-    cluster.request(jobs[3], Payload::Job(JobIntent::Update, urgent));
-    for expected in [0, 3, 1, 2].map(|at| jobs[at]) {
+    cluster.prioritize(jobs[3], 1);
+    for expected in [3, 0, 1, 2].map(|at| jobs[at]) {
         assert_eq!(cluster.activate(1, &Caller::default(), activation(9)), [expected]);
         // No due work runs before the next activation.
         cluster.send(expected, on_job(JobIntent::Complete));
@@ -575,6 +606,101 @@ fn a_limit_needs_feature_level_3() {
     cluster.engine(1).set_feature_level(FeatureLevel::V2);
     let response = cluster.send(NO_KEY, Payload::JobLimit(JobLimitIntent::Update, at_most(1)));
     assert!(matches!(response, Some(Response::Rejected { .. })), "{response:?}");
+}
+
+#[test]
+fn an_urgent_job_takes_the_permit_of_the_last_one_that_no_worker_has_taken() {
+    for (level, expected) in [(FeatureLevel::V3, [0, 1, 2]), (FeatureLevel::V4, [4, 3, 0])] {
+        let mut cluster = Cluster::new(2);
+        cluster.engine(2).set_feature_level(level);
+        cluster.set(JobLimitRecord { rate_count: 3, rate_period_ms: 3_600_000, ..at_most(0) });
+        cluster.create(2, "a", 5);
+        let jobs = Vec::from_iter(cluster.jobs.keys().copied());
+        cluster.prioritize(jobs[3], 50);
+        cluster.prioritize(jobs[4], 99);
+        let mut taken = cluster.activate(2, &Caller::default(), activation(1));
+        taken.extend(cluster.take());
+        assert_eq!(taken, expected.map(|at| jobs[at]));
+        assert!(cluster.take().is_empty());
+        cluster.restart(2);
+    }
+}
+
+#[test]
+fn each_value_of_an_expression_has_the_limit_on_all_partitions() {
+    let mut cluster = Cluster::new(3);
+    cluster.create_for(2, [r#""early""#]);
+    let early = cluster.take_one();
+    cluster.create_for(3, [r#""early""#]);
+    cluster.set(per_user(1));
+    for partition in 1..=3 {
+        cluster.create_for(partition, ["7", r#""7""#, r#""=user""#, "true"]);
+    }
+    cluster.settle();
+    assert_eq!(cluster.take().len(), 3);
+    assert!(cluster.take().is_empty());
+    assert_eq!(
+        Vec::from_iter(cluster.usage(3).values.into_keys()),
+        [r#""=user""#, "7", "early", "true"]
+    );
+    cluster.complete(early);
+    assert_eq!(key::partition_of(cluster.take_one()), 3);
+    (1..=3).for_each(|partition| cluster.restart(partition));
+    while !cluster.jobs.is_empty() {
+        cluster.active.clone().into_iter().for_each(|job| cluster.complete(job));
+        assert!(cluster.take().len() <= 3);
+    }
+    assert_eq!(cluster.tables(), ["job_limits"].into());
+}
+
+#[test]
+fn a_job_whose_expression_has_no_value_gets_an_incident() {
+    let mut cluster = Cluster::new(1);
+    cluster.set(per_user(1));
+    cluster.create_for(1, ["null", "1"]);
+    cluster.take_one();
+    let incident = cluster.engines[&1].1.iter().find_map(|record| match &record.payload {
+        Payload::Incident(_, it) => Some((record.key, it.error_message.clone())),
+        _ => None,
+    });
+    let (key, message) = incident.unwrap();
+    assert!(
+        message.contains("the header 'user'") && message.contains("'user' is NULL"),
+        "{message}"
+    );
+    let variables = [&[0x81, 0xa4][..], b"user", &[2]].concat().into();
+    cluster.request(
+        key,
+        Payload::Incident(
+            IncidentIntent::Resolve,
+            IncidentRecord { variables, ..Default::default() },
+        ),
+    );
+    cluster.take_one();
+}
+
+#[test]
+fn jobs_beyond_the_most_values_wait_until_others_have_ended() {
+    let (mut cluster, most) = (Cluster::new(1), JOB_POOLS_MAX as usize);
+    cluster.set(per_user(1));
+    cluster.create_for(1, 0..most + 2 * JOB_PERMIT_SLICE);
+    cluster.settle();
+    let take_all = |cluster: &mut Cluster| {
+        let batch = JobBatchRecord { response_bytes_max: 1 << 30, ..activation(20_000) };
+        cluster.activate(1, &Caller::default(), batch)
+    };
+    let first = take_all(&mut cluster);
+    assert_eq!(first.len(), most);
+    cluster.settle();
+    assert_eq!(cluster.usage(1).total.waiting, 2 * JOB_PERMIT_SLICE as u64);
+    // A change fits into one command.
+    cluster.set(per_user(2));
+    assert!(take_all(&mut cluster).is_empty());
+    for job in first {
+        cluster.send(job, on_job(JobIntent::Complete));
+    }
+    cluster.settle();
+    assert_eq!(take_all(&mut cluster).len(), 2 * JOB_PERMIT_SLICE);
 }
 
 /// One random step of clients, the network, the clock or a partition.

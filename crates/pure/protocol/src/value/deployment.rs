@@ -47,6 +47,9 @@ pub struct ProcessMetadata {
     /// The agents of a new version.
     #[prost(message, repeated, tag = "8")]
     pub agent_definitions: Vec<AgentDefinitionRecord>,
+    /// Its start events wait for the resumption of an import. A duplicate has this only if its hold changes.
+    #[prost(message, optional, boxed, tag = "9")]
+    pub hold: Option<Box<crate::DefinitionHoldRecord>>,
 }
 
 /// Value of DEPLOYMENT.
@@ -204,6 +207,7 @@ crate::fields::fields! {
         duplicate "duplicate",
     } {
         agent_definitions "agentDefinitions",
+        hold "hold",
     }
     DeploymentRecord {
         resources "resources",

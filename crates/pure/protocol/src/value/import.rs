@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::Key;
+use crate::{Key, MessageRecord, MessageStartEventSubscriptionRecord};
 
 /// Value of PROCESS_INSTANCE_IMPORT.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -52,6 +52,12 @@ pub struct ProcessInstanceImportRecord {
     /// The instances that RESUME resumes: those that are not suspended in the source. In its response, the roots.
     #[prost(uint64, repeated, tag = "15")]
     pub resumed_keys: Vec<Key>,
+    /// IMPORT: the input mappings have not run in the source, so they set the local variables that an element lacks.
+    #[prost(bool, tag = "16")]
+    pub maps_inputs: bool,
+    /// In a response to RESUME: the process definitions whose hold has ended. It has resumed no instance then.
+    #[prost(uint64, repeated, tag = "17")]
+    pub released_keys: Vec<Key>,
 }
 
 /// What an imported key names.
@@ -154,6 +160,99 @@ pub struct ImportedVersion {
     /// In an export: the source keeps it only for its running instances.
     #[prost(bool, tag = "5")]
     pub is_deleted: bool,
+    /// The process is suspended in the source, so its start events stay closed after the resumption.
+    #[prost(bool, tag = "6")]
+    pub is_suspended: bool,
+    /// What the source knows of its timer start events.
+    #[prost(message, repeated, tag = "7")]
+    pub start_timers: Vec<StartTimer>,
+}
+
+/// The schedule of a timer start event in the source.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct StartTimer {
+    /// The start event.
+    #[prost(string, tag = "1")]
+    pub element_id: String,
+    /// It has fired for the last time.
+    #[prost(bool, tag = "2")]
+    pub is_closed: bool,
+    /// Its next firing, epoch milliseconds.
+    #[prost(int64, optional, tag = "3")]
+    pub due_date_ms: Option<i64>,
+    /// The due date before a client changed it.
+    #[prost(int64, optional, tag = "4")]
+    pub original_due_date_ms: Option<i64>,
+    /// From when the intervals of a cycle are counted.
+    #[prost(int64, optional, tag = "5")]
+    pub counted_from_ms: Option<i64>,
+    /// The firings that are left: -1 for no end, and 0 if that is unknown.
+    #[prost(int32, tag = "6")]
+    pub repetitions: i32,
+    /// The firings so far.
+    #[prost(uint32, tag = "7")]
+    pub firings: u32,
+}
+
+/// Value of DEFINITION_HOLD: an imported process definition whose start events are closed (ADR 70).
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct DefinitionHoldRecord {
+    /// The definition.
+    #[prost(uint64, tag = "1")]
+    pub process_definition_key: Key,
+    /// Its process id.
+    #[prost(string, tag = "2")]
+    pub bpmn_process_id: String,
+    /// Tenant; empty means the default one.
+    #[prost(string, tag = "3")]
+    pub tenant_id: String,
+    /// The import whose resumption it waits for; empty after that.
+    #[prost(string, tag = "4")]
+    pub source: String,
+    /// The resumption does not open its start events.
+    #[prost(bool, tag = "5")]
+    pub stays_closed: bool,
+    /// See [`ImportedVersion::start_timers`].
+    #[prost(message, repeated, tag = "6")]
+    pub start_timers: Vec<StartTimer>,
+    /// The time of the import, epoch milliseconds. Earlier firings count as those of the source.
+    #[prost(int64, tag = "7")]
+    pub imported_ms: i64,
+    /// RELEASE: the subscriptions of the message start events on the deployment partition.
+    #[prost(message, repeated, tag = "8")]
+    pub start_subscriptions: Vec<MessageStartEventSubscriptionRecord>,
+    /// The version of the definition.
+    #[prost(uint32, tag = "9")]
+    pub version: u32,
+}
+
+/// Value of MESSAGE_IMPORT: a message from the buffer of another cluster.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct MessageImportRecord {
+    /// The name of the system that the message comes from.
+    #[prost(string, tag = "1")]
+    pub source: String,
+    /// Its key there.
+    #[prost(string, tag = "2")]
+    pub source_key: String,
+    /// IMPORT: the message, with its deadline.
+    #[prost(message, optional, tag = "3")]
+    pub message: Option<MessageRecord>,
+    /// The processes that have taken it.
+    #[prost(string, repeated, tag = "4")]
+    pub correlated_process_ids: Vec<String>,
+    /// Tenant; empty means the default one.
+    #[prost(string, tag = "5")]
+    pub tenant_id: String,
+    /// IMPORT: only respond with the outcome, and log nothing.
+    #[prost(bool, tag = "6")]
+    pub is_dry_run: bool,
+    /// In a response: there was nothing to do.
+    #[prost(bool, tag = "7")]
+    pub is_duplicate: bool,
+    /// What may not be intended.
+    #[prost(string, repeated, tag = "8")]
+    pub warnings: Vec<String>,
 }
 
 /// The part of a deployment that makes it an import: only the listed definitions are deployed, with these versions.
@@ -165,6 +264,9 @@ pub struct DeploymentImport {
     /// Only respond with the outcome, and log nothing.
     #[prost(bool, tag = "2")]
     pub is_dry_run: bool,
+    /// The import whose resumption opens the start events; empty if they open at once.
+    #[prost(string, tag = "3")]
+    pub source: String,
 }
 
 impl DeploymentImport {
@@ -193,6 +295,8 @@ crate::fields::fields! {
         correlation_key "correlationKey",
         terminate_after_element_ids "terminateAfter",
         resumed_keys "resumedKeys",
+        maps_inputs "mapsInputs",
+        released_keys "releasedKeys",
     }
     ImportedKeyRecord {
         kind "type": ImportedKind,
@@ -211,9 +315,44 @@ crate::fields::fields! {
         version "version",
         is_superseded "superseded",
         is_deleted "deleted",
+        is_suspended "suspended",
+        start_timers "startTimers",
+    }
+    StartTimer {
+        element_id "elementId",
+        is_closed "closed",
+        due_date_ms "dueDate",
+        original_due_date_ms "originalDueDate",
+        counted_from_ms "countedFrom",
+        repetitions "repetitions",
+        firings "firings",
+    }
+    DefinitionHoldRecord {
+        process_definition_key "processDefinitionKey",
+        bpmn_process_id "bpmnProcessId",
+        version "version",
+        source "source",
+        stays_closed "staysClosed",
+        tenant_id "tenantId": Tenant,
+    } {
+        start_timers "startTimers",
+        imported_ms "importDate",
+        start_subscriptions "startSubscriptions",
+    }
+    MessageImportRecord {
+        source "source",
+        source_key "sourceKey",
+        correlated_process_ids "correlatedProcessIds",
+        tenant_id "tenantId": Tenant,
+    } {
+        message "message",
+        is_dry_run "dryRun",
+        is_duplicate "duplicate",
+        warnings "warnings",
     }
     DeploymentImport {
         versions "versions",
         is_dry_run "dryRun",
+        source "source",
     }
 }

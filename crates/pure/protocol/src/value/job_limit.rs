@@ -103,10 +103,10 @@ pub struct JobPermitRecord {
     /// GRANT, GRANTED and ADMITTED: the permits.
     #[prost(message, repeated, tag = "6")]
     pub grants: Vec<JobPermitGrant>,
-    /// SETTLE and GRANTED: the header values whose permits are due.
+    /// SETTLE and GRANTED: the header values whose permits are due. EVALUATED: that of each job.
     #[prost(string, repeated, tag = "7")]
     pub values: Vec<String>,
-    /// REINDEXED, ADMITTED and REVOKED: the jobs.
+    /// REINDEXED, ADMITTED, REVOKED and EVALUATED: the jobs. TRANSFERRED: pairs of an admitted and a held one.
     #[prost(uint64, repeated, tag = "8")]
     pub job_keys: Vec<Key>,
     /// It is the last REINDEXED of a revision, or the report that completes the first one.

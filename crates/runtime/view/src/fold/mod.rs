@@ -111,6 +111,8 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::MessageSubscription(..)
         | Payload::BusinessIdClaim(..)
         | Payload::DefinitionDrain(..)
+        | Payload::DefinitionHold(..)
+        | Payload::MessageImport(..)
         | Payload::Timer(..)
         | Payload::VariableDocument(..)
         | Payload::ProcessInstanceCreation(..)

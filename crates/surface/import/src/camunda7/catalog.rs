@@ -218,7 +218,7 @@ fn deployment(group: &[&Match<'_>], models: &Models) -> Item {
             id: it.row.key.clone(),
             version: it.row.version,
             superseded: !it.is_latest,
-            deleted: false,
+            ..DefinitionVersion::default()
         });
     }
     let mut texts = deployment.resources.iter().filter_map(|it| it.content.as_deref());

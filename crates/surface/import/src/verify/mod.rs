@@ -91,7 +91,8 @@ impl Sink for Verifier<'_> {
         deployment: VersionedDeployment,
     ) -> Result<Outcome, Failure> {
         self.seen.entry(tenant_id.clone()).or_default();
-        let request = DeploymentImport { deployment, tenant_id, dry_run: true };
+        let request =
+            DeploymentImport { deployment, tenant_id, dry_run: true, ..Default::default() };
         let is_missing = |definition: &&ImportedDefinition| {
             let mut deleted = request.deployment.versions.iter().filter(|it| it.deleted);
             !definition.is_duplicate

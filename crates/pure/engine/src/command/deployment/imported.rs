@@ -4,8 +4,9 @@ use skep_protocol::{
     DeploymentImport, DeploymentRecord, Key, Rejection, RejectionType, VersionedKind as Kind,
 };
 
+use super::hold;
 use super::resources::Resources;
-use super::start_events::start_timers;
+use super::start_events::{start_events, start_timers};
 use super::versions::{self, Known};
 use crate::context::Context;
 use crate::limits::IMPORTED_VERSION_MAX;
@@ -139,6 +140,9 @@ pub(super) fn assign(
     for it in &mut record.other_resources {
         it.version = listed.of(Kind::Resource, &it.resource_id);
     }
+    for ((_, process), metadata) in resources.processes.iter().zip(&mut record.processes) {
+        metadata.hold = hold::plan(context, (tenant_id, import), process, metadata)?.map(Box::new);
+    }
     record.import = Some(Box::new(import.clone()));
     Ok(record)
 }
@@ -149,18 +153,35 @@ pub(super) fn is_superseded(value: &DeploymentRecord, process_id: &str) -> bool 
     entry.is_some_and(|it| it.is_superseded)
 }
 
-/// Warns of the timers that now start instances in both clusters.
-pub(super) fn warnings(resources: &Resources<'_>, record: &DeploymentRecord) -> Vec<String> {
-    let processes = resources.processes.iter().zip(&record.processes);
-    let started = processes.filter(|((_, process), metadata)| {
-        !metadata.duplicate
-            && !is_superseded(record, &process.id)
-            && start_timers(process).next().is_some()
-    });
-    let warning = |id: &str| {
-        format!(
-            "the timer start events of '{id}' become active with the import, and start their schedule anew; stop them in the source"
-        )
-    };
-    started.map(|((_, process), _)| warning(&process.id)).collect()
+/// Warns of start events that are active here although the source still has them, or that will not continue as there.
+pub(super) fn warnings(
+    context: &Context<'_>,
+    resources: &Resources<'_>,
+    record: &DeploymentRecord,
+) -> Vec<String> {
+    let Some(import) = &record.import else { return Vec::new() };
+    let mut warnings = Vec::new();
+    for ((_, process), metadata) in resources.processes.iter().zip(&record.processes) {
+        let id = &process.id;
+        if is_superseded(record, id) {
+            continue;
+        }
+        let (key, name) = (metadata.process_definition_key, TenantName::new(&record.tenant_id, id));
+        let held =
+            metadata.hold.as_deref().cloned().or_else(|| context.state.definition_holds.get(&key));
+        match held {
+            Some(held) => warnings.extend(hold::warnings(process, &held)),
+            None if !metadata.duplicate && start_timers(process).next().is_some() => warnings.push(format!(
+                "the timer start events of '{id}' become active with the import, and start their schedule anew; stop them in the source"
+            )),
+            None if !import.source.is_empty()
+                && context.latest_definition_key(&name) == Some(key)
+                && start_events(process).next().is_some() =>
+            {
+                warnings.push(format!("the start events of '{id}' are active here already, with a schedule of their own"));
+            }
+            None => {}
+        }
+    }
+    warnings
 }

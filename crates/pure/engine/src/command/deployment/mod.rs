@@ -2,6 +2,7 @@
 
 mod form_lint;
 mod graphs;
+pub(super) mod hold;
 mod imported;
 mod references;
 mod refusal;
@@ -31,7 +32,7 @@ pub(super) use start_events::{close_start_events, open_start_events, start_subsc
 pub use trial::{Trial, try_deployment};
 
 /// Partition that decides about deployments and runs timer start events.
-const DEPLOYMENT_PARTITION: u32 = 1;
+pub(super) const DEPLOYMENT_PARTITION: u32 = 1;
 
 pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &DeploymentRecord) {
     if value.resources.is_empty() {
@@ -62,7 +63,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
     };
     let mut warnings = resources.warnings();
     if value.import.is_some() {
-        warnings.extend(imported::warnings(&resources, &record));
+        warnings.extend(imported::warnings(context, &resources, &record));
     }
     let created = DeploymentRecord { warnings, ..record.clone() };
     let payload = Payload::Deployment(DeploymentIntent::Created, created);
@@ -74,6 +75,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
     keep_new(context, resources, &record);
     let mut distributed = DeploymentRecord { resources: value.resources.clone(), ..record };
     receive(context, &distributed);
+    hold::renew(context, &distributed);
     let others = context.receivers_of_deployments();
     if !is_known(&distributed) && !others.is_empty() {
         let processes = distributed.processes.iter().map(|it| it.process_definition_key);
@@ -123,6 +125,7 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
         #[cfg(feature = "mutation")]
         let is_known = is_known && !crate::mutation::is("distribution is applied again");
         if is_known {
+            hold::catch_up(context, metadata, &value.start_subscriptions);
             continue;
         }
         let record = ProcessRecord {
@@ -142,6 +145,9 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             let payload = Payload::AgentDefinition(AgentDefinitionIntent::Created, agent.clone());
             context.event(agent.agent_definition_key, payload);
         }
+        if let Some(held) = &metadata.hold {
+            hold::write(context, (**held).clone());
+        }
         // An import may add a version below the latest.
         if previous < Some(key) && context.latest_definition_key(&id) != Some(key) {
             continue;
@@ -150,7 +156,7 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             close_start_events(context, previous);
         }
         if !imported::is_superseded(value, &metadata.bpmn_process_id) {
-            open_start_events(context, key, &value.start_subscriptions);
+            open_start_events(context, key, &value.start_subscriptions, None);
         }
     }
 }

@@ -4,18 +4,18 @@ use skep_bpmn::Process;
 use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent, Value as ModelValue};
 use skep_feel::{Environment, Expression, NoVariables, Value};
 use skep_protocol::{
-    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Feature, Key,
-    MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
+    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, DefinitionHoldRecord, Feature,
+    Key, MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
     SignalSubscriptionRecord, TimerRecord,
 };
 
-use super::DEPLOYMENT_PARTITION;
+use super::{DEPLOYMENT_PARTITION, hold};
 use crate::behavior::expression::Site;
 use crate::context::Context;
 use crate::definitions::Definition;
 use crate::trigger::NOT_BEGUN;
 
-fn start_events(process: &Process) -> impl Iterator<Item = (&str, &EventDefinition)> {
+pub(super) fn start_events(process: &Process) -> impl Iterator<Item = (&str, &EventDefinition)> {
     let starts = match &process.root().kind {
         ElementKind::Process(scope) => scope.event_starts.as_slice(),
         _ => &[],
@@ -93,11 +93,16 @@ pub(in crate::command) fn start_subscriptions(
 }
 
 /// Only the latest version of a process is started by events. `distributed` has the subscriptions of the deployment partition.
+/// The timers continue the schedules of a hold that was `released`.
 pub(in crate::command) fn open_start_events(
     context: &mut Context<'_>,
     definition_key: Key,
     distributed: &[MessageStartEventSubscriptionRecord],
+    released: Option<&DefinitionHoldRecord>,
 ) {
+    if context.state.definition_holds.contains(&definition_key) {
+        return;
+    }
     let Some(definition) = context.definition(definition_key) else { return };
     let process = &definition.process;
     for (start_event_id, message_name) in start_messages(process) {
@@ -163,11 +168,19 @@ pub(in crate::command) fn open_start_events(
             ..TimerRecord::default()
         };
         let site = Site { scope_key: NO_KEY, tenant_id: Some(&definition.tenant_id) };
-        match context.first_firing(event, site) {
+        let given = released.and_then(|it| hold::start_timer(it, element_id));
+        let firing = match released {
+            Some(released) => {
+                hold::next_firing(context, (event, site), given, released.imported_ms)
+            }
+            None => context.first_firing(event, site),
+        };
+        match firing {
             Ok(Some(firing)) => context.create_timer(TimerRecord {
                 due_date_ms: firing.due_date_ms,
                 repetitions: firing.repetitions,
                 counted_from_ms: firing.counted_from_ms,
+                original_due_date_ms: given.and_then(|it| it.original_due_date_ms),
                 ..timer
             }),
             Ok(None) => {}

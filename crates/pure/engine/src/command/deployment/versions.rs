@@ -229,6 +229,7 @@ fn process_metadata(
         checksum: checksum(&resource.content),
         duplicate,
         version_tag: process.version_tag.to_string(),
+        hold: None,
     }
 }
 

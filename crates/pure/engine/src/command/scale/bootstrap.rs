@@ -130,7 +130,7 @@ pub(crate) fn next_deployment(
     let mut last = NO_KEY;
     for process in processes.iter().filter(|one| one.deployment_key == deployment_key) {
         last = last.max(process.process_definition_key);
-        add_process(&mut deployment, process);
+        add_process(state, &mut deployment, process);
     }
     for graph in graphs.iter().filter(|one| one.deployment_key == deployment_key) {
         last = last.max(graph.decision_requirements_key);
@@ -207,7 +207,7 @@ fn add_resource(deployment: &mut DeploymentRecord, name: &str, content: &bytes::
     }
 }
 
-fn add_process(deployment: &mut DeploymentRecord, process: &ProcessRecord) {
+fn add_process(state: &State, deployment: &mut DeploymentRecord, process: &ProcessRecord) {
     add_resource(deployment, &process.resource_name, &process.resource);
     deployment.tenant_id.clone_from(&process.tenant_id);
     deployment.processes.push(ProcessMetadata {
@@ -219,6 +219,7 @@ fn add_process(deployment: &mut DeploymentRecord, process: &ProcessRecord) {
         duplicate: false,
         version_tag: process.version_tag.clone(),
         agent_definitions: process.agent_definitions.clone(),
+        hold: state.definition_holds.get(&process.process_definition_key).map(Box::new),
     });
 }
 

@@ -2,6 +2,7 @@
 
 mod element;
 mod hierarchy;
+mod message;
 
 use std::ops::ControlFlow;
 
@@ -9,13 +10,14 @@ use prost::Message;
 use skep_bpmn::model::Binding;
 use skep_protocol::hierarchy::Hierarchy;
 use skep_protocol::{
-    DeploymentImport, DeploymentRecord, ImportedVersion, Key, NO_KEY, VersionedKind,
+    DefinitionHoldRecord, DeploymentImport, DeploymentRecord, ImportedVersion, Key,
+    MessageImportRecord, NO_KEY, VersionedKind,
 };
 
 use super::lookup::Lookup;
 use crate::command::scale::next_deployment;
 use crate::limits::{EXPORT_SCANNED_MAX, FOUND_BYTES_MAX, FOUND_ROWS_MAX};
-use crate::state::{DefinitionKind, State, TenantName};
+use crate::state::{DefinitionKind, Rows, State, TableValue, TenantName};
 
 /// What an [`ExportQuery`] returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -31,6 +33,10 @@ pub enum ExportKind {
     Imported = 3,
     /// The keys of the roots that follow `key`, were imported from the source `name`, and wait for its resumption.
     Suspended = 4,
+    /// The buffered messages that follow `key`.
+    Messages = 5,
+    /// The holds of the process definitions that follow `key`.
+    Holds = 6,
 }
 
 /// A query of one tenant. It has no access rule: the gateway checks the caller's permissions on all resources.
@@ -82,6 +88,12 @@ pub struct ExportPage {
     /// The `key` of the query for the next page; 0 at the end.
     #[prost(uint64, tag = "3")]
     pub next: Key,
+    /// Buffered messages, under their keys here.
+    #[prost(message, repeated, tag = "4")]
+    pub messages: Vec<MessageImportRecord>,
+    /// Imported process definitions whose start events are closed.
+    #[prost(message, repeated, tag = "5")]
+    pub holds: Vec<DefinitionHoldRecord>,
 }
 
 /// An export in progress. One hierarchy is always read within one slice, so it is consistent.
@@ -105,6 +117,8 @@ impl Exporting {
                 self.add_imported_keys(lookup.state);
                 true
             }
+            ExportKind::Messages => self.add_messages(lookup),
+            ExportKind::Holds => self.add_holds(lookup),
             ExportKind::Suspended => self.add_suspended(lookup.state),
             ExportKind::Imported => {
                 let (state, root) = (lookup.state, self.query.key);
@@ -124,7 +138,8 @@ impl Exporting {
 
     fn is_full(&self) -> bool {
         self.bytes >= FOUND_BYTES_MAX
-            || self.page.items.len() >= FOUND_ROWS_MAX
+            || self.page.items.len() + self.page.messages.len() + self.page.holds.len()
+                >= FOUND_ROWS_MAX
             || self.scanned >= EXPORT_SCANNED_MAX
     }
 
@@ -167,8 +182,10 @@ impl Exporting {
         self.query.key = last;
         self.scanned += FOUND_ROWS_MAX;
         if deployment.tenant_id == self.query.tenant_id {
-            let import =
-                DeploymentImport { versions: versions(state, &deployment), is_dry_run: false };
+            let import = DeploymentImport {
+                versions: versions(state, &deployment),
+                ..DeploymentImport::default()
+            };
             let DeploymentRecord { resources, tenant_id, .. } = deployment;
             let import = Some(Box::new(import));
             let exported =
@@ -202,6 +219,42 @@ impl Exporting {
             });
         }
         !self.is_full()
+    }
+
+    /// Visits the rows after the last one until the page or the slice is full. Whether it has reached the end.
+    fn add_rows<V: TableValue>(
+        &mut self,
+        table: &impl Rows<Key, V>,
+        lookup: &mut Lookup<'_>,
+        add: impl Fn(&mut Self, Key, &V),
+    ) -> bool {
+        let mut is_done = true;
+        table.scan(&self.query.key.saturating_add(1), None, &mut |key, row| {
+            add(self, *key, row);
+            (self.query.key, self.scanned) = (*key, self.scanned + 1);
+            lookup.spend(1);
+            is_done = !self.is_full() && !lookup.is_over();
+            if is_done { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        is_done
+    }
+
+    fn add_messages(&mut self, lookup: &mut Lookup<'_>) -> bool {
+        let state = lookup.state;
+        self.add_rows(&state.messages, lookup, |it, key, row| {
+            if row.tenant_id == it.query.tenant_id {
+                let exported = message::export(state, key, row);
+                it.bytes += exported.encoded_len();
+                it.page.messages.push(exported);
+            }
+        })
+    }
+
+    fn add_holds(&mut self, lookup: &mut Lookup<'_>) -> bool {
+        let state = lookup.state;
+        self.add_rows(&state.definition_holds, lookup, |it, _, row| {
+            it.page.holds.extend((row.tenant_id == it.query.tenant_id).then(|| row.clone()));
+        })
     }
 
     fn add_imported_keys(&mut self, state: &State) {

@@ -184,9 +184,12 @@ operations! {
     // Imports and exports.
     ImportInstances "import_instances" PerResource(ProcessDefinition: Restore, Resource: Create),
     ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create),
+    ImportMessages "import_messages" PerResource(ProcessDefinition: Restore, Message: Create),
     ResumeImports "resume_imports" Global(ProcessDefinition: Restore),
     ReadImports "read_imports" Global(ProcessDefinition: ReadProcessInstance),
     ExportInstances "export_instances" Global(ProcessDefinition: ReadProcessInstance),
+    ExportMessages "export_messages" Global(Message: Read),
+    ReadDefinitionHolds "read_definition_holds" PerResource(ProcessDefinition: ReadProcessDefinition),
     ExportDeployments "export_deployments" Global(Resource: Read),
     SearchImportedKeys "search_imported_keys" PerResource(ProcessDefinition: ReadProcessInstance),
 

@@ -12,11 +12,11 @@ use skep_protocol::{
 };
 use skep_rest_model::Time;
 use skep_rest_model::hierarchy::{
-    DefinitionType, ElementState, Headers, Hierarchy, HierarchyCompensation, HierarchyElement,
-    HierarchyIncident, HierarchyJob, HierarchyMultiInstance, HierarchyProcess, HierarchyStep,
-    HierarchySubscription, HierarchyTaskAttributes, HierarchyTaskChange, HierarchyTimer,
-    HierarchyUserTask, RawList, RawObject, StepType, TaskTransition, VersionedDeployment,
-    VersionedResource,
+    DefinitionType, DefinitionVersion, ElementState, Headers, Hierarchy, HierarchyCompensation,
+    HierarchyElement, HierarchyIncident, HierarchyJob, HierarchyMultiInstance, HierarchyProcess,
+    HierarchyStep, HierarchySubscription, HierarchyTaskAttributes, HierarchyTaskChange,
+    HierarchyTimer, HierarchyUserTask, RawList, RawObject, StartTimer, StepType, TaskTransition,
+    VersionedDeployment, VersionedResource,
 };
 use skep_transcode::{large_document_to_msgpack, large_value_to_msgpack};
 
@@ -57,16 +57,19 @@ pub fn import_command(
         tenant_id: tenant_id.to_owned(),
         hierarchy,
         is_dry_run,
+        maps_inputs: given.map_inputs,
         ..ProcessInstanceImportRecord::default()
     };
     Ok(Payload::ProcessInstanceImport(ProcessInstanceImportIntent::Import, Box::new(record)))
 }
 
-/// The command that deploys files with given version numbers. `tenant_id` is empty for the default tenant.
+/// The command that deploys files with given version numbers. `tenant_id` is empty for the default tenant. With a
+/// `source`, their start events wait for its resumption.
 ///
 /// # Errors
 /// When a file is malformed, or they exceed the limits of a deployment.
 pub fn deployment_command(
+    source: &str,
     tenant_id: &str,
     given: &VersionedDeployment,
     is_dry_run: bool,
@@ -82,21 +85,60 @@ pub fn deployment_command(
     }
     let ids: Vec<String> = given.versions.iter().map(|it| it.id.clone()).collect();
     validate::texts("the id of a definition", &ids)?;
-    let versions = given.versions.iter().map(|it| ImportedVersion {
-        kind: kind(it.r#type) as i32,
-        id: it.id.clone(),
-        version: it.version,
-        is_superseded: it.superseded || it.deleted,
-        is_deleted: it.deleted,
-    });
     let record = DeploymentRecord {
         resources,
         awaits_all_partitions: !is_dry_run,
         tenant_id: tenant_id.to_owned(),
-        import: Some(Box::new(DeploymentImport { versions: versions.collect(), is_dry_run })),
+        import: Some(Box::new(DeploymentImport {
+            versions: all(&given.versions, version)?,
+            is_dry_run,
+            source: source.to_owned(),
+        })),
         ..DeploymentRecord::default()
     };
     Ok(Payload::Deployment(DeploymentIntent::Create, record))
+}
+
+fn version(given: &DefinitionVersion) -> Decoded<ImportedVersion> {
+    if given.r#type != DefinitionType::Process
+        && (given.suspended || !given.start_timers.is_empty())
+    {
+        let id = excerpt(&given.id);
+        return Err(GatewayError::invalid(format!(
+            "Expected `suspended` and `startTimers` only for a process, but '{id}' is none"
+        )));
+    }
+    Ok(ImportedVersion {
+        kind: kind(given.r#type) as i32,
+        id: given.id.clone(),
+        version: given.version,
+        is_superseded: given.superseded || given.deleted,
+        is_deleted: given.deleted,
+        is_suspended: given.suspended,
+        start_timers: all(&given.start_timers, start_timer)?,
+    })
+}
+
+fn start_timer(given: &StartTimer) -> Decoded<skep_protocol::StartTimer> {
+    validate::text("an element id", &given.element_id)?;
+    let timer = optional(&given.timer, timer)?.unwrap_or_default();
+    if timer.repetitions == Some(0) {
+        let id = excerpt(&given.element_id);
+        return Err(GatewayError::invalid(format!(
+            "Expected the repetitions of '{id}' to be -1 or positive. Mark it as `closed`"
+        )));
+    }
+    Ok(skep_protocol::StartTimer {
+        element_id: given.element_id.clone(),
+        is_closed: given.closed,
+        due_date_ms: timer.due_ms,
+        original_due_date_ms: timer
+            .original_due_ms
+            .filter(|it| timer.due_ms.is_some_and(|due_ms| due_ms != *it)),
+        counted_from_ms: timer.counted_from_ms,
+        repetitions: timer.repetitions.unwrap_or_default(),
+        firings: timer.firings,
+    })
 }
 
 fn kind(given: DefinitionType) -> VersionedKind {
@@ -133,7 +175,7 @@ fn optional<G, T>(given: &Option<G>, decode: impl Fn(&G) -> Decoded<T>) -> Decod
     given.as_ref().map(decode).transpose()
 }
 
-fn date(given: &Time) -> Decoded<i64> {
+pub(super) fn date(given: &Time) -> Decoded<i64> {
     skep_env::parse_rfc3339(&given.0).ok_or_else(|| {
         GatewayError::invalid(format!(
             "Expected a date with an offset, as in 2026-10-01T12:00:00Z, but found '{}'",
@@ -147,7 +189,7 @@ fn date_or_zero(given: &Option<Time>) -> Decoded<i64> {
     optional(given, date).map(Option::unwrap_or_default)
 }
 
-fn variables(given: &Option<RawObject>) -> Decoded<Bytes> {
+pub(super) fn variables(given: &Option<RawObject>) -> Decoded<Bytes> {
     let Some(RawObject(json)) = given else { return Ok(Bytes::new()) };
     let document = large_document_to_msgpack(json.get());
     document.map(Bytes::from).map_err(|error| {

@@ -5,17 +5,18 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::value::RawValue;
 use skep_broker_api::read::Exported;
 use skep_protocol::hierarchy as engine;
-use skep_protocol::{DeploymentRecord, Payload, VersionedKind};
+use skep_protocol::{DefinitionHoldRecord, DeploymentRecord, Payload, VersionedKind};
 use skep_rest_model::Time;
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, ElementState, Headers, Hierarchy, HierarchyCompensation,
     HierarchyElement, HierarchyIncident, HierarchyJob, HierarchyMultiInstance, HierarchyProcess,
     HierarchyStep, HierarchySubscription, HierarchyTaskAttributes, HierarchyTaskChange,
-    HierarchyTimer, HierarchyToken, HierarchyUserTask, RawList, RawObject, StepType,
+    HierarchyTimer, HierarchyToken, HierarchyUserTask, RawList, RawObject, StartTimer, StepType,
     TaskTransition, VersionedDeployment, VersionedResource,
 };
 use skep_rest_model::imports::{
-    ExportedHierarchy, ImportResult, ImportStatus, ImportedDefinition, ImportedDeployment,
+    DefinitionHold, ExportedHierarchy, ImportResult, ImportStatus, ImportedDefinition,
+    ImportedDeployment,
 };
 use skep_transcode::{EMPTY_DOCUMENT, msgpack_to_json};
 
@@ -43,6 +44,10 @@ pub fn import_result(source_key: &str, outcome: Result<Payload, GatewayError>) -
         Ok(_) => GatewayError::unexpected_response("PROCESS_INSTANCE_IMPORT IMPORT"),
         Err(error) => error,
     };
+    rejected(source_key, &error)
+}
+
+pub(super) fn rejected(source_key: &str, error: &GatewayError) -> ImportResult {
     let status = match error.kind {
         ErrorKind::ResourceExhausted | ErrorKind::Unavailable | ErrorKind::DeadlineExceeded => {
             ImportStatus::Retry
@@ -53,7 +58,12 @@ pub fn import_result(source_key: &str, outcome: Result<Payload, GatewayError>) -
     // The status replaces "Command 'IMPORT' rejected with code '…': ".
     let reason = error.message.split_once("': ").filter(|_| error.is_rejection);
     let reason = reason.map_or(error.message.as_str(), |(_, reason)| reason);
-    ImportResult { status, reason: Some(reason.to_owned()), ..result }
+    ImportResult {
+        source_key: source_key.to_owned(),
+        status,
+        reason: Some(reason.to_owned()),
+        ..ImportResult::default()
+    }
 }
 
 pub(super) fn imported_deployment(
@@ -69,10 +79,14 @@ pub(super) fn imported_deployment(
                 version: it.version,
                 key: optional_key(it.$key).filter(|_| it.duplicate || !is_dry_run),
                 is_duplicate: it.duplicate,
+                updates_start_events: false,
             }));
         };
     }
     add!(Process, processes, bpmn_process_id, process_definition_key);
+    for (definition, process) in definitions.iter_mut().zip(&record.processes) {
+        definition.updates_start_events = process.duplicate && process.hold.is_some();
+    }
     add!(
         DecisionRequirements,
         decision_requirements,
@@ -104,8 +118,33 @@ pub(super) fn deployment(record: DeploymentRecord) -> VersionedDeployment {
         version: it.version,
         superseded: it.is_superseded,
         deleted: it.is_deleted,
+        ..DefinitionVersion::default()
     });
     VersionedDeployment { resources: resources.collect(), versions: versions.collect() }
+}
+
+pub(super) fn hold(record: DefinitionHoldRecord) -> DefinitionHold {
+    let start_timer = |it: skep_protocol::StartTimer| StartTimer {
+        timer: (!it.is_closed).then(|| {
+            timer(engine::Timer {
+                due_ms: it.due_date_ms,
+                repetitions: (it.repetitions != 0).then_some(it.repetitions),
+                counted_from_ms: it.counted_from_ms,
+                firings: it.firings,
+                original_due_ms: it.original_due_date_ms,
+            })
+        }),
+        element_id: it.element_id,
+        closed: it.is_closed,
+    };
+    DefinitionHold {
+        process_definition_key: record.process_definition_key.into(),
+        process_definition_id: record.bpmn_process_id,
+        process_definition_version: record.version,
+        source: non_empty(&record.source),
+        stays_closed: record.stays_closed,
+        start_timers: record.start_timers.into_iter().map(start_timer).collect(),
+    }
 }
 
 pub(super) fn exported(item: Exported) -> ExportedHierarchy {
@@ -139,7 +178,7 @@ fn json(stored: &[u8]) -> Encoded<Box<RawValue>> {
     RawValue::from_string(text).map_err(|error| error.to_string())
 }
 
-fn variables(stored: &[u8]) -> Encoded<Option<RawObject>> {
+pub(super) fn variables(stored: &[u8]) -> Encoded<Option<RawObject>> {
     if stored.is_empty() || stored == EMPTY_DOCUMENT {
         return Ok(None);
     }
@@ -151,7 +190,11 @@ fn headers(stored: engine::Headers) -> Headers {
 }
 
 fn hierarchy(stored: engine::Hierarchy) -> Encoded<Hierarchy> {
-    Ok(Hierarchy { elements: all(stored.elements, element)?, steps: all(stored.steps, step)? })
+    Ok(Hierarchy {
+        elements: all(stored.elements, element)?,
+        steps: all(stored.steps, step)?,
+        map_inputs: false,
+    })
 }
 
 fn element(stored: engine::Element) -> Encoded<HierarchyElement> {

@@ -5,9 +5,9 @@ use prost::Message;
 use skep_broker_api::read::{
     ExportKind, ExportPage, ExportQuery, Exported, StateQuery, StateResult,
 };
-use skep_protocol::{Key, NO_KEY, PartitionId, key, permission};
+use skep_protocol::{Feature, FeatureLevel, Key, NO_KEY, PartitionId, key, permission};
 use skep_rest_model::imports::{
-    DeploymentExport, DeploymentPage, HierarchyPage, ImportReadback, InstanceExport,
+    DeploymentExport, DeploymentPage, HierarchyPage, HoldPage, ImportReadback, InstanceExport,
     SuspendedImports,
 };
 
@@ -42,12 +42,11 @@ impl Scope {
     }
 
     /// One page of one partition. The cursor is a key, so it names its partition.
-    async fn hierarchy_page(
+    pub(super) async fn page(
         &self,
         query: ExportQuery,
         after: Option<skep_rest_model::Key>,
-    ) -> Result<HierarchyPage, GatewayError> {
-        self.require_all_instances()?;
+    ) -> Result<ExportPage, GatewayError> {
         let (partition, last) = match after {
             Some(after) => self.gateway().locate(after.0)?,
             None => (FIRST_PARTITION, NO_KEY),
@@ -56,6 +55,16 @@ impl Scope {
         if page.next == NO_KEY && partition < self.gateway().partitions()? {
             page.next = key::compose(partition + 1, 0);
         }
+        Ok(page)
+    }
+
+    async fn hierarchy_page(
+        &self,
+        query: ExportQuery,
+        after: Option<skep_rest_model::Key>,
+    ) -> Result<HierarchyPage, GatewayError> {
+        self.require_all_instances()?;
+        let page = self.page(query, after).await?;
         let items = page.items.into_iter().map(encode::exported).collect();
         Ok(HierarchyPage { items, next: optional_key(page.next) })
     }
@@ -123,6 +132,28 @@ impl Scope {
         Ok(match self.export(key::partition_of(root), query).await?.items.pop() {
             Some(item) => Exported { source_key: source_key.to_owned(), ..item },
             None => without("it has ended"),
+        })
+    }
+
+    /// The holds of the processes that the caller may read.
+    pub(crate) async fn definition_holds(
+        &self,
+        after: Option<skep_rest_model::Key>,
+    ) -> Result<HoldPage, GatewayError> {
+        let level = FeatureLevel::from_number(self.gateway().node().upgrade_status().feature_level);
+        // There are none, and the leader may not know the query.
+        if level.is_some_and(|level| level < Feature::DEFINITION_HOLD.level) {
+            return Ok(HoldPage::default());
+        }
+        let last =
+            after.map(|it| self.gateway().locate(it.0)).transpose()?.map_or(NO_KEY, |it| it.1);
+        let query = ExportQuery { key: last, ..self.export_query(ExportKind::Holds) };
+        let mut page = self.export(FIRST_PARTITION, query).await?;
+        let readable = self.ids(permission!(ProcessDefinition: ReadProcessDefinition));
+        page.holds.retain(|it| readable.contains(&it.bpmn_process_id));
+        Ok(HoldPage {
+            items: page.holds.into_iter().map(encode::hold).collect(),
+            next: optional_key(page.next),
         })
     }
 

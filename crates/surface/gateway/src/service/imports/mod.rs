@@ -5,6 +5,7 @@
 mod decode;
 mod encode;
 mod export;
+mod messages;
 
 use std::collections::BTreeMap;
 
@@ -19,6 +20,7 @@ use skep_protocol::{
 use skep_rest_model::hierarchy::Hierarchy;
 use skep_rest_model::imports::{
     DeploymentImport, ImportResult, ImportStatus, ImportedDeployment, InstanceImport,
+    ResumedImports,
 };
 
 pub use self::decode::{deployment_command, import_command};
@@ -27,6 +29,7 @@ use super::Scope;
 use super::access::reads::forbidden;
 use super::command::FIRST_PARTITION;
 use crate::error::{ErrorKind, GatewayError};
+use crate::json::saturate;
 use crate::limits::{IMPORT_ITEMS_MAX, IMPORTS_IN_FLIGHT_MAX};
 
 const IMPORT: Permission = permission!(ProcessDefinition: Restore);
@@ -151,8 +154,15 @@ impl Scope {
     ) -> Result<ImportedDeployment, GatewayError> {
         self.require_on_all(IMPORT)?;
         self.require_on_all(permission!(Resource: Create))?;
-        let payload =
-            deployment_command(&self.record_tenant(), &request.deployment, request.dry_run)?;
+        if !request.source.is_empty() {
+            check_source(&request.source)?;
+        }
+        let payload = deployment_command(
+            &request.source,
+            &self.record_tenant(),
+            &request.deployment,
+            request.dry_run,
+        )?;
         match self.execute(FIRST_PARTITION, 0, payload).await?.payload {
             Payload::Deployment(_, record) => {
                 Ok(encode::imported_deployment(record, request.dry_run))
@@ -161,8 +171,11 @@ impl Scope {
         }
     }
 
-    /// Resumes a slice of the hierarchies of a source on each partition, and returns how many.
-    pub(crate) async fn resume_imports(&self, source: &str) -> Result<usize, GatewayError> {
+    /// Opens all start events of a source, and then resumes a slice of its hierarchies on each partition.
+    pub(crate) async fn resume_imports(
+        &self,
+        source: &str,
+    ) -> Result<ResumedImports, GatewayError> {
         check_source(source)?;
         let record = ProcessInstanceImportRecord {
             source: source.to_owned(),
@@ -171,17 +184,32 @@ impl Scope {
         };
         let command =
             Payload::ProcessInstanceImport(ProcessInstanceImportIntent::Resume, Box::new(record));
+        let resume = async |partition: PartitionId| match self
+            .execute(partition, 0, command.clone())
+            .await?
+            .payload
+        {
+            Payload::ProcessInstanceImport(_, slice) => Ok(slice),
+            _ => Err(GatewayError::unexpected_response("PROCESS_INSTANCE_IMPORT RESUME")),
+        };
+        let mut definitions = 0;
+        let mut resumed = loop {
+            let slice = resume(FIRST_PARTITION).await?;
+            if slice.released_keys.is_empty() {
+                break slice.resumed_keys.len();
+            }
+            definitions += slice.released_keys.len();
+        };
         let mut resumptions = Vec::new();
-        for partition in 1..=self.gateway().hash_partitions()? {
-            resumptions.push(self.execute(partition, 0, command.clone()));
+        for partition in FIRST_PARTITION + 1..=self.gateway().hash_partitions()? {
+            resumptions.push(resume(partition));
         }
-        let mut resumed = 0;
-        for accepted in join_all(resumptions).await {
-            let Payload::ProcessInstanceImport(_, slice) = accepted?.payload else {
-                return Err(GatewayError::unexpected_response("PROCESS_INSTANCE_IMPORT RESUME"));
-            };
-            resumed += slice.resumed_keys.len();
+        for slice in join_all(resumptions).await {
+            resumed += slice?.resumed_keys.len();
         }
-        Ok(resumed)
+        Ok(ResumedImports {
+            resumed: saturate(resumed),
+            resumed_definitions: saturate(definitions),
+        })
     }
 }

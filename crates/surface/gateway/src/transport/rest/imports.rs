@@ -3,11 +3,11 @@
 use skep_rest_model::Items;
 use skep_rest_model::imports::{
     DeploymentExport, DeploymentImport, ImportReadback, ImportResumption, InstanceExport,
-    InstanceImport, ResumedImports, SuspendedImports,
+    InstanceImport, MessageImport, SuspendedImports, TenantPage,
 };
 
 use crate::error::GatewayError;
-use crate::json::{Json, saturate};
+use crate::json::Json;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, LargeBody, OptionalBody};
 
@@ -39,8 +39,7 @@ pub(super) async fn resume(
 ) -> Result<Json, GatewayError> {
     let call = call.for_tenants([request.tenant_id.clone()]);
     call.run(Operation::ResumeImports, async |scope| {
-        let resumed = saturate(scope.resume_imports(&request.source).await?);
-        Ok(Json::of(&ResumedImports { resumed }))
+        Ok(Json::of(&scope.resume_imports(&request.source).await?))
     })
     .await
 }
@@ -85,6 +84,39 @@ pub(super) async fn export_deployments(
     let call = call.for_tenants([request.tenant_id.clone()]);
     call.run(Operation::ExportDeployments, async |scope| {
         Ok(Json::of(&scope.export_deployments(request).await?))
+    })
+    .await
+}
+
+pub(super) async fn messages(
+    call: Call,
+    LargeBody(request): LargeBody<MessageImport>,
+) -> Result<Json, GatewayError> {
+    let call = call.for_tenants([request.tenant_id.clone()]);
+    call.run(Operation::ImportMessages, async |scope| {
+        Ok(Json::of(&Items { items: scope.import_messages(&request).await? }))
+    })
+    .await
+}
+
+pub(super) async fn export_messages(
+    call: Call,
+    OptionalBody(request): OptionalBody<TenantPage>,
+) -> Result<Json, GatewayError> {
+    let call = call.for_tenants([request.tenant_id.clone()]);
+    call.run(Operation::ExportMessages, async |scope| {
+        Ok(Json::of(&scope.export_messages(request.after).await?))
+    })
+    .await
+}
+
+pub(super) async fn holds(
+    call: Call,
+    OptionalBody(request): OptionalBody<TenantPage>,
+) -> Result<Json, GatewayError> {
+    let call = call.for_tenants([request.tenant_id.clone()]);
+    call.run(Operation::ReadDefinitionHolds, async |scope| {
+        Ok(Json::of(&scope.definition_holds(request.after).await?))
     })
     .await
 }

@@ -22,6 +22,7 @@ mod engine;
 mod filters;
 mod global_listeners;
 mod identity;
+mod imported_events;
 mod imports;
 mod inbox;
 mod incident_causes;

@@ -120,7 +120,7 @@ pub(super) fn hierarchy(
     }
     let instance = Instance {
         tenant_id: tenant_id.unwrap_or_default().to_owned(),
-        hierarchy: Hierarchy { elements: output.elements, steps: output.steps },
+        hierarchy: Hierarchy { elements: output.elements, steps: output.steps, map_inputs: true },
         derived: output.derived.into_iter().collect(),
         warnings: output.warnings.into_iter().collect(),
     };

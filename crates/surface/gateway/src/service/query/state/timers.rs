@@ -54,6 +54,7 @@ impl StateEntity for Timer {
             timer_key: self.key.into(),
             due_date: time(record.due_date_ms),
             original_due_date: record.original_due_date_ms.map(time),
+            anchor_date: record.counted_from_ms.map(time),
             repetitions: self.repetitions().into(),
             event_type: event.event_type.clone(),
             timer_type: event.timer_type.clone(),

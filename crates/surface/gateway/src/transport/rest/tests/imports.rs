@@ -22,14 +22,14 @@ const ORDER: &str = r#"<message id="m" name="paid"><extensionElements><zeebe:sub
 
 const OTHER: &str = r#"<process id="other" isExecutable="true"><startEvent id="start"/></process>"#;
 
-async fn ok(engine: &Engine, path: &str, body: Value) -> Value {
+pub(super) async fn ok(engine: &Engine, path: &str, body: Value) -> Value {
     let (status, response) = engine.post(path, body).await;
     assert!(status < 300, "{path}: {response}");
     response
 }
 
 /// The items of all pages.
-async fn pages(engine: &Engine, path: &str, mut request: Value) -> Vec<Value> {
+pub(super) async fn pages(engine: &Engine, path: &str, mut request: Value) -> Vec<Value> {
     let mut items = Vec::new();
     loop {
         let page = ok(engine, path, request.clone()).await;
@@ -41,7 +41,7 @@ async fn pages(engine: &Engine, path: &str, mut request: Value) -> Vec<Value> {
     }
 }
 
-async fn find(engine: &Engine, list: &str, filter: Value) -> Value {
+pub(super) async fn find(engine: &Engine, list: &str, filter: Value) -> Value {
     let path = format!("/v2/{list}/search");
     ok(engine, &path, json!({"filter": filter})).await["items"][0].take()
 }
@@ -51,7 +51,7 @@ async fn import(engine: &Engine, hierarchies: Value, is_dry_run: bool) -> Value 
     ok(engine, "/v2/imports/instances", request).await["items"].take()
 }
 
-fn each<'a>(items: &'a Value, field: &str) -> Vec<&'a str> {
+pub(super) fn each<'a>(items: &'a Value, field: &str) -> Vec<&'a str> {
     items.as_array().unwrap().iter().map(|it| it[field].as_str().unwrap_or_default()).collect()
 }
 
@@ -374,4 +374,26 @@ async fn a_sequential_body_whose_collection_has_changed_is_rejected() {
     let results = import(&engine, hierarchies, false).await;
     assert_eq!(each(&results, "status"), ["IMPORTED", "REJECTED"], "{results}");
     assert!(each(&results, "reason")[1].contains("is not item 2"), "{results}");
+}
+
+#[tokio::test]
+async fn missing_inputs_are_mapped_on_request_and_a_timer_counts_from_its_anchor() {
+    let engine = Engine::with(ORDER).await;
+    let mut hierarchies = json!([packing("plain"), packing("mapped"), packing("given")]);
+    for at in [1, 2] {
+        hierarchies[at]["mapInputs"] = json!(true);
+    }
+    hierarchies[2]["elements"][1]["variables"] = json!({"local": "kept"});
+    hierarchies[2]["elements"][1]["subscriptions"] =
+        json!([{"elementId": "late", "timer": {"anchorDate": "2100-01-01T00:00:00Z"}}]);
+    let results = import(&engine, hierarchies, false).await;
+    assert!(results[1]["derived"].as_array().unwrap().contains(&json!("input 'local' of 'pack'")));
+    let request = json!({"source": "old", "sourceKeys": ["plain", "mapped", "given"]});
+    let read = ok(&engine, "/v2/imports/readback", request).await;
+    let task = |at: usize| &read["items"][at]["hierarchy"]["elements"][1];
+    assert_eq!(
+        [0, 1, 2].map(|at| task(at)["variables"]["local"].as_str()),
+        [None, Some("mapped"), Some("kept")]
+    );
+    assert_eq!(task(2)["subscriptions"][0]["timer"]["dueDate"], "2102-06-20T00:00:00.000Z");
 }

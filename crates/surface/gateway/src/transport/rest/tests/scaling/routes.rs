@@ -11,6 +11,7 @@ const NOT_MEASURED: &str = "
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
     POST /v2/decision-definitions/dry-run,
     POST /v2/imports/deployments, POST /v2/imports/instances, POST /v2/imports/readback, POST /v2/imports/suspended,
+    POST /v2/imports/messages, POST /v2/imports/definitions, POST /v2/exports/messages,
     POST /v2/imports/resumption, POST /v2/exports/deployments, POST /v2/exports/instances,
     POST /v2/process-instances, POST /v2/process-instances/{}/cancellation, POST /v2/process-instances/{}/deletion,
     POST /v2/process-instances/{}/business-id-assignment, POST /v2/process-instances/{}/modification,
