@@ -30,6 +30,17 @@ def check_start_right_after_the_deployment(world):
     equal([request["headers"].get(it) for it in ["x-event", "cookie"]], ["paid", None])
 
 
+def check_an_imported_process_listens_from_its_resumption(world):
+    skep, path, source = world.skep, bpmn.unique(), {"source": bpmn.unique()}
+    xml = bpmn.process(bpmn.webhook(path), process_id=(process_id := bpmn.unique()))
+    versions = [{"type": "PROCESS", "id": process_id, "version": 1}]
+    deployment = {"resources": [{"name": "model.bpmn", "content": xml}], "versions": versions}
+    skep.api("POST", "imports/deployments", source | {"deployment": deployment})
+    skep.deliver(path, 404)
+    skep.api("POST", "imports/resumption", source)
+    skep.trigger(path).completed()
+
+
 def check_methods_and_bodies(world):
     path, definition = world.skep.listen({"method": "post"})
     world.skep.deliver(path, 405, "GET")

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
 use skep_bpmn::connectors::{EMAIL_INBOUND, WEBHOOK, usages};
+use skep_rest_model::imports::HoldPage;
 use skep_rest_model::search::SearchResult;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -147,9 +148,45 @@ struct Known {
     resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
     routes: Arc<Routes>,
+    holds: Holds,
 }
 
+/// The imported definitions whose start events are closed, by key, each with whether it waits for its resumption.
+type Holds = HashMap<String, bool>;
+
 impl Known {
+    /// Those of the definitions that have listeners.
+    async fn read_holds(&self, api: &Api) -> Result<Holds, ApiError> {
+        let listening = || self.listeners.iter().filter(|it| !it.1.is_empty()).map(|it| it.0);
+        let keys: HashSet<&str> = listening().map(|it| &*it.process_definition_key).collect();
+        let mut holds = Holds::new();
+        for tenant_id in listening().map(|it| &it.tenant_id).collect::<HashSet<_>>() {
+            let mut request = json!({"tenantId": tenant_id});
+            loop {
+                let page: HoldPage = match api.post("/v2/imports/definitions", &request).await {
+                    // An earlier release has no holds.
+                    Err(error) if error.status == 404 => return Ok(holds),
+                    response => typed(&response?)?,
+                };
+                let found = page
+                    .items
+                    .iter()
+                    .map(|it| (it.process_definition_key.to_string(), it.source.is_some()));
+                holds.extend(found.filter(|it| keys.contains(&*it.0)));
+                let Some(next) = page.next else { break };
+                request["after"] = json!(next);
+            }
+        }
+        Ok(holds)
+    }
+
+    /// Until the resumption of an import, the events of its processes belong to the source.
+    fn open_listeners(&self, definition: &Definition) -> Vec<Arc<Listener>> {
+        let hold = self.holds.get(&definition.process_definition_key);
+        let is_open =
+            |it: &&Arc<Listener>| hold.is_none_or(|waits| !waits && !it.inbound.starts_instance);
+        self.listeners[definition].iter().filter(is_open).cloned().collect()
+    }
     /// Forgets the definitions with a path whose secret was added, rotated or removed.
     fn forget_moved(&mut self, shared: &Shared) {
         let is_current = |it: &Arc<Listener>| {
@@ -176,6 +213,7 @@ impl Known {
         let is_exact = !typed::<SearchResult>(&fingerprint)?.page.has_more_total_items;
         if fingerprint == self.fingerprint
             && (is_exact || self.listed.is_some_and(|it| it.elapsed() < DISCOVERY_INTERVAL))
+            && (self.holds.is_empty() || self.read_holds(&shared.api).await? == self.holds)
         {
             return Ok(());
         }
@@ -199,15 +237,16 @@ impl Known {
         }
         let existing: HashSet<_> = all.iter().collect();
         self.listeners.retain(|definition, _| existing.contains(definition));
-        self.latest =
-            Arc::new(latest.iter().flat_map(|it| &self.listeners[*it]).cloned().collect());
-        let mail = all.iter().flat_map(|it| &self.listeners[it]).filter(|it| it.is_email());
+        self.holds = self.read_holds(&shared.api).await?;
+        let open: HashMap<_, _> = all.iter().map(|it| (it, self.open_listeners(it))).collect();
+        self.latest = Arc::new(latest.iter().flat_map(|it| &open[it]).cloned().collect());
+        let mail = all.iter().flat_map(|it| &open[it]).filter(|it| it.is_email());
         self.mail =
             Arc::new(mail.map(|it| (it.clone(), latest.contains(&it.definition))).collect());
         let version = |definition| Version {
             definition,
             is_latest: latest.contains(definition),
-            listeners: &self.listeners[definition],
+            listeners: &open[definition],
         };
         self.routes = Arc::new(routes::build(all.iter().map(version)));
         (self.fingerprint, self.listed) = (fingerprint, Some(Instant::now()));

@@ -13,25 +13,26 @@ pub(super) fn find<'a>(
 ) -> Option<(&'a str, &'a str)> {
     let mapped = mappings.iter().filter(|(_, source)| !source.trim().is_empty());
     mapped.map(|(target, _)| target.trim()).find_map(|target| {
-        let root = target.split('.').next()?;
-        // Below a known input, only a listed member can be misspelled.
-        let (name, is_member) = if inputs.contains(&root) { (target, true) } else { (root, false) };
-        let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_lowercase();
-        let is_sibling = |it: &&str| match it.split_once('.') {
-            Some((group, _)) => is_member && group == root,
-            None => !is_member,
-        };
-        let similar = inputs.iter().copied().filter(is_sibling).find(|it| {
-            strsim::normalized_damerau_levenshtein(&last(name), &last(it)) >= INPUT_SIMILARITY_MIN
-        })?;
-        let is_used = name == root && is_member
-            || inputs.contains(&name)
-            || mappings.contains_key(similar)
-            || mappings
-                .iter()
-                .any(|(other, source)| other.trim() != target && source.contains(name));
-        (!is_used).then_some((target, similar))
+        let (name, similar) = resembled(target, inputs)?;
+        let is_read =
+            mappings.iter().any(|(other, source)| other.trim() != target && source.contains(name));
+        (!is_read && !mappings.contains_key(similar)).then_some((target, similar))
     })
+}
+
+/// The unknown part of a target, and the input that it resembles. Below a known input, only a listed member counts.
+fn resembled<'a>(target: &'a str, inputs: &[&'a str]) -> Option<(&'a str, &'a str)> {
+    let root = target.split('.').next()?;
+    let (name, group) = if inputs.contains(&root) { (target, Some(root)) } else { (root, None) };
+    if inputs.contains(&name) {
+        return None;
+    }
+    let last = |path: &str| path.rsplit('.').next().unwrap_or(path).to_lowercase();
+    let mut siblings = inputs.iter().filter(|it| it.split_once('.').map(|it| it.0) == group);
+    let similar = siblings.find(|it| {
+        strsim::normalized_damerau_levenshtein(&last(name), &last(it)) >= INPUT_SIMILARITY_MIN
+    })?;
+    Some((name, similar))
 }
 
 #[cfg(test)]
