@@ -132,43 +132,48 @@ fn send(
     )))
 }
 
-/// The REST API on the gateway's gRPC port, if it says that it has one. No other server can be behind that address.
-fn tunnel(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
+/// The response of a gateway to a REST request on its gRPC port.
+#[allow(clippy::large_enum_variant, reason = "a command has one")]
+enum Probe {
+    Response(Server, Response),
+    /// It has closed the connection, as a server without HTTP/1.1 does.
+    Closed,
+    Unreachable,
+}
+
+fn probe(gateway: &Server, timeout: Duration) -> Result<Probe, Failure> {
     for node in gateway.resolve()? {
-        let probe = node.clone().with_credentials(Credentials::default());
-        match probe.send(("GET", "/v2/topology"), None, timeout)? {
-            Ok(response) => {
-                let path = response.headers.get("skep-rest-path").and_then(|it| it.to_str().ok());
-                return Ok(path.map(|path| node.with_path(path)));
-            }
+        let anonymous = node.clone().with_credentials(Credentials::default());
+        match anonymous.send(("GET", "/v2/topology"), None, timeout)? {
+            Ok(response) => return Ok(Probe::Response(node, response)),
             Err(error) if error.is_unsent() => {}
-            Err(_) => break,
+            Err(_) => return Ok(Probe::Closed),
         }
     }
-    Ok(None)
+    Ok(Probe::Unreachable)
+}
+
+/// The REST API on the gateway's gRPC port, if it says that it has one. No other server can be behind that address.
+fn tunnel(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
+    let Probe::Response(node, response) = probe(gateway, timeout)? else { return Ok(None) };
+    let path = response.headers.get("skep-rest-path").and_then(|it| it.to_str().ok());
+    Ok(path.map(|path| node.with_path(path)))
 }
 
 /// The REST port of the gateway at `--address`. Skep's gRPC port names it in its response (421) to a REST request;
 /// other servers do not.
 fn discover(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
-    for node in gateway.resolve()? {
-        let probe = node.clone().with_credentials(Credentials::default());
-        match probe.send(("GET", "/v2/topology"), None, timeout)? {
-            Ok(response) => {
-                return match rest_port(&response, node.port()) {
-                    // Its gRPC port is mapped, so its REST port probably is too.
-                    None if response.status == 421 => Err(unknown_rest_port(gateway)),
-                    port => Ok(port.map(|port| node.with_port(port))),
-                };
-            }
-            Err(error) if error.is_unsent() => {}
-            Err(_) => return Ok(None),
+    match probe(gateway, timeout)? {
+        Probe::Response(node, response) => match rest_port(&response, node.port()) {
+            // Its gRPC port is mapped, so its REST port probably is too.
+            None if response.status == 421 => Err(unknown_rest_port(gateway)),
+            port => Ok(port.map(|port| node.with_port(port))),
+        },
+        Probe::Unreachable if gateway.port() != GRPC_PORT_DEFAULT => {
+            Err(Failure::Unreachable(format!("cannot connect to the gateway at {gateway}")))
         }
+        Probe::Closed | Probe::Unreachable => Ok(None),
     }
-    if gateway.port() != GRPC_PORT_DEFAULT {
-        return Err(Failure::Unreachable(format!("cannot connect to the gateway at {gateway}")));
-    }
-    Ok(None)
 }
 
 fn unknown_rest_port(gateway: &Server) -> Failure {
