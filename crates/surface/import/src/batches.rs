@@ -1,4 +1,4 @@
-//! Reads a source to its end, and groups its instances into requests of one tenant.
+//! Reads a source to its end, and groups its instances and messages into requests of one tenant.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,9 @@ use skep_rest_model::hierarchy::VersionedDeployment;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::{stored_tenant, to_json};
+use crate::job_limits::MovedJobLimit;
 use crate::limits::{BATCH_HIERARCHIES_MAX, BATCH_JSON_BYTES_MAX, FILE_ENTRY_BYTES_MAX};
+use crate::messages::Message;
 use crate::report::{Outcome, Report, Status};
 use crate::source::{Instance, Item, Source};
 
@@ -47,6 +49,10 @@ pub(crate) trait Sink {
         report: &mut Report<'_>,
     ) -> Result<(), Failure>;
 
+    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure>;
+
+    fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure>;
+
     /// Notes an instance that the source has and cannot express.
     fn blocked(&mut self, _tenant_id: &str, _key: &str) {}
 }
@@ -54,14 +60,35 @@ pub(crate) trait Sink {
 #[derive(Default)]
 struct Batches {
     by_tenant: BTreeMap<String, Vec<Pending>>,
+    messages: BTreeMap<String, Vec<Message>>,
     count: usize,
     bytes: usize,
 }
 
 impl Batches {
     fn flush(&mut self, sink: &mut impl Sink, report: &mut Report<'_>) -> Result<(), Failure> {
-        let by_tenant = std::mem::take(self).by_tenant;
+        let Self { by_tenant, messages, .. } = std::mem::take(self);
+        for batch in messages.values() {
+            sink.messages(batch)?.iter().try_for_each(|it| report.add(it))?;
+        }
         by_tenant.into_iter().try_for_each(|(tenant, batch)| sink.instances(&tenant, batch, report))
+    }
+
+    /// Counts an item of this size, after sending the batches if it does not fit.
+    fn reserve(
+        &mut self,
+        bytes: usize,
+        sink: &mut impl Sink,
+        report: &mut Report<'_>,
+        done: Option<f64>,
+    ) -> Result<(), Failure> {
+        if self.count >= BATCH_HIERARCHIES_MAX || self.bytes + bytes > BATCH_JSON_BYTES_MAX {
+            self.flush(sink, report)?;
+            report.progress(done);
+        }
+        self.count += 1;
+        self.bytes += bytes;
+        Ok(())
     }
 }
 
@@ -82,7 +109,8 @@ fn target_tenant(own: &str, options: &Options) -> Result<String, String> {
 /// Warns if an item changes its tenant. A later run without the option would import it a second time.
 fn note_tenant(item: &Item, options: &Options, report: &mut Report<'_>) {
     let own = match item {
-        Item::Deployment { tenant_id, .. } => tenant_id,
+        Item::Deployment { tenant_id, .. } | Item::JobLimit { tenant_id, .. } => tenant_id,
+        Item::Message(message) => &message.tenant_id,
         Item::Instance(instance) => &instance.tenant_id,
         Item::Blocked { .. } => return,
     };
@@ -140,20 +168,39 @@ pub(crate) fn read_all<S: Sink>(
                 report.progress(source.progress());
                 continue;
             }
+            Ok(Some(Item::JobLimit { tenant_id, limit })) => {
+                report.add(&match target_tenant(&tenant_id, options) {
+                    Ok(tenant_id) => sink.job_limit(&tenant_id, &limit)?,
+                    Err(reason) => limit.outcome(&tenant_id, S::FAILED).because(reason),
+                })?;
+                continue;
+            }
+            Ok(Some(Item::Message(message))) => {
+                match target_tenant(&message.tenant_id, options) {
+                    Ok(tenant_id) => {
+                        batches.reserve(
+                            to_json(&message.message).len(),
+                            sink,
+                            report,
+                            source.progress(),
+                        )?;
+                        batches
+                            .messages
+                            .entry(tenant_id.clone())
+                            .or_default()
+                            .push(Message { tenant_id, ..message });
+                    }
+                    Err(reason) => report.add(&message.outcome(S::FAILED).because(reason))?,
+                }
+                continue;
+            }
             Ok(Some(Item::Instance(instance))) => {
                 let (tenant_id, key) =
                     (instance.tenant_id.clone(), instance.hierarchy.root_key().to_owned());
                 match prepare(instance, options) {
                     Err(reason) => (tenant_id, key, reason),
                     Ok(pending) => {
-                        if batches.count >= BATCH_HIERARCHIES_MAX
-                            || batches.bytes + pending.json.len() > BATCH_JSON_BYTES_MAX
-                        {
-                            batches.flush(sink, report)?;
-                            report.progress(source.progress());
-                        }
-                        batches.count += 1;
-                        batches.bytes += pending.json.len();
+                        batches.reserve(pending.json.len(), sink, report, source.progress())?;
                         let tenant_id = pending.instance.tenant_id.clone();
                         batches.by_tenant.entry(tenant_id).or_default().push(pending);
                         continue;

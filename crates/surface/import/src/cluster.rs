@@ -3,10 +3,12 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use skep_protocol::DEFAULT_TENANT;
+use skep_rest_model::Key;
+use skep_rest_model::imports::TenantPage;
 use skep_terminal::access;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
@@ -51,6 +53,33 @@ pub(crate) fn unexpected(what: impl std::fmt::Display) -> Failure {
     Failure::guided(1, format!("unexpected response: {what}"), advice)
 }
 
+fn detail(path: &str, status: u16, text: &str) -> String {
+    let problem: Value = serde_json::from_str(text).unwrap_or_default();
+    let detail = problem["detail"].as_str().map(str::to_owned);
+    detail.unwrap_or_else(|| format!("{path} responded with status {status}"))
+}
+
+fn result<T: DeserializeOwned>(
+    path: &str,
+    status: u16,
+    text: &str,
+) -> Result<Result<T, Rejected>, Failure> {
+    if (200..300).contains(&status) {
+        let text = if text.is_empty() { "null" } else { text };
+        return serde_json::from_str(text).map(Ok).map_err(unexpected);
+    }
+    access::check(status, text)?;
+    let detail = detail(path, status, text);
+    match status {
+        400 | 409 | 413 => Ok(Err(Rejected(detail))),
+        404 | 405 | 501 => {
+            let advice = "Check that --rest-address is the REST port of a Skep that has imports.";
+            Err(Failure::guided(4, detail, advice))
+        }
+        _ => Err(Failure::guided(1, detail, "See the server's log.")),
+    }
+}
+
 impl Cluster {
     /// The cluster behind this REST port.
     #[must_use]
@@ -81,45 +110,74 @@ impl Cluster {
         Ok(())
     }
 
-    pub(crate) fn call<T: DeserializeOwned>(
-        &self,
-        request: (&str, &str),
-        body: Option<&str>,
-    ) -> Result<Result<T, Rejected>, Failure> {
+    /// The status and the body of the first response that is not retried.
+    fn respond(&self, request: (&str, &str), body: Option<&str>) -> Result<(u16, String), Failure> {
         let mut retries = Retries::default();
         loop {
-            let (status, text) = match (self.transport)(request, body)? {
-                Ok(response) => response,
-                Err(cause) if self.has_responded.get() => {
-                    self.back_off(&mut retries, cause.replace(TLS_HINT, ""))?;
-                    continue;
+            let cause = match (self.transport)(request, body)? {
+                Ok((status, text)) => {
+                    self.has_responded.set(true);
+                    if !matches!(status, 429 | 502..=504) {
+                        return Ok((status, text));
+                    }
+                    detail(request.1, status, &text)
                 }
+                Err(cause) if self.has_responded.get() => cause.replace(TLS_HINT, ""),
                 Err(cause) => {
                     let advice = "Check that the cluster is up and that the address is correct. Then run the same \
                         command again: nothing is done twice.";
                     return Err(Failure::guided(7, cause, advice));
                 }
             };
-            self.has_responded.set(true);
-            if (200..300).contains(&status) {
-                let text = if text.is_empty() { "null" } else { text.as_str() };
-                return serde_json::from_str(text).map(Ok).map_err(unexpected);
-            }
-            access::check(status, &text)?;
-            let problem: Value = serde_json::from_str(&text).unwrap_or_default();
-            let detail = match problem["detail"].as_str() {
-                Some(detail) => detail.to_owned(),
-                None => format!("{} responded with status {status}", request.1),
-            };
-            match status {
-                400 | 409 | 413 => return Ok(Err(Rejected(detail))),
-                429 | 502..=504 => self.back_off(&mut retries, detail)?,
-                404 | 405 | 501 => {
-                    let advice =
-                        "Check that --rest-address is the REST port of a Skep that has imports.";
-                    return Err(Failure::guided(4, detail, advice));
-                }
-                _ => return Err(Failure::guided(1, detail, "See the server's log.")),
+            self.back_off(&mut retries, cause)?;
+        }
+    }
+
+    pub(crate) fn call<T: DeserializeOwned>(
+        &self,
+        request: (&str, &str),
+        body: Option<&str>,
+    ) -> Result<Result<T, Rejected>, Failure> {
+        let (status, text) = self.respond(request, body)?;
+        result(request.1, status, &text)
+    }
+
+    /// Like [`Self::call`], for a route that the caller may lack the permission for, or an earlier release may not have.
+    pub(crate) fn call_optional<T: DeserializeOwned>(
+        &self,
+        request: (&str, &str),
+        body: Option<&str>,
+    ) -> Result<Result<T, Rejected>, Failure> {
+        match self.respond(request, body)? {
+            (status @ 403..=405, text) => Ok(Err(Rejected(detail(request.1, status, &text)))),
+            (status, text) => result(request.1, status, &text),
+        }
+    }
+
+    /// Visits the items of all pages of such a route.
+    pub(crate) fn pages<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        tenant_id: &str,
+        visit: &mut dyn FnMut(T) -> Result<(), Failure>,
+    ) -> Result<Result<(), Rejected>, Failure> {
+        #[derive(Deserialize)]
+        struct Page<T> {
+            items: Vec<T>,
+            next: Option<Key>,
+        }
+        let mut request = TenantPage { tenant_id: tenant_id.to_owned(), after: None };
+        loop {
+            let page: Page<T> =
+                match self.call_optional(("POST", path), Some(&to_json(&request)))? {
+                    Ok(page) => page,
+                    Err(rejected) if request.after.is_none() => return Ok(Err(rejected)),
+                    Err(rejected) => return Err(rejected.into_failure()),
+                };
+            page.items.into_iter().try_for_each(&mut *visit)?;
+            request.after = page.next;
+            if page.next.is_none() {
+                return Ok(Ok(()));
             }
         }
     }

@@ -5,14 +5,18 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use skep_rest_model::hierarchy::{DefinitionType, HierarchyProcess, VersionedDeployment};
 use skep_rest_model::imports::{
-    DeploymentImport, ImportResult, ImportResumption, ImportStatus, ImportedDeployment,
-    ResumedImports,
+    DefinitionHold, DeploymentImport, ImportResult, ImportResumption, ImportStatus,
+    ImportedDeployment, ResumedImports,
 };
 use skep_rest_model::{Items, Key};
 use skep_terminal::failure::Failure;
 
 use crate::batches::{Options, Pending, Sink, read_all};
+use crate::check;
 use crate::cluster::{Cluster, Rejected, Retries, to_json, unexpected};
+use crate::job_limits::MovedJobLimit;
+use crate::messages::{self, Message};
+use crate::models::Definitions;
 use crate::rehearsal::Rehearsal;
 use crate::report::{Grade, Outcome, Report, Status};
 use crate::source::{Instance, Source};
@@ -25,7 +29,10 @@ const NO_RETRIES: &str = "a job has no retries and no incident, so a worker stil
 const DELETED: &str =
     "a version that is deleted in the source is deleted here too, and stays only for its instances";
 
-/// Imports the deployments and instances of a source. The instances arrive suspended.
+const SUSPENDED: &str = "is suspended in the source, so its start events stay closed. To open them, activate it there \
+    and import again, or deploy a new version";
+
+/// Imports the items of a source. Instances arrive suspended, and start events closed.
 ///
 /// # Errors
 /// When the source or the cluster fails as a whole. A rejected item is only reported.
@@ -40,6 +47,7 @@ pub fn import(
         source: source.name().to_owned(),
         is_dry_run: options.is_dry_run,
         rehearsal: None,
+        definitions: Definitions::default(),
         rejected: BTreeSet::new(),
         deleted: Vec::new(),
     };
@@ -54,29 +62,50 @@ pub fn import(
     Ok(())
 }
 
-/// Resumes the hierarchies that were imported from a source, in the given tenant or all of the caller. Returns how many;
-/// `progress` receives that number as it grows.
+/// What a resumption has done.
+#[derive(Clone, Debug, Default)]
+pub struct Resumed {
+    /// Root process instances.
+    pub hierarchies: i64,
+    /// Versions of processes.
+    pub definitions: i64,
+    /// The imported processes whose start events are still closed: they are suspended in their source, or were not selected.
+    pub closed: BTreeSet<String>,
+}
+
+/// Resumes what was imported from a source, in the given tenant or all of the caller. `progress` receives the number of
+/// hierarchies as it grows.
 ///
 /// # Errors
-/// When the cluster fails. Those that are left can be resumed by another call.
+/// When the cluster fails. What is left can be resumed by another call.
 pub fn resume(
     cluster: &Cluster,
     source: &str,
     tenant_id: Option<&str>,
     progress: &mut dyn FnMut(i64),
-) -> Result<i64, Failure> {
-    let mut total = 0;
+) -> Result<Resumed, Failure> {
+    let mut total = Resumed::default();
     for tenant_id in cluster.tenants(tenant_id)? {
         let request = ImportResumption { source: source.to_owned(), tenant_id };
         loop {
-            let ResumedImports { resumed, .. } =
+            let ResumedImports { resumed, resumed_definitions } =
                 cluster.post("/v2/imports/resumption", &request)?;
-            if resumed == 0 {
+            if resumed + resumed_definitions == 0 {
                 break;
             }
-            total += resumed;
-            progress(total);
+            total.hierarchies += resumed;
+            total.definitions += resumed_definitions;
+            progress(total.hierarchies);
         }
+        // A release without this route has no holds.
+        let _ = cluster.pages(
+            "/v2/imports/definitions",
+            &request.tenant_id,
+            &mut |hold: DefinitionHold| {
+                total.closed.extend(hold.source.is_none().then_some(hold.process_definition_id));
+                Ok(())
+            },
+        )?;
     }
     Ok(total)
 }
@@ -87,6 +116,7 @@ struct Importer<'a> {
     is_dry_run: bool,
     /// Has the deployments of a dry run.
     rehearsal: Option<Rehearsal>,
+    definitions: Definitions,
     /// The tenant, id and version of the processes in rejected deployments. The cluster may have another model under them.
     rejected: BTreeSet<(String, String, u32)>,
     /// The process definitions to delete when their instances are imported.
@@ -140,28 +170,24 @@ impl Importer<'_> {
     }
 
     fn outcome(&mut self, instance: Instance, mut result: ImportResult) -> Outcome {
-        let Instance { tenant_id, hierarchy, mut derived, mut warnings } = instance;
+        let Instance { tenant_id, hierarchy, .. } = &instance;
         if result.status == ImportStatus::MissingDefinition
             && let Some(rehearsal) = &mut self.rehearsal
         {
-            result = rehearsal.import(&self.source, &tenant_id, &hierarchy);
+            result = rehearsal.import(&self.source, tenant_id, hierarchy);
         }
-        let status = match result.status {
-            ImportStatus::Imported => Status::Imported,
-            ImportStatus::Valid => Status::Valid,
-            ImportStatus::Duplicate => Status::Duplicate,
-            ImportStatus::Rejected | ImportStatus::MissingDefinition | ImportStatus::Retry => {
-                Status::Rejected
-            }
-        };
+        let status = Status::from(result.status);
         let outcome = Outcome {
             process_instance_key: result.process_instance_key,
             reasons: result.reason.into_iter().collect(),
-            ..Outcome::of_instance(&tenant_id, hierarchy.root_key(), status)
+            ..Outcome::of_instance(tenant_id, hierarchy.root_key(), status)
         };
         if matches!(status, Status::Duplicate | Status::Rejected) {
             return Outcome { warnings: result.warnings, ..outcome };
         }
+        let found = check::risks(&self.definitions, &instance);
+        let Instance { hierarchy, mut derived, mut warnings, mut risks, .. } = instance;
+        risks.extend(found);
         derived.extend(result.derived);
         warnings.extend(result.warnings);
         if hierarchy.processes().any(|it| it.suspended) {
@@ -171,8 +197,12 @@ impl Importer<'_> {
         if jobs.any(|it| it.retries == Some(0) && it.incident.is_none()) {
             warnings.push(NO_RETRIES.to_owned());
         }
-        let grade = Some(if derived.is_empty() { Grade::Exact } else { Grade::Derived });
-        Outcome { grade, derived, warnings, ..outcome }
+        let grade = match (risks.is_empty(), derived.is_empty()) {
+            (false, _) => Grade::AtRisk,
+            (true, false) => Grade::Derived,
+            (true, true) => Grade::Exact,
+        };
+        Outcome { grade: Some(grade), derived, warnings, risks, ..outcome }
     }
 }
 
@@ -188,7 +218,7 @@ impl Sink for Importer<'_> {
             deployment,
             tenant_id,
             dry_run: self.is_dry_run,
-            ..Default::default()
+            source: self.source.clone(),
         };
         let outcome =
             |status| Outcome::of_deployment(&request.tenant_id, &request.deployment, status);
@@ -203,6 +233,9 @@ impl Sink for Importer<'_> {
                 return Ok(outcome(Status::Rejected).because(reason));
             }
         };
+        self.definitions.add(&request.tenant_id, &request.deployment);
+        let suspended = processes.clone().filter(|it| it.suspended && !it.superseded);
+        warnings.extend(suspended.map(|it| format!("the process '{}' {SUSPENDED}", it.id)));
         for process in processes.filter(|it| it.deleted) {
             let mut keys = definitions
                 .iter()
@@ -211,11 +244,21 @@ impl Sink for Importer<'_> {
             self.deleted.extend(keys.next().filter(|_| !self.is_dry_run));
             warnings.push(DELETED.to_owned());
         }
-        if definitions.iter().all(|it| it.is_duplicate) {
-            return Ok(outcome(Status::Duplicate));
-        }
-        let status = if self.is_dry_run { Status::Valid } else { Status::Imported };
+        let status = match definitions.iter().all(|it| it.is_duplicate && !it.updates_start_events)
+        {
+            true => Status::Duplicate,
+            false if self.is_dry_run => Status::Valid,
+            false => Status::Imported,
+        };
         Ok(Outcome { warnings, ..outcome(status) })
+    }
+
+    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure> {
+        limit.import(self.cluster, tenant_id, self.is_dry_run)
+    }
+
+    fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {
+        messages::import(self.cluster, &self.source, batch, self.is_dry_run)
     }
 
     fn instances(
@@ -233,6 +276,7 @@ impl Sink for Importer<'_> {
             let key = pending.instance.hierarchy.root_key();
             report.add(&Outcome::of_instance(tenant_id, key, Status::Rejected).because(reason))?;
         }
+        self.definitions.load(self.cluster, tenant_id)?;
         let mut retries = Retries::default();
         while !left.is_empty() {
             let (results, mut cause) = (self.send(tenant_id, &left)?, None);

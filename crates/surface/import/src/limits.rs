@@ -74,5 +74,14 @@ pub(crate) const CAMUNDA8_READS_MAX: u32 = 5;
 /// Pause before the second read of an instance that seems to lag. The n-th pause is n times as long.
 pub(crate) const CAMUNDA8_LAG_PAUSE: Duration = Duration::from_millis(400);
 
-/// Timer start events that the warning of an export names. It says when there may be more.
-pub(crate) const START_TIMERS_NAMED_MAX: usize = 100;
+/// Calls that the check of an instance follows into each other. It ends the recursion of a process that calls itself.
+pub(crate) const CHECKED_CALL_DEPTH_MAX: usize = 8;
+
+/// Nesting of a serialized Java object, which bounds the reader's stack.
+pub(crate) const JAVA_DEPTH_MAX: usize = 64;
+
+/// Bytes of JSON that are built for a serialized Java object, with its parts. Shared references can multiply its size.
+pub(crate) const JAVA_JSON_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Timer start events in one page of an export's search.
+pub(crate) const START_TIMERS_PAGE_ROWS: usize = 500;

@@ -3,7 +3,6 @@
 //! It gets the source's deployments. Instances are only validated, so its memory does not grow with their number.
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use skep_engine::state::NoBacking;
 use skep_engine::{Effect, Engine, Outcome, RequestId, Response, Settings};
@@ -12,6 +11,7 @@ use skep_protocol::{Command, NO_KEY, Payload};
 use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
 use skep_rest_model::imports::ImportResult;
 
+use crate::check::now_ms;
 use crate::cluster::Rejected;
 
 pub(crate) struct Rehearsal {
@@ -30,7 +30,7 @@ impl Rehearsal {
         tenant_id: &str,
         deployment: &VersionedDeployment,
     ) -> Result<(), Rejected> {
-        let command = deployment_command("", tenant_id, deployment, false);
+        let command = deployment_command("rehearsal", tenant_id, deployment, false);
         command.and_then(|it| self.execute(it)).map(drop).map_err(|error| Rejected(error.message))
     }
 
@@ -50,13 +50,11 @@ impl Rehearsal {
     }
 
     fn execute(&mut self, payload: Payload) -> Result<Payload, GatewayError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
         let mut outcome = Outcome::default();
         self.engine.process(
             Command::new(NO_KEY, payload),
             Some(RequestId(1)),
-            now_ms,
+            now_ms(),
             &mut outcome,
         );
         let response = outcome.effects.into_iter().find_map(|effect| match effect {

@@ -6,6 +6,7 @@ use serde::Serialize;
 use skep_protocol::tenant_or_default;
 use skep_rest_model::Key;
 use skep_rest_model::hierarchy::VersionedDeployment;
+use skep_rest_model::imports::ImportStatus;
 use skep_terminal::failure::Failure;
 
 use crate::limits::TALLIED_TEXTS_MAX;
@@ -18,6 +19,10 @@ pub enum Kind {
     Deployment,
     /// A root process instance, with those that it has called.
     Instance,
+    /// A buffered message.
+    Message,
+    /// The limit or the pause of a job type.
+    JobLimit,
 }
 
 /// What has happened to an item.
@@ -40,14 +45,29 @@ pub enum Status {
     Different,
 }
 
+impl From<ImportStatus> for Status {
+    fn from(status: ImportStatus) -> Self {
+        match status {
+            ImportStatus::Imported => Self::Imported,
+            ImportStatus::Valid => Self::Valid,
+            ImportStatus::Duplicate => Self::Duplicate,
+            ImportStatus::Rejected | ImportStatus::MissingDefinition | ImportStatus::Retry => {
+                Self::Rejected
+            }
+        }
+    }
+}
+
 /// How faithful the import of an instance is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Grade {
-    /// The source has stated everything.
+    /// The source has stated everything, and no risk was found.
     Exact,
     /// The source's reader or the engine has inferred a part.
     Derived,
+    /// It can be imported, but may then fail or go on differently.
+    AtRisk,
     /// It cannot be imported.
     Blocked,
 }
@@ -61,7 +81,7 @@ pub struct Outcome {
     pub kind: Kind,
     /// Its tenant.
     pub tenant_id: String,
-    /// The key of an instance in the source, or the first definition of a deployment.
+    /// The key of an instance or a message in the source, the first definition of a deployment, or a job type.
     pub source_key: String,
     /// What has happened to it.
     pub status: Status,
@@ -75,20 +95,27 @@ pub struct Outcome {
     pub derived: Vec<String>,
     /// What may not be intended.
     pub warnings: Vec<String>,
+    /// Why it may fail or go on differently.
+    pub risks: Vec<String>,
 }
 
 impl Outcome {
     pub(crate) fn of_instance(tenant_id: &str, source_key: &str, status: Status) -> Self {
+        Self::of(Kind::Instance, tenant_id, source_key, status)
+    }
+
+    pub(crate) fn of(kind: Kind, tenant_id: &str, source_key: &str, status: Status) -> Self {
         Self {
-            kind: Kind::Instance,
+            kind,
             tenant_id: tenant_or_default(tenant_id).to_owned(),
             source_key: source_key.to_owned(),
             status,
-            grade: (status == Status::Rejected).then_some(Grade::Blocked),
+            grade: (kind == Kind::Instance && status == Status::Rejected).then_some(Grade::Blocked),
             process_instance_key: None,
             reasons: Vec::new(),
             derived: Vec::new(),
             warnings: Vec::new(),
+            risks: Vec::new(),
         }
     }
 
@@ -99,8 +126,7 @@ impl Outcome {
     ) -> Self {
         let first = deployment.versions.first().map(|it| format!("{} v{}", it.id, it.version));
         let name = first.or_else(|| deployment.resources.first().map(|it| it.name.clone()));
-        let outcome = Self::of_instance(tenant_id, &name.unwrap_or_default(), status);
-        Self { kind: Kind::Deployment, grade: None, ..outcome }
+        Self::of(Kind::Deployment, tenant_id, &name.unwrap_or_default(), status)
     }
 
     pub(crate) fn because(mut self, reason: String) -> Self {
@@ -142,6 +168,8 @@ impl Counts {
 pub struct Grades {
     pub exact: u64,
     pub derived: u64,
+    #[serde(rename = "atRisk")]
+    pub at_risk: u64,
     pub blocked: u64,
 }
 
@@ -152,10 +180,17 @@ pub struct Summary {
     pub deployments: Counts,
     /// Root process instances.
     pub instances: Counts,
+    /// Buffered messages.
+    pub messages: Counts,
+    /// Job limits and pauses.
+    #[serde(rename = "jobLimits")]
+    pub job_limits: Counts,
     /// Root process instances by grade.
     pub grades: Grades,
     /// How many instances have each derived value.
     pub derived: BTreeMap<String, u64>,
+    /// How many items have each risk.
+    pub risks: BTreeMap<String, u64>,
     /// How many items have each warning.
     pub warnings: BTreeMap<String, u64>,
     /// Warnings about the run as a whole.
@@ -189,8 +224,23 @@ impl<'a> Report<'a> {
     }
 
     pub(crate) fn add(&mut self, outcome: &Outcome) -> Result<(), Failure> {
-        let Summary { deployments, instances, grades, derived, warnings, .. } = &mut self.summary;
-        let counts = if outcome.kind == Kind::Instance { instances } else { deployments };
+        let Summary {
+            deployments,
+            instances,
+            messages,
+            job_limits,
+            grades,
+            derived,
+            risks,
+            warnings,
+            ..
+        } = &mut self.summary;
+        let counts = match outcome.kind {
+            Kind::Deployment => deployments,
+            Kind::Instance => instances,
+            Kind::Message => messages,
+            Kind::JobLimit => job_limits,
+        };
         match outcome.status {
             Status::Exported => counts.exported += 1,
             Status::Imported => counts.imported += 1,
@@ -203,10 +253,12 @@ impl<'a> Report<'a> {
         match outcome.grade {
             Some(Grade::Exact) => grades.exact += 1,
             Some(Grade::Derived) => grades.derived += 1,
+            Some(Grade::AtRisk) => grades.at_risk += 1,
             Some(Grade::Blocked) => grades.blocked += 1,
             None => {}
         }
         tally(derived, &outcome.derived);
+        tally(risks, &outcome.risks);
         tally(warnings, &outcome.warnings);
         self.observer.outcome(outcome)
     }

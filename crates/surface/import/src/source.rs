@@ -1,7 +1,13 @@
 //! The interface of an import's source: a file or another engine.
 
+use std::collections::BTreeSet;
+
 use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
 use skep_terminal::failure::Failure;
+
+use crate::job_limits::MovedJobLimit;
+use crate::messages::Message;
+use crate::verify::Facts;
 
 /// One pass over the running instances of a system and their definitions. A verification opens the source again.
 pub trait Source {
@@ -41,6 +47,15 @@ pub enum Item {
         /// The files.
         deployment: VersionedDeployment,
     },
+    /// The limit or the pause of a job type.
+    JobLimit {
+        /// Its tenant.
+        tenant_id: String,
+        /// The limit.
+        limit: MovedJobLimit,
+    },
+    /// A buffered message. Those of one name and correlation key come in the order of their publication.
+    Message(Message),
     /// A root process instance and those that it has called.
     Instance(Instance),
     /// A root process instance that the source cannot express.
@@ -65,4 +80,10 @@ pub struct Instance {
     pub derived: Vec<String>,
     /// What is left out, or may not be intended.
     pub warnings: Vec<String>,
+    /// Why it may not go on as in the source. Any entry makes the grade `atRisk`.
+    pub risks: Vec<String>,
+    /// The variables that were left out, or have become Base64 text.
+    pub(crate) altered: BTreeSet<String>,
+    /// Empty if the hierarchy is what the source has stated.
+    pub(crate) facts: Facts,
 }

@@ -67,12 +67,18 @@ fn run(
     );
     let requests = Rc::new(RefCell::new(Vec::new()));
     let sent = Rc::clone(&requests);
-    let transport = move |_: (&str, &str), body: Option<&str>| -> Result<Attempt, Failure> {
-        let body: Value = body.unwrap().parse().unwrap();
-        let response = respond(sent.borrow().len(), &body);
-        sent.borrow_mut().push(body);
-        Ok(response)
-    };
+
+    let transport =
+        move |(_, path): (&str, &str), body: Option<&str>| -> Result<Attempt, Failure> {
+            if path == "/v2/exports/deployments" {
+                return Ok(respond(0, &json!({"hierarchies": []}))
+                    .map(|_| (200, r#"{"items":[]}"#.to_owned())));
+            }
+            let body: Value = body.unwrap().parse().unwrap();
+            let response = respond(sent.borrow().len(), &body);
+            sent.borrow_mut().push(body);
+            Ok(response)
+        };
     let cluster = Cluster::over(Box::new(transport), drop);
     let mut source = FileSource::of(Cursor::new(file), None, None).unwrap();
     let mut outcomes: Vec<Outcome> = Vec::new();
@@ -115,7 +121,7 @@ fn a_cluster_that_stays_away_ends_the_run_and_rejects_nothing() {
     let busy = run(entries(), &Options::default(), |_, request| results(request, |_| "RETRY"));
     assert_eq!(busy.requests.len(), IMPORT_RETRIES_MAX as usize + 1);
     let unknown = run(entries(), &Options::default(), |_, _| Err("refused".to_owned()));
-    assert_eq!(unknown.requests.len(), 1);
+    assert!(unknown.requests.is_empty());
     for run in [busy, unknown] {
         assert_eq!(run.result.unwrap_err().exit_code(), 7);
         assert!(run.outcomes.is_empty());

@@ -33,6 +33,12 @@ def export_and_import(api: Api) -> None:
         equal([status] * 2, [it["status"] for it in results])
     api.do("/imports/readback", source | {"sourceKeys": [*roots, "unknown"]})
     equal(2, len(api.mirror.pages("/v2/imports/suspended", source)))
+    equal([], api.mirror.pages("/v2/imports/definitions", {}))
+    message = {"key": "1", "name": "paid", "expirationDate": "2200-01-01T00:00:00Z"}
+    moved = source | {"messages": [message | {"correlationKey": api.unique()}]}
+    for status in ("IMPORTED", "DUPLICATE"):
+        equal([status], [it["status"] for it in api.items("/imports/messages", moved)])
+    equal(1, len(api.mirror.pages("/v2/exports/messages", {})))
     equal(2, api.do("/imports/resumption", source)["resumed"])
     lists = sweep.everything(api, "imported")
     path = "/v2/imported-keys/search"

@@ -35,12 +35,12 @@ fn instances_are_exported_imported_verified_and_resumed() {
     assert_eq!(source.json(&export)["instances"]["exported"], 3);
 
     let planned = target.json(&["import", file, "--dry-run"]);
-    assert_eq!(planned["grades"], json!({"exact": 3, "derived": 0, "blocked": 0}));
+    assert_eq!(planned["grades"], json!({"exact": 3, "derived": 0, "atRisk": 0, "blocked": 0}));
     assert_eq!(target.json(&["list", "definitions"]), json!([]));
 
     // The last hierarchy is cut.
     let text = std::fs::read_to_string(file).unwrap();
-    let cut = text.len() - "}]}}\n{\"end\":true}\n".len();
+    let cut = text.rfind("}]}}").unwrap();
     std::fs::write(target.folder().join("cut.ndjson"), &text[..cut]).unwrap();
     let (code, summary, errors) = run(&target, &["import", "cut.ndjson"]);
     assert_eq!((code, &summary["complete"]), (2, &json!(false)), "{errors}");
@@ -80,22 +80,38 @@ fn instances_are_exported_imported_verified_and_resumed() {
 }
 
 #[test]
-fn what_stays_behind_is_named_and_typos_fail() {
+fn schedules_messages_and_pauses_move_and_typos_fail() {
     let (source, target) = (Server::start(&[]), Server::start(&[]));
     source.deploy("order", &task("start", "pay"));
     let timer = r#"<startEvent id="hourly"><timerEventDefinition><timeCycle>R2/PT1H</timeCycle></timerEventDefinition></startEvent>"#;
     source.deploy("report", &(task("start", "print") + timer));
     source.create(&["order"]);
     source.json(&["job-limits", "pause", "pay"]);
+    source.json(&["job-limits", "set", "pay", "--rate", "5/1m"]);
+    source.json(&["publish", "message", "paid", "--correlation-key", "7", "--ttl", "1h"]);
     let path = source.folder().join("instances.ndjson");
     let file = path.to_str().unwrap();
     let exported = source.json(&["export", "instances", "--file", file]);
     assert_eq!(source.exit_code(&["export", "instances", "--process", "typo", "--file", file]), 4);
-    let imported = target.json(&["import", file]);
-    for summary in [exported, imported, target.json(&["import", file, "--verify"])] {
-        let warnings = summary["runWarnings"].to_string();
-        assert!(warnings.contains("'pay' (paused)") && warnings.contains("2 left"), "{warnings}");
+    let (code, missing, _) = run(&target, &["import", file, "--verify"]);
+    assert_eq!(code, 8);
+    let (imported, verified) =
+        (target.json(&["import", file]), target.json(&["import", file, "--verify"]));
+    for (summary, status) in [
+        (exported, "exported"),
+        (missing, "different"),
+        (imported, "imported"),
+        (verified, "equal"),
+    ] {
+        assert_eq!(
+            [&summary["messages"][status], &summary["jobLimits"][status]],
+            [1, 1],
+            "{summary}"
+        );
     }
+    assert_eq!(target.json(&["list", "timers"]), json!([]));
+    let limit = target.json(&["job-limits", "show", "pay"]);
+    assert_eq!((&limit["paused"], &limit["rate"]["count"]), (&json!(true), &json!(5)));
 
     assert_eq!(target.exit_code(&["resume", "import", "typo"]), 4);
     let copies = target.json(&["list", "instances", "--state", "suspended"]);
@@ -104,4 +120,40 @@ fn what_stays_behind_is_named_and_typos_fail() {
     target.json(&["suspend", "instance", copy]);
     target.json(&["resume", "import", "skep"]);
     assert_eq!(count(&target, "suspended"), 1);
+    let schedule = |server: &Server| {
+        let timer = &server.json(&["list", "timers"])[0];
+        (timer["dueDate"].as_str().unwrap().to_owned(), timer["repetitions"].clone())
+    };
+    assert_eq!(schedule(&target), schedule(&source));
+}
+
+#[test]
+fn a_dry_run_fails_for_an_instance_at_risk() {
+    let (source, target) = (Server::start(&[]), Server::start(&[]));
+    let call = r#"<callActivity id="call"><extensionElements><z:calledElement processId="child"/></extensionElements></callActivity>"#;
+    source.deploy("order", &(task("start", "pay") + &flow("pay", "call") + call));
+    source.create(&["order"]);
+    let path = source.folder().join("instances.ndjson");
+    let file = path.to_str().unwrap();
+    source.json(&["export", "instances", "--file", file]);
+    let (code, summary, _) = run(&target, &["import", file, "--dry-run"]);
+    assert_eq!((code, &summary["grades"]["atRisk"]), (3, &json!(1)));
+    assert_eq!(
+        summary["risks"],
+        json!({"'call' in 'order' needs the process 'child', which is not deployed": 1})
+    );
+    target.deploy("child", &task("start", "pack"));
+    assert_eq!(target.json(&["import", file, "--dry-run"])["grades"]["exact"], 1);
+}
+
+/// The release 7789150c has written it.
+#[test]
+fn a_file_of_version_1_is_imported() {
+    let target = Server::start(&[]);
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/instances-1.ndjson");
+    assert_eq!(target.json(&["import", file])["grades"]["exact"], 1);
+    assert_eq!(target.json(&["import", file, "--verify"])["instances"]["equal"], 1);
+    target.json(&["resume", "import", "old"]);
+    let jobs = target.json(&["activate", "jobs", "pay", "--wait", "50s"]);
+    assert_eq!(jobs[0]["variables"], json!({"amount": 12.5}));
 }

@@ -30,7 +30,7 @@ Exit codes: 4 no running instance has this key; 5 the instance is not suspended.
 Example:
   skep resume instance 2251799813685251")]
     Instance(InstanceArgs),
-    /// Resume the process instances that were imported from a source
+    /// Resume the process instances that were imported from a source, and open its start events
     #[command(after_help = "\
 Stop the source first: otherwise both run the same instances. It covers all tenants of the caller
 unless --tenant names one. After an interruption, run it again.

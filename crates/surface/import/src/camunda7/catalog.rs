@@ -6,13 +6,16 @@ use std::rc::Rc;
 
 use serde::Deserialize;
 use skep_bpmn::Process;
-use skep_bpmn::model::ElementKind;
-use skep_rest_model::hierarchy::{DefinitionType, DefinitionVersion, VersionedDeployment};
+use skep_bpmn::model::{Binding, ElementKind};
+use skep_rest_model::hierarchy::{
+    DefinitionType, DefinitionVersion, StartTimer, VersionedDeployment,
+};
 use skep_terminal::failure::Failure;
 
 use super::api::{Api, Fault, Read, escaped};
 use super::models::{Converted, Models};
 use super::rows::{Count, Deployment, JobDefinition, ProcessDefinition};
+use super::timers;
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
 use crate::source::Item;
 
@@ -33,6 +36,8 @@ pub(super) struct Original {
     pub(super) ids: BTreeSet<String>,
     /// Its instances can have event subscriptions.
     pub(super) subscribes: bool,
+    /// The tasks that wait in the execution of their path, and have none of their own.
+    pub(super) without_scope: BTreeSet<String>,
 }
 
 #[derive(Default)]
@@ -44,7 +49,7 @@ pub(super) struct Catalog {
     pub(super) deployments: Vec<Item>,
     /// By the source's id: what `--process` leaves out, unless an instance has called it.
     pub(super) on_demand: BTreeMap<String, Item>,
-    /// The latest versions that have no model.
+    /// Warnings about latest versions.
     pub(super) notes: Vec<String>,
 }
 
@@ -58,7 +63,9 @@ struct Xml {
 struct Match<'a> {
     row: &'a ProcessDefinition,
     converted: &'a Converted,
-    is_latest: bool,
+    /// It is the latest version of a selected process.
+    opens_start_events: bool,
+    start_timers: Vec<StartTimer>,
 }
 
 pub(super) fn tenant_of(row: &ProcessDefinition) -> &str {
@@ -75,7 +82,7 @@ fn original(xml: &str, process_id: &str) -> Result<Original, String> {
     let document = document.map_err(|error| format!("its XML cannot be read: {error}"))?;
     let root = document.root_element();
     let process = root.children().find(|it| it.attribute("id") == Some(process_id));
-    let mut found = Original::default();
+    let (mut found, mut hosts) = (Original::default(), BTreeSet::new());
     for node in process.ok_or("its XML lacks the process")?.descendants() {
         if node.tag_name().namespace() != root.tag_name().namespace() {
             continue;
@@ -85,10 +92,19 @@ fn original(xml: &str, process_id: &str) -> Result<Original, String> {
         if endings.iter().any(|ending| name.ends_with(ending)) {
             found.ids.extend(node.attribute("id").map(str::to_owned));
         }
+        hosts.extend(node.attribute("attachedToRef"));
+        let is_scope = node.has_attribute("messageRef")
+            || node
+                .descendants()
+                .any(|it| matches!(it.tag_name().name(), "inputOutput" | "timerEventDefinition"));
+        if matches!(name, "userTask" | "receiveTask") && !is_scope {
+            found.without_scope.extend(node.attribute("id").map(str::to_owned));
+        }
         let event = name.strip_suffix("EventDefinition").unwrap_or_default();
         found.subscribes |= name == "receiveTask"
             || matches!(event, "message" | "signal" | "conditional" | "compensate");
     }
+    found.without_scope.retain(|id| !hosts.contains(id.as_str()));
     Ok(found)
 }
 
@@ -145,10 +161,28 @@ fn choose<'a>(
     }
 }
 
-/// The latest versions, those with instances, and those that were deployed with either.
+/// Whether a version has a converted model of its own, or a tag that a converted model calls.
+fn is_wanted(row: &ProcessDefinition, models: &Models) -> bool {
+    let calls_it = |kind: &ElementKind| match kind {
+        ElementKind::CallActivity(call) => {
+            call.process_id.as_static().is_some_and(|id| **id == *row.key)
+                && matches!(&call.binding, Binding::VersionTag(tag) if row.version_tag.as_deref() == Some(&**tag))
+        }
+        _ => false,
+    };
+    !models.are_deployed
+        && models.processes.iter().any(|it| {
+            *it.process.id == *row.key && it.version == Some(row.version)
+                || row.version_tag.is_some()
+                    && it.process.elements.iter().any(|it| calls_it(&it.kind))
+        })
+}
+
+/// The latest versions, those with instances, those that the models ask for, and those that were deployed with any.
 fn in_use<'a>(
     api: &Api,
     rows: &'a [ProcessDefinition],
+    models: &Models,
 ) -> Result<Vec<(&'a ProcessDefinition, bool)>, Failure> {
     let mut latest: BTreeMap<(&str, &str), u32> = BTreeMap::new();
     for row in rows {
@@ -159,7 +193,7 @@ fn in_use<'a>(
         latest.get(&(tenant_of(row), row.key.as_str())) == Some(&row.version)
     };
     let (newest, older): (Vec<&ProcessDefinition>, Vec<_>) =
-        rows.iter().partition(|row| is_latest(row));
+        rows.iter().partition(|row| is_latest(row) || is_wanted(row, models));
     let mut deployments: BTreeSet<&str> =
         newest.into_iter().map(|it| it.deployment_id.as_str()).collect();
     let paths = older
@@ -217,7 +251,9 @@ fn deployment(group: &[&Match<'_>], models: &Models) -> Item {
             r#type: DefinitionType::Process,
             id: it.row.key.clone(),
             version: it.row.version,
-            superseded: !it.is_latest,
+            superseded: !it.opens_start_events,
+            suspended: it.opens_start_events && it.row.suspended == Some(true),
+            start_timers: it.start_timers.clone(),
             ..DefinitionVersion::default()
         });
     }
@@ -237,21 +273,27 @@ impl Catalog {
         selected: &[String],
     ) -> Result<Self, Failure> {
         let (mut catalog, mut matches) = (Self::default(), Vec::new());
-        for chunk in in_use(api, rows)?.chunks(CAMUNDA7_BATCH_INSTANCES) {
+        for chunk in in_use(api, rows, models)?.chunks(CAMUNDA7_BATCH_INSTANCES) {
             let paths =
                 chunk.iter().map(|it| format!("/process-definition/{}/xml", escaped(&it.0.id)));
             let texts = api.each::<Xml>(&paths.collect::<Vec<_>>())?;
             for (&(row, is_latest), xml) in chunk.iter().zip(texts) {
+                let is_moved = is_latest && (selected.is_empty() || selected.contains(&row.key));
                 let chosen = original(&xml?.bpmn20_xml, &row.key)
                     .and_then(|original| Ok((choose(models, row, &original)?, original)));
                 let definition = match chosen {
                     Ok((converted, original)) => {
-                        matches.push(Match { row, converted, is_latest });
+                        matches.push(Match {
+                            row,
+                            converted,
+                            opens_start_events: is_moved,
+                            start_timers: Vec::new(),
+                        });
                         Ok(Definition::new(row, converted, original))
                     }
                     Err(cause) => {
                         let reason = format!("{} cannot be imported: {cause}", describe(row));
-                        if is_latest && (selected.is_empty() || selected.contains(&row.key)) {
+                        if is_moved {
                             catalog.notes.push(reason.clone());
                         }
                         Err(reason)
@@ -267,10 +309,41 @@ impl Catalog {
             }
         }
         catalog.warn_of_shared_models(&matches);
-        if !models.are_deployed {
+        if models.are_deployed {
+            let has_start_events = |it: &&Match<'_>| {
+                it.converted
+                    .process
+                    .root()
+                    .kind
+                    .scope()
+                    .is_some_and(|it| !it.event_starts.is_empty())
+            };
+            catalog.notes.extend(matches.iter().filter(|it| it.opens_start_events).filter(has_start_events).map(|it| {
+    format!("'{}' has start events, which are active at once unless --models has deployed it", it.row.key)
+}));
+        } else {
+            catalog.add_start_timers(api, &mut matches)?;
             catalog.plan_deployments(api, &matches, models, selected)?;
         }
         Ok(catalog)
+    }
+
+    fn add_start_timers(&mut self, api: &Api, matches: &mut [Match<'_>]) -> Read<()> {
+        let starts: Vec<_> =
+            self.job_definitions.values().filter(|it| it.job_type == "timer-start-event").collect();
+        for it in
+            matches.iter_mut().filter(|it| it.opens_start_events && it.row.suspended != Some(true))
+        {
+            let own = starts
+                .iter()
+                .copied()
+                .filter(|job| job.process_definition_id.as_ref() == Some(&it.row.id));
+            let warnings;
+            (it.start_timers, warnings) =
+                timers::of_start_events(api, &it.converted.process, &own.collect::<Vec<_>>())?;
+            self.notes.extend(warnings);
+        }
+        Ok(())
     }
 
     /// Equal ids do not prove that two versions have equal conditions and mappings.

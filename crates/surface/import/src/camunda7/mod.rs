@@ -6,13 +6,17 @@
 mod api;
 mod catalog;
 mod convert;
+mod facts;
 mod identity;
+mod java;
+mod mapping;
 mod models;
 mod roots;
 mod rows;
 mod snapshot;
 #[cfg(test)]
 mod tests;
+mod timers;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
@@ -24,6 +28,8 @@ use skep_terminal::server::Server;
 use self::api::{Api, Fault, Read};
 use self::catalog::{Catalog, tenant_of};
 pub use self::identity::import_camunda7_identity;
+use self::mapping::Mappings;
+pub use self::mapping::VariableMapping;
 use self::models::Models;
 use self::roots::Roots;
 use self::rows::{ProcessDefinition, ProcessInstance};
@@ -33,7 +39,7 @@ use crate::limits::{CAMUNDA7_BATCH_INSTANCES, CAMUNDA7_REREADS_MAX, IMPORT_PAUSE
 use crate::remote::Selection;
 use crate::source::{Item, Source};
 
-/// What becomes of bytes, files and serialized Java objects, which have no JSON form.
+/// What becomes of bytes, files, and the serialized Java objects that have no standard JSON form.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BinaryVariables {
     /// Their instances are blocked.
@@ -58,12 +64,21 @@ pub struct Camunda7Options {
     pub tenant_id: Option<String>,
     /// See [`BinaryVariables`].
     pub binary_variables: BinaryVariables,
+    /// They take precedence over `binary_variables`.
+    pub mappings: Vec<VariableMapping>,
+}
+
+/// How variables are converted.
+struct Values {
+    binary_variables: BinaryVariables,
+    mappings: Mappings,
 }
 
 /// One pass over the definitions and running instances of Camunda 7 or Operaton.
 pub struct Camunda7Source {
     api: Api,
     options: Camunda7Options,
+    values: Values,
     catalog: Catalog,
     roots: Roots,
     /// Root instances that are yet to be read.
@@ -107,6 +122,8 @@ impl Camunda7Source {
         models: impl FnOnce(&BTreeSet<String>) -> Result<Models, Failure>,
     ) -> Result<Self, Failure> {
         let selection = &options.selection;
+        let mappings = Mappings::new(&options.mappings).map_err(Failure::Usage)?;
+        let values = Values { binary_variables: options.binary_variables, mappings };
         let roots = Roots::new(&api, &selection.process_ids)?;
         let mut rows = api.list::<ProcessDefinition>("/process-definition", None)?;
         let models = models(&rows.iter().map(|it| tenant_of(it).to_owned()).collect())?;
@@ -122,26 +139,32 @@ impl Camunda7Source {
         }
         let mut catalog = Catalog::load(&api, &rows, &models, &selection.process_ids)?;
         let items = std::mem::take(&mut catalog.deployments).into();
-        Ok(Self { api, options, catalog, roots, listed: VecDeque::new(), items })
+        Ok(Self { api, options, values, catalog, roots, listed: VecDeque::new(), items })
     }
 
-    /// The latest versions that have no converted model. No instance of them can be started or called in the cluster.
+    /// What concerns definitions: latest versions without a converted model, and the schedules of start events.
     #[must_use]
     pub fn notes(&self) -> &[String] {
         &self.catalog.notes
     }
 
     fn snapshots(&self, ids: &[String]) -> Read<Snapshots> {
-        let binary_variables = self.options.binary_variables;
-        Reader { api: &self.api, catalog: &self.catalog, binary_variables }.hierarchies(ids)
+        Reader { api: &self.api, catalog: &self.catalog, values: &self.values }.hierarchies(ids)
     }
 
     /// Queues a hierarchy after the deployments that it needs. One that has ended is skipped.
     fn queue(&mut self, id: &str, snapshots: &Snapshots) -> Read<()> {
         if snapshots.contains_key(id) {
-            let binary_variables = self.options.binary_variables;
-            let (instance, used) =
-                convert::hierarchy(id, snapshots, &self.catalog, binary_variables)?;
+            let (mut instance, used) =
+                convert::hierarchy(id, snapshots, &self.catalog, &self.values)?;
+            let is_changed =
+                |name: &str| self.values.mappings.has(name) || instance.altered.contains(name);
+            let keys = instance.hierarchy.elements.iter().map(|it| &it.key);
+            for snapshot in keys.filter_map(|key| snapshots.get(key)?.as_ref().ok()) {
+                let model = &self.catalog.definition(&snapshot.instance.definition_id)?.model;
+                let facts = facts::of(snapshot, model, &self.catalog, &is_changed);
+                instance.facts.insert(snapshot.instance.id.clone(), facts);
+            }
             self.items.extend(used.iter().filter_map(|id| self.catalog.on_demand.remove(id)));
             self.items.push_back(Item::Instance(instance));
         }
@@ -214,5 +237,13 @@ impl Source for Camunda7Source {
     fn is_partial(&self) -> bool {
         let selection = &self.options.selection;
         !selection.process_ids.is_empty() || !selection.tenant_ids.is_empty()
+    }
+
+    fn run_warnings(&self) -> Vec<String> {
+        self.values
+            .mappings
+            .unused()
+            .map(|name| format!("--map-variable names '{name}', which no instance has"))
+            .collect()
     }
 }

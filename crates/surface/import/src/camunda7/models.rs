@@ -141,7 +141,7 @@ impl Models {
             let page: DeploymentPage = cluster.post("/v2/exports/deployments", &request)?;
             for VersionedDeployment { resources, versions } in page.items {
                 for file in resources {
-                    let processes = deployed_processes(&file).unwrap_or_default();
+                    let processes = crate::models::processes(&file);
                     let file = Rc::new(VersionedResource { name: file.name, ..Default::default() });
                     for process in processes {
                         let mut live = versions.iter().filter(|it| !it.deleted);
@@ -163,14 +163,4 @@ impl Models {
             }
         }
     }
-}
-
-/// `None` for a file that is no BPMN.
-fn deployed_processes(file: &VersionedResource) -> Option<Vec<Process>> {
-    let bytes = match &file.content {
-        Some(text) => text.clone().into_bytes(),
-        None => STANDARD.decode(file.content_base64.as_ref()?).ok()?,
-    };
-    let text = skep_text::xml(&bytes).ok()?;
-    skep_bpmn::parse_deployed(&text).ok()
 }

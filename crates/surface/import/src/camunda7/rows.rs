@@ -4,10 +4,14 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_rest_model::Time;
 
-/// Epoch milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "String")]
-pub(super) struct Date(i64);
+pub(super) struct Date {
+    /// Since the epoch.
+    pub(super) ms: i64,
+    /// Of the time zone of the source's JVM.
+    pub(super) offset_ms: i64,
+}
 
 impl TryFrom<String> for Date {
     type Error = String;
@@ -17,18 +21,33 @@ impl TryFrom<String> for Date {
         if text.is_ascii() && matches!(text.bytes().nth_back(4), Some(b'+' | b'-')) {
             text.insert(text.len() - 2, ':');
         }
-        let parsed = skep_env::parse_rfc3339(&text).map(Self);
-        parsed.ok_or_else(|| format!("'{text}' is not in the default date format of the REST API"))
+        let ms = skep_env::parse_rfc3339(&text);
+        let ms = ms
+            .ok_or_else(|| format!("'{text}' is not in the default date format of the REST API"))?;
+        let local = text
+            .rsplit_once(['+', '-'])
+            .and_then(|it| skep_env::parse_rfc3339(&format!("{}Z", it.0)));
+        Ok(Self { ms, offset_ms: local.map_or(0, |local| local - ms) })
     }
 }
 
 impl Date {
     pub(super) fn text(self) -> String {
-        skep_env::rfc3339(self.0)
+        skep_env::rfc3339(self.ms)
     }
 
     pub(super) fn time(self) -> Time {
         Time(self.text())
+    }
+
+    /// Reads a date of a model, which may lack its time or its offset.
+    pub(super) fn in_same_zone(self, text: &str) -> Option<Self> {
+        let local = |suffix: &str| {
+            skep_env::parse_rfc3339(&format!("{text}{suffix}")).map(|ms| ms - self.offset_ms)
+        };
+        let ms =
+            skep_env::parse_rfc3339(text).or_else(|| local("Z")).or_else(|| local("T00:00:00Z"))?;
+        Some(Self { ms, ..self })
     }
 }
 
@@ -64,6 +83,8 @@ rows! {
         key: String,
         version: u32,
         deployment_id: String,
+        version_tag: Option<String>,
+        suspended: Option<bool>,
         tenant_id: Option<String>,
     }
 
@@ -105,6 +126,7 @@ rows! {
     HistoricActivity {
         activity_id: String,
         parent_activity_instance_id: Option<String>,
+        process_definition_id: Option<String>,
         called_process_instance_id: Option<String>,
         start_time: Date,
         end_time: Option<Date>,
@@ -120,6 +142,7 @@ rows! {
         process_instance_id: Option<String>,
         execution_id: Option<String>,
         activity_instance_id: Option<String>,
+        task_id: Option<String>,
         error_message: Option<String>,
     }
 

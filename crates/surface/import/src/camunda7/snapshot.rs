@@ -10,13 +10,13 @@ use serde_json::{Value, json};
 use skep_bpmn::model::ElementKind;
 use skep_terminal::failure::Failure;
 
-use super::BinaryVariables;
 use super::api::{Api, Fault, Read, escaped};
 use super::catalog::Catalog;
 use super::rows::{
     Activity, Date, ExternalTask, HistoricActivity, HistoricInstance, IdentityLink, Incident, Job,
     ProcessInstance, Row, Subscription, Task, Variable,
 };
+use super::{BinaryVariables, Values};
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
 
 /// The API has no query for them, only two requests for each task in the history.
@@ -52,7 +52,7 @@ pub(super) type Snapshots = BTreeMap<String, Read<Snapshot>>;
 pub(super) struct Reader<'a> {
     pub(super) api: &'a Api,
     pub(super) catalog: &'a Catalog,
-    pub(super) binary_variables: BinaryVariables,
+    pub(super) values: &'a Values,
 }
 
 type Grouped<T> = BTreeMap<String, Vec<T>>;
@@ -317,11 +317,11 @@ impl Reader<'_> {
     }
 
     fn add_contents(&self, it: &mut Snapshot) -> Read<()> {
-        if self.binary_variables != BinaryVariables::Base64 {
-            return Ok(());
-        }
+        let Values { binary_variables, mappings } = self.values;
         for variable in &it.variables {
-            if matches!(variable.r#type.as_deref(), Some("Bytes" | "File")) {
+            let is_needed =
+                *binary_variables == BinaryVariables::Base64 || mappings.has(&variable.name);
+            if is_needed && matches!(variable.r#type.as_deref(), Some("Bytes" | "File")) {
                 let path = format!("/variable-instance/{}/data", escaped(&variable.id));
                 it.contents.insert(variable.id.clone(), self.api.bytes(&path)?);
             }

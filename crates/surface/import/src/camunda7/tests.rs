@@ -162,6 +162,7 @@ fn only_instance(mut source: Camunda7Source) -> Result<Instance, String> {
                 engine.deploy(&tenant_id, &deployment).map_err(|it| it.0).unwrap();
             }
             Item::Blocked { reason, .. } => return Err(reason),
+            other @ (Item::Message(_) | Item::JobLimit { .. }) => panic!("{other:?}"),
             Item::Instance(instance) => {
                 assert_eq!(engine.import("test", "", &instance.hierarchy).reason, None);
                 assert_eq!(source.read().unwrap(), None);
@@ -529,4 +530,83 @@ fn ids_are_ranked_by_their_time() {
     let earlier = creation_rank("ffffffff-03e0-11f2-ab86-02fc00000001").unwrap();
     assert!(earlier < creation_rank("00000001-03e1-11f2-ab86-02fc00000001").unwrap());
     assert_eq!(creation_rank("ffffffff-03e0-41f2-ab86-02fc00000001"), None);
+}
+
+#[test]
+fn a_java_list_is_data_and_another_class_needs_a_mapping() {
+    let object = |expected: &str| {
+        let mut lines = include_str!("java/objects.txt").lines();
+        let bytes = lines.find(|it| it.starts_with(expected)).unwrap().split_once('\t').unwrap().1;
+        let mut responses = at_one_task();
+        responses["/variable-instance"] =
+            json!([variable("order", "Object", json!(bytes), ("1", "1"))]);
+        responses
+    };
+    assert_eq!(element(&read(object(r#"{"a":1}"#)), "1")["variables"], json!({"order": {"a": 1}}));
+    let reason = read_with(object("G$Order"), BinaryVariables::Block).unwrap_err();
+    assert!(reason.contains("has a G$Order; --map-variable"), "{reason}");
+
+    let mapped = |mapping: &str| {
+        let responses = object("G$Order");
+        let mut source = open(
+            api(move |path| lookup(&responses, path)),
+            &[("p.bpmn", &one_task())],
+            BinaryVariables::Block,
+        );
+        source.values.mappings = Mappings::new(&[mapping.parse().unwrap()]).unwrap();
+        only_instance(source).map(|it| element(&it, "1")["variables"]["order"].take())
+    };
+    assert_eq!(mapped("order=value[1].id + string(order[1].count)"), Ok(json!("A-12")));
+    assert!(
+        mapped("order=value[1].typo")
+            .unwrap_err()
+            .contains("the mapping of its variable 'order' fails")
+    );
+}
+
+#[test]
+fn a_variable_of_a_parallel_branch_outlives_its_task_unless_it_hides_another() {
+    let user = |id: &str| {
+        format!(
+            r#"<userTask id="{id}"><extensionElements><zeebe:userTask/></extensionElements></userTask>"#
+        )
+    };
+    let mut responses = source(
+        &model(&(user("a") + &user("b")), "start-a start-b"),
+        &["1"],
+        &[activity("a:2", &["3"], &[]), activity("b:4", &["5"], &[])],
+    );
+    let task = |id: &str, execution: &str| json!({"id": id, "processInstanceId": "1", "executionId": execution, "taskDefinitionKey": id, "priority": 50});
+    responses["/task"] = json!([task("a", "3"), task("b", "5")]);
+    let side = variable("side", "String", json!("north"), ("a:2", "3"));
+    responses["/variable-instance"] = json!([side]);
+    assert_eq!(element(&read(responses.clone()), "1")["variables"], json!({"side": "north"}));
+    responses["/variable-instance"] =
+        json!([side, variable("side", "String", json!("south"), ("1", "1"))]);
+    let instance = read(responses);
+    assert_eq!(element(&instance, "a:2")["variables"], json!({"side": "north"}));
+    assert!(instance.risks[0].contains("'side' belongs to a parallel branch"), "{instance:?}");
+}
+
+#[test]
+fn a_cron_timer_of_another_zone_is_a_risk_and_does_not_repeat_its_slot() {
+    let with = |converted: &str| {
+        let timer = format!(
+            r#"<boundaryEvent id="nag" attachedToRef="a" cancelActivity="false"><timerEventDefinition>
+            <timeCycle>{converted}</timeCycle></timerEventDefinition></boundaryEvent><endEvent id="end"/>"#
+        );
+        let mut responses = at_one_task();
+        responses["/process-definition/d1/xml"]["bpmn20Xml"] =
+            json!(model(&(task("a", "", "") + &timer), "start-a nag-end"));
+        responses["/job-definition"] =
+            json!([job_definition("nag", "timer-transition", "CYCLE: 0 0 12 * * ?")]);
+        responses["/job"] = json!([job("nag", "3")]);
+        let instance = read(responses);
+        (
+            element(&instance, "a:2")["subscriptions"][0]["timer"]["originalDueDate"].take(),
+            instance.risks.len(),
+        )
+    };
+    assert_eq!(with("0 0 12 * * ?"), (json!("2030-01-07T12:00:00.000Z"), 1));
+    assert_eq!(with("0 0 11 * * ?"), (Value::Null, 0));
 }

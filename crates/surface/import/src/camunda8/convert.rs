@@ -6,7 +6,7 @@ use std::fmt::Display;
 use serde_json::value::RawValue;
 use skep_bpmn::model::{ElementKind, EventDefinition, Listening};
 use skep_rest_model::hierarchy::{
-    ElementState, Hierarchy, HierarchyElement, HierarchyJob, HierarchyMultiInstance,
+    ElementState, Headers, Hierarchy, HierarchyElement, HierarchyJob, HierarchyMultiInstance,
     HierarchyProcess, HierarchyTaskAttributes, HierarchyUserTask, RawObject,
 };
 
@@ -14,7 +14,7 @@ use super::definitions::Definitions;
 use super::rows::{Job, Key, ProcessInstance};
 use super::snapshot::Snapshot;
 use super::tree::{Node, Role, Tree};
-use super::{Obstacle, Reading, compensation, incidents, subscriptions, tokens};
+use super::{Obstacle, Reading, compensation, facts, incidents, subscriptions, tokens};
 use crate::cluster::{stored_tenant, to_json};
 use crate::source::Instance;
 
@@ -22,6 +22,8 @@ pub(super) type Converted<T> = Result<T, Obstacle>;
 
 const IN_TASK_LISTENER: &str = "has a user task in the middle of a change, whose data the API does not return. Let \
     its task listeners finish in the source";
+
+const ASSIGNEE_HEADER: &str = "io.camunda.zeebe:assignee";
 
 const HELD_JOB: &str = "a worker has activated one of its jobs and may have done the work; the job is offered again here";
 
@@ -42,6 +44,7 @@ pub(super) struct Converter<'a> {
     definitions: &'a Definitions,
     derived: BTreeSet<String>,
     warnings: BTreeSet<String>,
+    risks: BTreeSet<String>,
 }
 
 fn describe(node: &Node, what: impl Display) -> String {
@@ -66,6 +69,7 @@ pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Ke
         return Ok(None);
     }
     let (mut derived, mut warnings) = (BTreeSet::new(), BTreeSet::new());
+    let (mut risks, mut facts) = (BTreeSet::new(), BTreeMap::new());
     let (mut elements, mut seen) = (Vec::new(), BTreeSet::new());
     let mut queue: VecDeque<&ProcessInstance> = VecDeque::from([root]);
     while let Some(instance) = queue.pop_front() {
@@ -87,6 +91,7 @@ pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Ke
             definitions,
             derived: remarks.derived,
             warnings: remarks.warnings,
+            risks: BTreeSet::new(),
         };
         for node in tree.active() {
             elements.push(converter.element(node)?);
@@ -94,12 +99,17 @@ pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Ke
         }
         derived.extend(converter.derived);
         warnings.extend(converter.warnings);
+        risks.extend(converter.risks);
+        facts.insert(key.to_string(), facts::of(snapshot, tree));
     }
     Ok(Some(Instance {
         tenant_id: stored_tenant(&root.tenant_id),
         hierarchy: Hierarchy { elements, ..Hierarchy::default() },
         derived: derived.into_iter().collect(),
         warnings: warnings.into_iter().collect(),
+        risks: risks.into_iter().collect(),
+        facts,
+        ..Instance::default()
     }))
 }
 
@@ -121,6 +131,10 @@ impl Converter<'_> {
     /// Notes what was inferred, in the words of the engine's notes.
     pub(super) fn derive(&mut self, what: &str, id: &str) {
         self.derived.insert(format!("{what} of '{id}'"));
+    }
+
+    pub(super) fn risk(&mut self, text: String) {
+        self.risks.insert(text);
     }
 
     /// Its wait state is over, but it is still active.
@@ -215,6 +229,11 @@ impl Converter<'_> {
             }
         } else if instance.parent_element_instance_key == Key::NONE {
             self.warnings.insert(RUNTIME_INSTRUCTIONS.to_owned());
+        }
+        if tree.is_migrated && tree.process.has_compensation {
+            self.risk(
+                "it was migrated, so its history may not show what can be compensated".to_owned(),
+            );
         }
         let mut tags = instance.tags.clone();
         tags.sort();
@@ -331,7 +350,7 @@ impl Converter<'_> {
             r#type: Some(row.r#type.clone()),
             retries: Some(row.retries),
             priority: row.priority,
-            headers: row.custom_headers.clone(),
+            headers: self.headers(node, row),
             listener_index: event.and_then(|event| self.listener_index(node, row, event)),
             error_message: row.error_message.clone(),
             error_code: has_thrown.then(|| row.error_code.clone()),
@@ -339,6 +358,28 @@ impl Converter<'_> {
             ..HierarchyJob::default()
         };
         Ok(Some((job, state)))
+    }
+
+    /// The assignee of a job-based user task is a header, which does not follow its assignments in Tasklist.
+    fn headers(&mut self, node: &Node, job: &Job) -> Option<Headers> {
+        let mut headers = job.custom_headers.clone();
+        if job.kind != "BPMN_ELEMENT"
+            || !matches!(self.tree.element(node).kind, ElementKind::UserTaskJob(_))
+        {
+            return headers;
+        }
+        let id = &node.row.element_id;
+        if let Some(assignee) = self.snapshot.assignees.get(&job.job_key) {
+            let entries = &mut headers.get_or_insert_default().0;
+            entries.retain(|(name, _)| name != ASSIGNEE_HEADER);
+            entries.extend(assignee.clone().map(|it| (ASSIGNEE_HEADER.to_owned(), it)));
+        } else {
+            self.derive("assignee", id);
+            self.warnings.insert(format!(
+                "Tasklist's API does not return the job-based task '{id}', so it has the assignee that its model gave it"
+            ));
+        }
+        headers
     }
 
     /// The number of listeners that have finished, if the model confirms it. Otherwise the engine goes by the job type.

@@ -14,6 +14,7 @@ use super::rows::{
     Decision, DecisionRequirements, Form, Key, ProcessDefinition, ProcessInstance, Resource,
     UserTask,
 };
+use super::start_timers;
 use crate::cluster::stored_tenant;
 use crate::limits::CAMUNDA8_PAGE_ROWS;
 use crate::remote::Selection;
@@ -91,7 +92,7 @@ impl Definitions {
         Ok(self.files.last())
     }
 
-    /// With a selection, only those processes and the ones that they call: others would open their start events.
+    /// With a selection, only those processes and the ones that they call, whose start events stay closed.
     fn read_processes(&mut self, api: &Api, selection: &Selection) -> Read<()> {
         let rows: Vec<ProcessDefinition> =
             api.search("/v2/process-definitions/search", json!({}))?;
@@ -125,8 +126,11 @@ impl Definitions {
                         && it.state != "DRAINING"
                 };
                 let deleted = row.state == "DRAINING";
+                let is_selected =
+                    selection.process_ids.is_empty() || selection.process_ids.contains(&id);
+                let superseded = deleted || !is_selected || rows.iter().any(is_later);
                 let own = DefinitionVersion {
-                    superseded: deleted || rows.iter().any(is_later),
+                    superseded,
                     deleted,
                     ..version(DefinitionType::Process, &id, row.version)
                 };
@@ -134,6 +138,14 @@ impl Definitions {
                 let file = File::new(key, &row.tenant_id, &row.resource_name, vec![own]);
                 let file = self.add(api, &format!("/v2/process-definitions/{key}/xml"), file)?;
                 let Some(process) = file.and_then(|it| parse(&it.content, &id)) else { continue };
+                if let Some(own) = self
+                    .files
+                    .last_mut()
+                    .and_then(|it| it.versions.first_mut())
+                    .filter(|_| !superseded)
+                {
+                    own.start_timers = start_timers::read(api, key, &process)?;
+                }
                 for call in
                     references(&process).into_iter().filter(|it| it.kind == DefinitionType::Process)
                 {

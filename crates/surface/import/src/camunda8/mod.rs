@@ -8,11 +8,13 @@ mod compensation;
 mod convert;
 mod definitions;
 mod deployments;
+mod facts;
 mod identity;
 mod incidents;
 mod roots;
 mod rows;
 mod snapshot;
+mod start_timers;
 mod subscriptions;
 mod tokens;
 mod tree;
@@ -32,6 +34,15 @@ use crate::cluster::stored_tenant;
 use crate::limits::{CAMUNDA8_GROUP_BYTES_MAX, CAMUNDA8_LAG_PAUSE, CAMUNDA8_READS_MAX};
 use crate::remote::{Remote, Selection};
 use crate::source::{Instance, Item, Source};
+
+const UNREADABLE: [&str; 2] = [
+    "the API does not return buffered messages, so any stay in the source; publish them again after the resumption",
+    "the API shows a banned instance as active, so its copy would run; check the source's metric \
+     zeebe_banned_instances_total, and cancel such copies before the resumption",
+];
+
+const NOT_SUSPENDED: &str = "it is active although most instances are suspended, so it may be banned in the source; \
+    suspend or cancel it there";
 
 /// Why a hierarchy cannot be expressed.
 #[derive(Clone, Debug, PartialEq)]
@@ -55,18 +66,26 @@ pub struct Camunda8Source {
     groups: Vec<Vec<ProcessInstance>>,
     ready: VecDeque<Item>,
     is_partial: bool,
+    /// Its instances were suspended for the move. A banned one cannot be.
+    is_frozen: bool,
 }
 
 impl Camunda8Source {
-    /// Reads the definitions.
+    /// Reads the definitions. `expects_suspension` says that the instances were suspended for the move.
     ///
     /// # Errors
     /// When the source is unreachable or no Camunda 8.8 or later, or lacks a selected process.
-    pub fn open(remote: Remote, name: String, selection: &Selection) -> Result<Self, Failure> {
+    pub fn open(
+        remote: Remote,
+        name: String,
+        selection: &Selection,
+        expects_suspension: bool,
+    ) -> Result<Self, Failure> {
         let api = Api::probed(remote)?;
         let (definitions, deployments) = Definitions::read(&api, selection)?;
         Ok(Self {
             name,
+            is_frozen: expects_suspension && roots::are_most_suspended(&api, selection)?,
             roots: Roots::new(&api, selection),
             api,
             definitions,
@@ -160,7 +179,12 @@ impl Camunda8Source {
         };
         for root in &group {
             self.ready.extend(match readings.remove(&root.process_instance_key) {
-                Some(Ok(instance)) => instance.map(Item::Instance),
+                Some(Ok(instance)) => instance.map(|mut it| {
+                    let is_active = it.hierarchy.processes().next().is_some_and(|it| !it.suspended);
+                    it.risks
+                        .extend((self.is_frozen && is_active).then(|| NOT_SUSPENDED.to_owned()));
+                    Item::Instance(it)
+                }),
                 Some(Err(Obstacle::Blocked(reason) | Obstacle::Unsettled(reason))) => {
                     Some(blocked(root, reason))
                 }
@@ -204,5 +228,9 @@ impl Source for Camunda8Source {
 
     fn is_partial(&self) -> bool {
         self.is_partial
+    }
+
+    fn run_warnings(&self) -> Vec<String> {
+        UNREADABLE.map(str::to_owned).into()
     }
 }

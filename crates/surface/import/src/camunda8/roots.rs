@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use skep_protocol::tenant_or_default;
 
 use super::api::{Api, Cursor, INSTANCES, Read, paging};
@@ -25,20 +25,34 @@ pub(super) struct Listed {
     pub(super) orphans: Vec<ProcessInstance>,
 }
 
+fn filter(state: Value, selection: &Selection) -> Value {
+    let mut filter = json!({"state": state});
+    if !selection.process_ids.is_empty() {
+        filter["processDefinitionId"] = json!({"$in": selection.process_ids});
+    }
+    if !selection.tenant_ids.is_empty() {
+        let ids: Vec<&str> = selection.tenant_ids.iter().map(|id| tenant_or_default(id)).collect();
+        filter["tenantId"] = json!({"$in": ids});
+    }
+    filter
+}
+
+pub(super) fn are_most_suspended(api: &Api, selection: &Selection) -> Read<bool> {
+    let count = |state: &str| -> Read<Option<usize>> {
+        let page = Cursor::new(INSTANCES, json!({"filter": filter(json!(state), selection)}), 1)
+            .advance(api)?;
+        Ok(page.and_then(|it| it.page.total_items))
+    };
+    Ok(api.features.has_suspension && count("SUSPENDED")? > count("ACTIVE")?)
+}
+
 impl Roots {
     pub(super) fn new(api: &Api, selection: &Selection) -> Self {
-        let mut filter = json!({"state": "ACTIVE"});
-        if api.features.has_suspension {
-            filter["state"] = json!({"$in": ["ACTIVE", "SUSPENDED"]});
-        }
-        if !selection.process_ids.is_empty() {
-            filter["processDefinitionId"] = json!({"$in": selection.process_ids});
-        }
-        if !selection.tenant_ids.is_empty() {
-            let ids: Vec<&str> =
-                selection.tenant_ids.iter().map(|id| tenant_or_default(id)).collect();
-            filter["tenantId"] = json!({"$in": ids});
-        }
+        let running = match api.features.has_suspension {
+            true => json!({"$in": ["ACTIVE", "SUSPENDED"]}),
+            false => json!("ACTIVE"),
+        };
+        let filter = filter(running, selection);
         let query =
             json!({"filter": filter, "sort": [{"field": "processInstanceKey", "order": "ASC"}]});
         let cursor = Cursor::new(INSTANCES, query, CAMUNDA8_GROUP_INSTANCES);

@@ -106,6 +106,7 @@ rows! {
         error_code: String,
         error_message: String,
         deadline: Option<Time>,
+        creation_time: Option<Time>,
     }
 
     UserTask {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use skep_bpmn::model::{ElementKind, EventDefinition};
 
 use super::api::{Api, INCIDENTS, INSTANCES, JOBS, Read, USER_TASKS, WAIT_STATES};
@@ -54,6 +54,9 @@ pub(super) struct Snapshot {
     pub(super) jobs: Grouped<Job>,
     pub(super) tasks: Grouped<UserTask>,
     pub(super) incidents: Grouped<Incident>,
+    pub(super) resolved: Grouped<Incident>,
+    /// By the key of the job of a job-based user task, if Tasklist's API has returned it.
+    pub(super) assignees: BTreeMap<Key, Option<String>>,
     pub(super) messages: Grouped<MessageSubscription>,
     pub(super) waits: Grouped<WaitState>,
 }
@@ -77,6 +80,7 @@ impl Snapshot {
         snapshot.read_scopes(api)?;
         snapshot.read_variables(api)?;
         snapshot.read_waits(api)?;
+        snapshot.read_assignees(api)?;
         Ok(snapshot)
     }
 
@@ -203,11 +207,12 @@ impl Snapshot {
         let keys = self.instances(|tree| {
             features.has_incident_in
                 || tree.instance.has_incident
-                || tree.active().any(|it| it.row.has_incident)
+                || tree.active().any(|it| it.row.has_incident || subscriptions::has_timer(tree, it))
         });
-        let mut rows: Vec<Incident> =
+        let rows: Vec<Incident> =
             api.by_keys((INCIDENTS, by_instance), &keys, features.has_incident_in)?;
-        rows.retain(|it| it.state != "RESOLVED");
+        let (resolved, rows) = rows.into_iter().partition(|it| it.state == "RESOLVED");
+        self.resolved.add(resolved, |it| it.element_instance_key);
         self.incidents.add(rows, |it| it.element_instance_key);
 
         let keys = self.elements(|tree, node| {
@@ -230,6 +235,22 @@ impl Snapshot {
         let keys = self.instances(|tree| subscriptions::message_start(tree).is_some());
         let rows = api.by_keys((CORRELATIONS, by_instance), &keys, true)?;
         self.correlations.add(rows, |it| it.process_instance_key);
+        Ok(())
+    }
+
+    /// Only Tasklist knows who has claimed a job-based user task. Its API ends with 8.9, and may be turned off.
+    fn read_assignees(&mut self, api: &Api) -> Read<()> {
+        let keys = self.elements(|tree, node| {
+            node.is_active() && matches!(tree.element(node).kind, ElementKind::UserTaskJob(_))
+        });
+        let jobs = keys.iter().flat_map(|key| self.jobs.of(*key));
+        for job in jobs.filter(|it| it.is_open() && it.kind == "BPMN_ELEMENT") {
+            let reply = api.fetch(&format!("/v1/tasks/{}", job.job_key), None)?;
+            let task: Value = serde_json::from_slice(&reply.body).unwrap_or_default();
+            if reply.is_success() && task["id"] == job.job_key.to_string() {
+                self.assignees.insert(job.job_key, task["assignee"].as_str().map(str::to_owned));
+            }
+        }
         Ok(())
     }
 

@@ -1,6 +1,6 @@
 //! Timers and subscriptions. What the API does not return is omitted, and the engine derives and reports it.
 
-use skep_bpmn::model::{ElementIndex, ElementKind, EventDefinition, MessageEvent};
+use skep_bpmn::model::{ElementIndex, ElementKind, EventDefinition, Listening, MessageEvent};
 use skep_rest_model::Time;
 use skep_rest_model::hierarchy::{HierarchySubscription, HierarchyTimer};
 
@@ -74,11 +74,56 @@ pub(super) fn message_start(tree: &Tree) -> Option<&Node> {
     start.filter(|_| tree.instance.parent_element_instance_key == Key::NONE)
 }
 
-pub(super) fn of(converter: &Converter<'_>, node: &Node) -> Converted<Vec<HierarchySubscription>> {
-    let mut all = Vec::new();
-    for event in events(converter.tree, node) {
+pub(super) fn has_timer(tree: &Tree, node: &Node) -> bool {
+    events(tree, node).iter().any(|it| matches!(it.definition, EventDefinition::Timer(_)))
+}
+
+/// When the timers of an element were created, if an incident or a listener has delayed that. Its work began then too.
+fn anchor(converter: &mut Converter<'_>, node: &Node, id: &str) -> Option<Time> {
+    let (tree, snapshot, key) = (converter.tree, converter.snapshot, node.key);
+    if tree.may_be_migrated(node) {
+        converter.risk(format!(
+            "it was migrated, and the API does not show whether the timer '{id}' has kept an earlier due date; check it \
+             with `skep list timers`"
+        ));
+    }
+    let is_delayed = snapshot.resolved.of(key).iter().any(|it| it.job_key == Key::NONE)
+        || tree
+            .element(node)
+            .listeners
+            .iter()
+            .any(|it| matches!(it.event, Listening::Start | Listening::BeforeAll));
+    if !is_delayed {
+        return None;
+    }
+    let jobs = snapshot
+        .jobs
+        .of(key)
+        .iter()
+        .filter(|it| it.kind != "EXECUTION_LISTENER")
+        .map(|it| &it.creation_time);
+    let tasks = snapshot.tasks.of(key).iter().map(|it| &it.creation_date);
+    let called = snapshot.called.of(key).iter().map(|it| &it.start_date);
+    let dates =
+        jobs.chain(tasks).chain(called).chain(tree.children(key).map(|it| &it.row.start_date));
+    let first = dates.flatten().min_by_key(|it| epoch_ms(Some(it))).cloned();
+    if first.is_none() {
+        converter.risk(format!(
+            "an incident or a listener has delayed the timer '{id}', and the API does not show by how much, so it may \
+             fire early; check it with `skep list timers`"
+        ));
+    }
+    first
+}
+
+pub(super) fn of(
+    converter: &mut Converter<'_>,
+    node: &Node,
+) -> Converted<Vec<HierarchySubscription>> {
+    let (mut all, tree, snapshot) = (Vec::new(), converter.tree, converter.snapshot);
+    for event in events(tree, node) {
         // Camunda has wait states only for the catch event itself.
-        let mut waits = converter.snapshot.waits.of(node.key).iter();
+        let mut waits = snapshot.waits.of(node.key).iter();
         let wait = waits.find(|it| event.relation == Relation::Own && it.element_id == event.id);
         let details = wait.map(|it| &it.details);
         let listed = HierarchySubscription {
@@ -96,7 +141,11 @@ pub(super) fn of(converter: &Converter<'_>, node: &Node) -> Converted<Vec<Hierar
                 let due_ms = details.and_then(|it| it["dueDate"].as_i64());
                 let timer = HierarchyTimer {
                     due_date: due_ms.map(|ms| Time(skep_env::rfc3339(ms))),
-                    firings: firings(converter.tree, node, &event)?,
+                    firings: firings(tree, node, &event)?,
+                    anchor_date: due_ms
+                        .is_none()
+                        .then(|| anchor(converter, node, event.id))
+                        .flatten(),
                     ..HierarchyTimer::default()
                 };
                 let is_known = timer != HierarchyTimer::default();
@@ -137,7 +186,11 @@ fn message(
             correlation_key: row.correlation_key.clone(),
             ..listed
         })),
-        None if event.relation == Relation::Own && !is_suspended => {
+        // Before 8.9, the search has only one of the subscriptions of an element instance.
+        None if event.relation == Relation::Own
+            && !is_suspended
+            && converter.snapshot.messages.of(node.key).is_empty() =>
+        {
             Err(unsettled(node, "waits for a message, but has no subscription"))
         }
         None => Ok(None),

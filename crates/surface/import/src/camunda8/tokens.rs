@@ -172,6 +172,12 @@ pub(super) fn waiting(
         if tokens.len() > before || tree.is_migrated {
             converter.derive("tokens", &gateway.id);
         }
+        if tree.is_migrated {
+            converter.risk(format!(
+                "it was migrated, so its history may not show the tokens at '{}'",
+                gateway.id
+            ));
+        }
     }
     Ok(tokens)
 }

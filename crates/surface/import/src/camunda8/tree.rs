@@ -67,6 +67,8 @@ pub(super) fn needs_history(process: &Process) -> bool {
                 ElementKind::EventSubProcess(_) | ElementKind::AdHocSubProcess(_) => true,
                 ElementKind::BoundaryEvent(it) if !it.interrupting => true,
                 ElementKind::StartEvent(EventDefinition::Message(_)) => true,
+                // A migration, which only the history shows, keeps the due date of the earlier model.
+                kind if matches!(kind.event(), Some(EventDefinition::Timer(_))) => true,
                 kind => kind.joins() || element.outgoing.len() > 1,
             };
             is_concurrent || element.multi_instance.is_some()
@@ -168,6 +170,16 @@ impl Tree {
     /// Whether it is the run of a compensation handler.
     pub(super) fn is_handler(&self, node: &Node) -> bool {
         self.handlers.contains(&node.index) && node.role != Role::Inner && !self.is_iteration(node)
+    }
+
+    /// Whether an active element may have been activated under another model.
+    pub(super) fn may_be_migrated(&self, node: &Node) -> bool {
+        let started_ms = epoch_ms(node.row.start_date.as_ref());
+        let has_ended_before = |it: &Node| {
+            it.row.process_definition_key == self.instance.process_definition_key
+                && it.ended_ms.is_some_and(|ended_ms| Some(ended_ms) <= started_ms)
+        };
+        self.is_migrated && !self.nodes.range(..node.key).any(|it| has_ended_before(it.1))
     }
 
     /// Whether an interrupting event sub-process is active in it.

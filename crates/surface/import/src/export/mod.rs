@@ -1,18 +1,23 @@
-//! Writes the deployments and running instances of a cluster as a file.
+//! Writes the deployments, job limits, buffered messages and running instances of a cluster as a file.
+
+mod receivers;
+mod start_events;
 
 use std::io::Write;
 
-use serde::Serialize;
-use skep_rest_model::hierarchy::DefinitionType;
+use skep_rest_model::hierarchy::{DefinitionType, VersionedDeployment};
 use skep_rest_model::imports::{
-    DeploymentExport, DeploymentPage, ExportedHierarchy, HierarchyPage, InstanceExport,
+    DeploymentExport, DeploymentPage, ExportedHierarchy, ExportedMessage, HierarchyPage,
+    InstanceExport,
 };
 use skep_terminal::failure::Failure;
 
-use crate::cluster::{Cluster, to_json};
+use self::receivers::Receivers;
+use self::start_events::StartEvents;
+use crate::cluster::{Cluster, Rejected, to_json};
 use crate::file::{Blocked, Entry, Header};
-use crate::report::{Outcome, Report, Status};
-use crate::unmoved;
+use crate::report::{Kind, Outcome, Report, Status};
+use crate::{job_limits, models};
 
 /// What is exported.
 #[derive(Clone, Debug, Default)]
@@ -21,12 +26,20 @@ pub struct ExportOptions {
     pub source: String,
     /// `None` for all tenants of the caller.
     pub tenant_id: Option<String>,
-    /// Only the hierarchies whose root is an instance of this process. All definitions are exported nevertheless.
+    /// Only the hierarchies whose root is an instance of this process. All definitions are exported, and the
+    /// start events of the others stay closed.
     pub process_id: Option<String>,
 }
 
-fn write(out: &mut dyn Write, entry: &impl Serialize) -> Result<(), Failure> {
-    writeln!(out, "{}", to_json(entry)).map_err(unwritable)
+struct Exporter<'a, 'b> {
+    cluster: &'a Cluster,
+    process_id: Option<&'a str>,
+    out: &'a mut dyn Write,
+    report: &'a mut Report<'b>,
+    entries: u64,
+    has_process: bool,
+    /// What could not be read, and stays behind.
+    warnings: Vec<String>,
 }
 
 fn unwritable(error: std::io::Error) -> Failure {
@@ -44,60 +57,148 @@ pub fn export(
     report: &mut Report<'_>,
 ) -> Result<(), Failure> {
     let tenants = cluster.tenants(options.tenant_id.as_deref())?;
-    write(out, &Header::new(&options.source, options.process_id.is_some()))?;
-    let warnings = unmoved::warnings(cluster, &tenants);
-    let mut missing_process = options.process_id.as_deref();
-    for tenant_id in tenants {
-        let mut request = DeploymentExport { tenant_id: tenant_id.clone(), after: None };
-        loop {
-            let page: DeploymentPage = cluster.post("/v2/exports/deployments", &request)?;
-            for deployment in page.items {
-                let mut processes =
-                    deployment.versions.iter().filter(|it| it.r#type == DefinitionType::Process);
-                if processes.any(|it| Some(it.id.as_str()) == missing_process) {
-                    missing_process = None;
-                }
-                report.add(&Outcome::of_deployment(&tenant_id, &deployment, Status::Exported))?;
-                let deployment = Some(deployment);
-                write(
-                    out,
-                    &Entry { tenant_id: tenant_id.clone(), deployment, ..Entry::default() },
-                )?;
-            }
-            report.progress(None);
-            request.after = page.next;
-            if page.next.is_none() {
-                break;
-            }
-        }
-        let process_definition_id = options.process_id.clone().unwrap_or_default();
-        let mut request = InstanceExport { tenant_id, process_definition_id, after: None };
-        loop {
-            let page: HierarchyPage = cluster.post("/v2/exports/instances", &request)?;
-            for item in page.items {
-                let (entry, outcome) = entry_of(&request.tenant_id, item);
-                write(out, &entry)?;
-                report.add(&outcome)?;
-            }
-            report.progress(None);
-            request.after = page.next;
-            if page.next.is_none() {
-                break;
-            }
-        }
+    let process_id = options.process_id.as_deref();
+    writeln!(out, "{}", to_json(&Header::new(&options.source, process_id.is_some())))
+        .map_err(unwritable)?;
+    let mut exporter = Exporter {
+        cluster,
+        process_id,
+        out,
+        report,
+        entries: 0,
+        has_process: false,
+        warnings: Vec::new(),
+    };
+    exporter.job_limits(&tenants)?;
+    for tenant_id in &tenants {
+        let receivers = exporter.deployments(tenant_id)?;
+        exporter.messages(tenant_id, &receivers)?;
+        exporter.instances(tenant_id)?;
     }
-    if let Some(id) = missing_process {
+    let Exporter { entries, has_process, warnings, .. } = exporter;
+    if let Some(id) = process_id.filter(|_| !has_process) {
         let advice = "Check --process and --tenant against `skep list definitions`.";
         return Err(Failure::guided(4, format!("no process '{id}' is deployed"), advice));
     }
     report.summary.run_warnings.extend(warnings.iter().cloned());
-    write(out, &Entry { end: true, warnings, ..Entry::default() })?;
-    out.flush().map_err(unwritable)
+    let end = Entry { end: true, entries: Some(entries), warnings, ..Entry::default() };
+    writeln!(out, "{}", to_json(&end)).and_then(|()| out.flush()).map_err(unwritable)
+}
+
+impl Exporter<'_, '_> {
+    fn write(&mut self, tenant_id: &str, entry: Entry, outcome: &Outcome) -> Result<(), Failure> {
+        let entry = Entry { tenant_id: tenant_id.to_owned(), ..entry };
+        writeln!(self.out, "{}", to_json(&entry)).map_err(unwritable)?;
+        self.entries += 1;
+        self.report.add(outcome)
+    }
+
+    fn left_behind(&mut self, what: &str, Rejected(cause): Rejected) {
+        self.warnings
+            .push(format!("any {what} stay in the source, because they cannot be read: {cause}"));
+    }
+
+    fn job_limits(&mut self, tenants: &[String]) -> Result<(), Failure> {
+        let limits = job_limits::list(self.cluster)?;
+        let limits = limits.map_err(|denial| self.left_behind("job limits and pauses", denial));
+        for (tenant_id, limit) in limits.into_iter().flatten().filter(|it| tenants.contains(&it.0))
+        {
+            let outcome = limit.outcome(&tenant_id, Status::Exported);
+            self.write(&tenant_id, Entry { job_limit: Some(limit), ..Entry::default() }, &outcome)?;
+        }
+        Ok(())
+    }
+
+    fn deployments(&mut self, tenant_id: &str) -> Result<Receivers, Failure> {
+        let (starts, mut receivers) =
+            (StartEvents::read(self.cluster, tenant_id)?, Receivers::default());
+        let mut request = DeploymentExport { tenant_id: tenant_id.to_owned(), after: None };
+        loop {
+            let page: DeploymentPage = self.cluster.post("/v2/exports/deployments", &request)?;
+            for mut deployment in page.items {
+                self.describe(&mut deployment, &starts, &mut receivers);
+                let outcome = Outcome::of_deployment(tenant_id, &deployment, Status::Exported);
+                self.write(
+                    tenant_id,
+                    Entry { deployment: Some(deployment), ..Entry::default() },
+                    &outcome,
+                )?;
+            }
+            self.report.progress(None);
+            request.after = page.next;
+            if page.next.is_none() {
+                return Ok(receivers);
+            }
+        }
+    }
+
+    fn describe(
+        &mut self,
+        deployment: &mut VersionedDeployment,
+        starts: &StartEvents,
+        receivers: &mut Receivers,
+    ) {
+        for process in deployment.resources.iter().flat_map(models::processes) {
+            receivers.add(&process);
+            let mut versions = deployment.versions.iter_mut();
+            let Some(entry) =
+                versions.find(|it| it.r#type == DefinitionType::Process && it.id == *process.id)
+            else {
+                continue;
+            };
+            let is_selected = self.process_id.is_none_or(|id| id == entry.id);
+            self.has_process |= is_selected;
+            entry.superseded |= !is_selected;
+            if !entry.superseded && !entry.deleted {
+                starts.describe(&process, entry);
+            }
+        }
+    }
+
+    fn messages(&mut self, tenant_id: &str, receivers: &Receivers) -> Result<(), Failure> {
+        let (cluster, names) = (self.cluster, self.process_id.and_then(|id| receivers.names(id)));
+        let read = cluster.pages(
+            "/v2/exports/messages",
+            tenant_id,
+            &mut |ExportedMessage { message, warnings }| {
+                if names.as_ref().is_some_and(|names| !names.contains(message.name.as_str())) {
+                    return Ok(());
+                }
+                let outcome = Outcome::of(Kind::Message, tenant_id, &message.key, Status::Exported);
+                let outcome = Outcome { warnings: warnings.clone(), ..outcome };
+                self.write(
+                    tenant_id,
+                    Entry { message: Some(message), warnings, ..Entry::default() },
+                    &outcome,
+                )
+            },
+        )?;
+        read.unwrap_or_else(|denial| self.left_behind("buffered messages", denial));
+        Ok(())
+    }
+
+    fn instances(&mut self, tenant_id: &str) -> Result<(), Failure> {
+        let process_definition_id = self.process_id.unwrap_or_default().to_owned();
+        let mut request =
+            InstanceExport { tenant_id: tenant_id.to_owned(), process_definition_id, after: None };
+        loop {
+            let page: HierarchyPage = self.cluster.post("/v2/exports/instances", &request)?;
+            for item in page.items {
+                let (entry, outcome) = entry_of(tenant_id, item);
+                self.write(tenant_id, entry, &outcome)?;
+            }
+            self.report.progress(None);
+            request.after = page.next;
+            if page.next.is_none() {
+                return Ok(());
+            }
+        }
+    }
 }
 
 fn entry_of(tenant_id: &str, item: ExportedHierarchy) -> (Entry, Outcome) {
     let key = item.process_instance_key.unwrap_or_default().to_string();
-    let entry = Entry { tenant_id: tenant_id.to_owned(), ..Entry::default() };
+    let entry = Entry::default();
     if item.hierarchy.is_some() {
         let warnings: Vec<String> = item.reason.into_iter().collect();
         let outcome = Outcome::of_instance(tenant_id, &key, Status::Exported);

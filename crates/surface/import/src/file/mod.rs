@@ -1,4 +1,4 @@
-//! The file of `skep export instances`: a header, deployments and hierarchies, and an end, each a JSON object.
+//! The file of `skep export instances`: a header, its items, and an end, each a JSON object.
 //!
 //! An entry begins with `{` in the first column. So a damaged hierarchy costs no other, and a pretty-printed file can be read.
 
@@ -12,17 +12,19 @@ use std::path::Path;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use serde::{Deserialize, Serialize};
 use skep_protocol::fnv;
-use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
+use skep_rest_model::hierarchy::{Hierarchy, MovedMessage, VersionedDeployment};
 use skep_terminal::failure::Failure;
 
 use crate::cluster::{stored_tenant, to_json};
+use crate::job_limits::MovedJobLimit;
 use crate::limits::FILE_ENTRY_BYTES_MAX;
+use crate::messages::Message;
 use crate::source::{Instance, Item, Source};
 
 const FORMAT: &str = "skep-instances";
 
 /// It rises when a reader of the previous version would misread a file.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 /// The name of a source that has no other.
 pub const DEFAULT_SOURCE: &str = "skep";
@@ -48,7 +50,7 @@ impl Header {
     }
 }
 
-/// Any later entry. It has one of `deployment`, `hierarchy`, `blocked` and `end`.
+/// Any later entry. It has one of `deployment`, `jobLimit`, `message`, `hierarchy`, `blocked` and `end`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub(crate) struct Entry {
@@ -56,6 +58,10 @@ pub(crate) struct Entry {
     pub(crate) tenant_id: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) deployment: Option<VersionedDeployment>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) job_limit: Option<MovedJobLimit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) message: Option<MovedMessage>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) hierarchy: Option<Hierarchy>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -66,6 +72,9 @@ pub(crate) struct Entry {
     pub(crate) blocked: Option<Blocked>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) end: bool,
+    /// With `end`: the number of entries since the header.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) entries: Option<u64>,
 }
 
 /// An instance that could not be exported.
@@ -127,6 +136,8 @@ pub struct FileSource {
     own_name: Option<String>,
     is_partial: bool,
     has_ended: bool,
+    /// Since the last header.
+    entries: u64,
     lines: u64,
     bytes: u64,
     length: Option<u64>,
@@ -164,6 +175,7 @@ impl FileSource {
             own_name: None,
             is_partial: false,
             has_ended: false,
+            entries: 0,
             lines: 0,
             bytes: 0,
             length,
@@ -175,6 +187,35 @@ impl FileSource {
         source.name = name.or(header.source.clone()).unwrap_or_else(|| DEFAULT_SOURCE.to_owned());
         (source.own_name, source.is_partial) = (header.source, header.partial);
         Ok(source)
+    }
+
+    /// `None` for the end, and for a repetition.
+    fn item(&mut self, entry: Entry, raw: &RawEntry) -> Result<Option<Item>, Failure> {
+        let Entry { tenant_id, derived, warnings, .. } = entry;
+        Ok(match (entry.deployment, entry.job_limit, entry.message, entry.hierarchy, entry.blocked, entry.end) {
+            (Some(deployment), None, None, None, None, false) => Some(Item::Deployment { tenant_id, deployment }),
+            (None, Some(limit), None, None, None, false) => Some(Item::JobLimit { tenant_id, limit }),
+            (None, None, Some(message), None, None, false) => Some(Item::Message(Message { tenant_id, message, warnings })),
+            (None, None, None, Some(hierarchy), None, false) => {
+                let instance = Instance { tenant_id, hierarchy, derived, warnings, ..Instance::default() };
+                self.unless_repeated(instance, raw.line)
+            }
+            (None, None, None, None, Some(Blocked { key, reason }), false) => Some(Item::Blocked { tenant_id, key, reason }),
+            (None, None, None, None, None, true) => {
+                self.has_ended = true;
+                self.run_warnings.extend(warnings);
+                let found = std::mem::take(&mut self.entries) - 1;
+                if let Some(written) = entry.entries.filter(|written| *written > found) {
+                    return Err(incomplete(format!(
+                        "lines are missing from the file: it has {found} of its {written} entries. If they were removed \
+                         on purpose, also remove `entries` from line {}",
+                        raw.line
+                    )));
+                }
+                None
+            }
+            _ => Some(raw.blocked("it needs exactly one of deployment, jobLimit, message, hierarchy, blocked and end")),
+        })
     }
 
     /// `None` for an exact repetition. The cluster would report one that differs as already imported.
@@ -226,9 +267,9 @@ fn header(entry: &RawEntry) -> Result<Header, String> {
     if header.format != FORMAT {
         return Err(expected);
     }
-    if header.version != VERSION {
+    if !(1..=VERSION).contains(&header.version) {
         return Err(format!(
-            "it has version {} of the format, and this release reads version {VERSION}; use the release that wrote it",
+            "it has version {} of the format, and this release reads up to version {VERSION}; use the release that wrote it",
             header.version
         ));
     }
@@ -255,11 +296,15 @@ impl Source for FileSource {
                 return if self.has_ended { Ok(None) } else { Err(incomplete(message.to_owned())) };
             };
             let follows_end = std::mem::take(&mut self.has_ended);
+            self.entries += 1;
             let entry: Entry = match raw.parse() {
                 Ok(entry) => entry,
                 // Files of one source can be concatenated.
                 Err(cause) => match header(&raw) {
-                    Ok(next) if follows_end && next.source == self.own_name => continue,
+                    Ok(next) if follows_end && next.source == self.own_name => {
+                        self.entries = 0;
+                        continue;
+                    }
                     Ok(_) => {
                         let line = raw.line;
                         return Err(incomplete(format!(
@@ -276,24 +321,9 @@ impl Source for FileSource {
                     Err(_) => return Ok(Some(raw.blocked(&cause))),
                 },
             };
-            let Entry { tenant_id, deployment, hierarchy, derived, warnings, blocked, end } = entry;
-            return Ok(Some(match (deployment, hierarchy, blocked, end) {
-                (Some(deployment), None, None, false) => Item::Deployment { tenant_id, deployment },
-                (None, Some(hierarchy), None, false) => {
-                    let instance = Instance { tenant_id, hierarchy, derived, warnings };
-                    let Some(item) = self.unless_repeated(instance, raw.line) else { continue };
-                    item
-                }
-                (None, None, Some(Blocked { key, reason }), false) => {
-                    Item::Blocked { tenant_id, key, reason }
-                }
-                (None, None, None, true) => {
-                    self.has_ended = true;
-                    self.run_warnings.extend(warnings);
-                    continue;
-                }
-                _ => raw.blocked("it needs exactly one of deployment, hierarchy, blocked and end"),
-            }));
+            if let Some(item) = self.item(entry, &raw)? {
+                return Ok(Some(item));
+            }
         }
     }
 

@@ -30,6 +30,7 @@ fn read(bytes: impl Into<Vec<u8>>) -> Vec<String> {
             }
             Ok(Some(Item::Blocked { key, reason, .. })) => format!("{key}: {reason}"),
             Ok(Some(Item::Deployment { .. })) => "deployment".to_owned(),
+            Ok(Some(Item::JobLimit { .. } | Item::Message(_))) => "other".to_owned(),
             Err(failure) => {
                 found.push(failure.text());
                 return found;
@@ -90,7 +91,7 @@ fn another_kind_of_file_is_rejected_with_the_cause() {
     for (file, cause) in [
         (" \n", "it is empty"),
         ("<definitions/>", "its first line must be"),
-        (r#"{"format":"skep-instances","version":2,"more":1}"#, "version 2 of the format"),
+        (r#"{"format":"skep-instances","version":3,"more":1}"#, "version 3 of the format"),
     ] {
         let error = open(file).err().unwrap();
         assert!(error.contains(cause), "{error}");
@@ -118,4 +119,12 @@ fn a_repeated_key_counts_once_and_is_blocked_if_the_content_differs() {
     let found = read([HEADER, first.as_str(), first.as_str(), other.as_str(), END].join("\n"));
     assert_eq!(found.len(), 2, "{found:?}");
     assert!(found[1].starts_with("a: the entry at line 4 has the key of"), "{found:?}");
+}
+
+#[test]
+fn a_missing_line_is_noticed() {
+    let (a, b, end) = (hierarchy("a"), hierarchy("b"), r#"{"end":true,"entries":2}"#);
+    assert_eq!(read([HEADER, &a, &b, end, HEADER, &b, &a, end].join("\n")).len(), 2);
+    let found = read([HEADER, &a, &b, end, HEADER, &b, end].join("\n"));
+    assert!(found[2].contains("it has 1 of its 2 entries"), "{found:?}");
 }

@@ -22,8 +22,12 @@ const DERIVABLE: &str = "startDate loopCounter process.version multiInstance mul
     userTask.externalFormReference userTask.attributes.priority userTask.change.attributes \
     userTask.change.attributes.priority incident.key incident.creationDate incident.retry";
 
-/// One sentence for each difference.
-pub(super) fn differences(source: &Hierarchy, copy: &Hierarchy) -> Vec<String> {
+/// One sentence for each difference. `inputs` has the element key and the name of each variable that the engine may add.
+pub(super) fn differences(
+    source: &Hierarchy,
+    copy: &Hierarchy,
+    inputs: &BTreeSet<(&str, &str)>,
+) -> Vec<String> {
     let known: BTreeSet<_> = source.steps.iter().map(identity).collect();
     let (mut steps, new): (Vec<_>, Vec<_>) =
         copy.steps.iter().partition(|it| known.contains(&identity(it)));
@@ -48,7 +52,8 @@ pub(super) fn differences(source: &Hierarchy, copy: &Hierarchy) -> Vec<String> {
             copy.subscriptions.clone_from(&element.subscriptions);
         }
         let is_iteration = copy.loop_counter > 0;
-        Comparison { subject, is_iteration, found: &mut found }.run("", &element, &copy);
+        let is_added = &|name: &str| is_iteration || inputs.contains(&(element.key.as_str(), name));
+        Comparison { subject, is_added, found: &mut found }.run("", &element, &copy);
     }
     found.extend(copies.into_values().map(|it| format!("{} is active only here", describe(it))));
 
@@ -56,7 +61,7 @@ pub(super) fn differences(source: &Hierarchy, copy: &Hierarchy) -> Vec<String> {
     source_steps.sort_by_key(|it| identity(it));
     steps.sort_by_key(|it| identity(it));
     let subject = "the hierarchy".to_owned();
-    Comparison { subject, is_iteration: false, found: &mut found }.run(
+    Comparison { subject, is_added: &|_| false, found: &mut found }.run(
         "steps",
         &source_steps,
         &steps,
@@ -133,7 +138,11 @@ fn align_subscriptions(
         if found.closed && (given.closed || is_over) {
             continue;
         }
-        given.timer.iter_mut().for_each(|it| it.firings = 0);
+        if let Some(timer) = &mut given.timer {
+            // These only tell the engine how to derive the due date.
+            timer.firings = 0;
+            timer.anchor_date.take_if(|_| timer.due_date.is_none());
+        }
         given.key.clear();
         found.key.clear();
         source.push(given);
@@ -144,8 +153,8 @@ fn align_subscriptions(
 /// The comparison of one element.
 struct Comparison<'a> {
     subject: String,
-    /// The engine adds its loop counter, its input element and its output element.
-    is_iteration: bool,
+    /// Whether the engine adds a variable: an input, or the counter and the elements of an iteration.
+    is_added: &'a dyn Fn(&str) -> bool,
     found: &'a mut Vec<String>,
 }
 
@@ -213,22 +222,24 @@ impl Comparison<'_> {
         for name in names(source, copy) {
             match (source.get(name), copy.get(name)) {
                 (Some(one), Some(other)) if is_same(one, other) => {}
-                (None, _) if self.is_iteration && path == "variables" => {}
+                (None, _) if path == "variables" && (self.is_added)(name) => {}
                 (one, other) => self.differs(&format!("{label}.{name}"), one, other),
             }
         }
     }
 
     fn differs(&mut self, label: &str, source: Option<&Value>, copy: Option<&Value>) {
-        let [source, copy] = [source, copy].map(|value| {
-            let text = value.map_or_else(|| "absent".to_owned(), Value::to_string);
-            match text.char_indices().nth(SHOWN_VALUE_CHARS_MAX) {
-                Some((end, _)) => format!("{}...", &text[..end]),
-                None => text,
-            }
-        });
+        let [source, copy] = [source, copy]
+            .map(|value| value.map_or_else(|| "absent".to_owned(), |it| shown(&it.to_string())));
         self.found
             .push(format!("{}: {label} is {source} in the source, and {copy} here", self.subject));
+    }
+}
+
+pub(super) fn shown(json: &str) -> String {
+    match json.char_indices().nth(SHOWN_VALUE_CHARS_MAX) {
+        Some((end, _)) => format!("{}...", &json[..end]),
+        None => json.to_owned(),
     }
 }
 
@@ -239,7 +250,7 @@ fn names<'a>(one: &'a Value, other: &'a Value) -> BTreeSet<&'a str> {
 }
 
 /// Equality in which `1` is `1.0`, and members have no order.
-fn is_same(one: &Value, other: &Value) -> bool {
+pub(super) fn is_same(one: &Value, other: &Value) -> bool {
     match (one, other) {
         (Value::Number(one), Value::Number(other)) if one.is_f64() || other.is_f64() => {
             one.as_f64() == other.as_f64()
@@ -268,7 +279,7 @@ mod tests {
             serde_json::from_str(&json!({"elements": [element], "steps": steps}).to_string())
                 .unwrap()
         };
-        differences(&hierarchy(source, json!([])), &hierarchy(copy, steps))
+        differences(&hierarchy(source, json!([])), &hierarchy(copy, steps), &BTreeSet::new())
     }
 
     #[test]

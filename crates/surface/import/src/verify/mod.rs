@@ -1,8 +1,9 @@
 //! Compares a source with what the cluster has imported from it. It changes neither.
 
 mod compare;
+mod facts;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use skep_protocol::fnv;
 use skep_rest_model::hierarchy::VersionedDeployment;
@@ -12,10 +13,16 @@ use skep_rest_model::imports::{
 };
 use skep_terminal::failure::Failure;
 
+pub(crate) use self::facts::{Fact, Facts};
 use crate::batches::{Options, Pending, Sink, read_all};
+use crate::check::numbers;
 use crate::cluster::{Cluster, Rejected, to_json, unexpected};
+use crate::job_limits::MovedJobLimit;
+use crate::messages::{self, Message};
+use crate::models::Definitions;
 use crate::report::{Outcome, Report, Status};
 use crate::source::{Instance, Source};
+use crate::tree;
 
 /// Reports each deployment and instance as equal or different, and then the suspended imports that the source lacks.
 ///
@@ -27,8 +34,12 @@ pub fn verify(
     options: &Options,
     report: &mut Report<'_>,
 ) -> Result<(), Failure> {
-    let mut verifier =
-        Verifier { cluster, source: source.name().to_owned(), seen: BTreeMap::new() };
+    let mut verifier = Verifier {
+        cluster,
+        source: source.name().to_owned(),
+        seen: BTreeMap::new(),
+        definitions: Definitions::default(),
+    };
     read_all(source, options, &mut verifier, report)?;
     if source.is_partial() {
         return Ok(());
@@ -64,16 +75,50 @@ struct Verifier<'a> {
     source: String,
     /// By tenant: the hashes of the source's keys. These eight bytes are all that is kept of an instance.
     seen: BTreeMap<String, Vec<u64>>,
+    definitions: Definitions,
 }
 
 fn status(differences: &[String]) -> Status {
     if differences.is_empty() { Status::Equal } else { Status::Different }
 }
 
-fn compared(instance: &Instance, copy: ExportedHierarchy) -> Outcome {
+/// The variables that the engine has added to each element, if the source has not run the input mappings.
+fn mapped_inputs<'a>(
+    definitions: &'a Definitions,
+    instance: &'a Instance,
+) -> BTreeSet<(&'a str, &'a str)> {
+    let mut names = BTreeSet::new();
+    if !instance.hierarchy.map_inputs {
+        return names;
+    }
+    let nodes = tree::nodes(&instance.hierarchy);
+    for node in &nodes {
+        let version = nodes[node.instance]
+            .element
+            .process
+            .iter()
+            .find_map(|it| definitions.of(&instance.tenant_id, it));
+        let modeled = version.and_then(|it| it.process.as_ref()?.find(&node.element.element_id));
+        let targets =
+            modeled.into_iter().flat_map(|it| &it.1.inputs).filter_map(|it| it.target.first());
+        names.extend(targets.map(|name| (node.element.key.as_str(), &**name)));
+    }
+    names
+}
+
+fn compared(definitions: &Definitions, instance: &Instance, copy: ExportedHierarchy) -> Outcome {
     let cause = copy.reason.unwrap_or_default();
     let reasons = match (&copy.hierarchy, copy.process_instance_key) {
-        (Some(hierarchy), _) => compare::differences(&instance.hierarchy, hierarchy),
+        (Some(hierarchy), _) => {
+            let inputs = mapped_inputs(definitions, instance);
+            let mut found = compare::differences(&instance.hierarchy, hierarchy, &inputs);
+            // The facts would repeat those differences.
+            if found.is_empty() {
+                found = facts::differences(&instance.facts, hierarchy);
+            }
+            found.extend(numbers::of_hierarchy(&instance.hierarchy));
+            found
+        }
         (None, Some(_)) => vec![format!("its copy cannot be compared, because {cause}")],
         (None, None) => vec![cause],
     };
@@ -92,18 +137,25 @@ impl Sink for Verifier<'_> {
     ) -> Result<Outcome, Failure> {
         self.seen.entry(tenant_id.clone()).or_default();
         let request =
-            DeploymentImport { deployment, tenant_id, dry_run: true, ..Default::default() };
+            DeploymentImport { deployment, tenant_id, dry_run: true, source: self.source.clone() };
+        self.definitions.add(&request.tenant_id, &request.deployment);
         let is_missing = |definition: &&ImportedDefinition| {
             let mut deleted = request.deployment.versions.iter().filter(|it| it.deleted);
             !definition.is_duplicate
                 && !deleted.any(|it| it.r#type == definition.r#type && it.id == definition.id)
         };
         let reasons = match self.cluster.try_post("/v2/imports/deployments", &to_json(&request))? {
-            Ok(ImportedDeployment { definitions, .. }) => definitions
-                .iter()
-                .filter(is_missing)
-                .map(|it| format!("version {} of '{}' is not deployed here", it.version, it.id))
-                .collect(),
+            Ok(ImportedDeployment { definitions, .. }) => {
+                let missing =
+                    definitions.iter().filter(is_missing).map(|it| (it, "is not deployed here"));
+                let moved_on = definitions.iter().filter(|it| it.updates_start_events);
+                let moved_on = moved_on
+                    .map(|it| (it, "has start events in another state here; import it again"));
+                missing
+                    .chain(moved_on)
+                    .map(|(it, what)| format!("version {} of '{}' {what}", it.version, it.id))
+                    .collect()
+            }
             Err(Rejected(reason)) => vec![reason],
         };
         let outcome =
@@ -127,6 +179,9 @@ impl Sink for Verifier<'_> {
         };
         let seen = self.seen.entry(tenant_id.to_owned()).or_default();
         seen.extend(request.source_keys.iter().map(|key| fnv::hash(key.as_bytes())));
+        if batch.iter().any(|it| it.instance.hierarchy.map_inputs) {
+            self.definitions.load(self.cluster, tenant_id)?;
+        }
         let mut batch = batch.into_iter();
         while !request.source_keys.is_empty() {
             let page: HierarchyPage = self.cluster.post("/v2/imports/readback", &request)?;
@@ -135,10 +190,18 @@ impl Sink for Verifier<'_> {
             }
             request.source_keys.drain(..page.items.len());
             for (copy, pending) in page.items.into_iter().zip(&mut batch) {
-                report.add(&compared(&pending.instance, copy))?;
+                report.add(&compared(&self.definitions, &pending.instance, copy))?;
             }
         }
         Ok(())
+    }
+
+    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure> {
+        limit.verify(self.cluster, tenant_id)
+    }
+
+    fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {
+        messages::verify(self.cluster, &self.source, batch)
     }
 
     fn blocked(&mut self, tenant_id: &str, key: &str) {

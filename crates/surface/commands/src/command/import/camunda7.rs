@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use skep_import::{BinaryVariables, Camunda7Options, Camunda7Source, Selection};
+use skep_import::{BinaryVariables, Camunda7Options, Camunda7Source, Selection, VariableMapping};
 
 use super::{ImportArgs, cluster};
 use crate::connection::ConnectionArgs;
@@ -27,14 +27,18 @@ pub(super) struct Camunda7Args {
     #[arg(long, value_name = "FOLDER", requires = "from", conflicts_with = "identity")]
     models: Option<PathBuf>,
 
-    /// What becomes of bytes, files and serialized Java objects [default: block]
+    /// What becomes of bytes, files and serialized objects of your own Java classes [default: block]
     #[arg(long, value_enum, value_name = "ACTION", requires = "from", conflicts_with = "identity")]
     binary_variables: Option<Binary>,
+
+    /// Replace a variable with the result of a FEEL expression, in which `value` is its value in the source; repeatable
+    #[arg(long, value_name = "NAME=FEEL", requires = "from", conflicts_with = "identity")]
+    map_variable: Vec<VariableMapping>,
 }
 
 impl Camunda7Args {
     pub(super) fn is_given(&self) -> bool {
-        self.models.is_some() || self.binary_variables.is_some()
+        self.models.is_some() || self.binary_variables.is_some() || !self.map_variable.is_empty()
     }
 }
 
@@ -55,6 +59,7 @@ impl ImportArgs {
             selection,
             models: self.camunda7.models.clone(),
             tenant_id: connection.tenant(),
+            mappings: self.camunda7.map_variable.clone(),
             binary_variables: match self.camunda7.binary_variables {
                 None | Some(Binary::Block) => BinaryVariables::Block,
                 Some(Binary::Base64) => BinaryVariables::Base64,

@@ -66,7 +66,7 @@ impl ImportArgs {
         if self.identity.identity {
             return self.read_identity(remote, connection, format);
         }
-        let mut source = Camunda8Source::open(remote, name, &selection)?;
+        let mut source = Camunda8Source::open(remote, name, &selection, self.ignore_suspension)?;
         for warning in source.warnings() {
             note!("warning: {}", printable(warning));
         }

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use indicatif::ProgressBar;
 use serde_json::json;
-use skep_import::{Counts, Kind, Observer, Outcome, Status, Summary};
+use skep_import::{Counts, Grades, Kind, Observer, Outcome, Status, Summary};
 use skep_protocol::DEFAULT_TENANT;
 
 use crate::failure::Failure;
@@ -83,7 +83,12 @@ impl Observer for Display {
 }
 
 fn failure_text(outcome: &Outcome) -> String {
-    let kind = if outcome.kind == Kind::Instance { "instance" } else { "deployment" };
+    let kind = match outcome.kind {
+        Kind::Deployment => "deployment",
+        Kind::Instance => "instance",
+        Kind::Message => "message",
+        Kind::JobLimit => "job limit",
+    };
     let tenant = match outcome.tenant_id.as_str() {
         DEFAULT_TENANT => String::new(),
         id => format!(" of the tenant '{id}'"),
@@ -116,12 +121,22 @@ pub(super) fn summary_text(summary: &Summary) -> String {
         counts_text("deployments", &summary.deployments),
         counts_text("instances", &summary.instances),
     ];
-    let grades = summary.grades;
-    if grades.exact + grades.derived > 0 {
-        let (exact, derived, blocked) = (grades.exact, grades.derived, grades.blocked);
-        lines.push(format!("grades: {exact} exact, {derived} derived, {blocked} blocked"));
+    for (what, counts) in
+        [("buffered messages", &summary.messages), ("job limits", &summary.job_limits)]
+    {
+        lines.extend((counts.total() > 0).then(|| counts_text(what, counts)));
     }
-    for (heading, tally) in [("derived:", &summary.derived), ("warnings:", &summary.warnings)] {
+    let Grades { exact, derived, at_risk, blocked } = summary.grades;
+    if exact + derived + at_risk > 0 {
+        lines.push(format!(
+            "grades: {exact} exact, {derived} derived, {at_risk} at risk, {blocked} blocked"
+        ));
+    }
+    for (heading, tally) in [
+        ("derived:", &summary.derived),
+        ("warnings:", &summary.warnings),
+        ("risks:", &summary.risks),
+    ] {
         let mut tally: Vec<_> = tally.iter().collect();
         tally.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
         lines.extend((!tally.is_empty()).then(|| heading.to_owned()));

@@ -10,7 +10,9 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use skep_import::{Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Source};
+use skep_import::{
+    Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Resumed, Source, Summary,
+};
 
 use self::camunda7::Camunda7Args;
 use self::camunda8::IdentityArgs;
@@ -24,13 +26,13 @@ use crate::rest::RestArgs;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The instances arrive suspended; `skep resume import` lets them run. An instance is imported whole or
-not at all, and only once: after an interruption, run the same command again. With --tenant, entries
-without a tenant go to that tenant.
+Instances arrive suspended and start events closed; `skep resume import` lets them run. An instance is
+imported whole or not at all, and only once: after an interruption, run the same command again. With
+--tenant, entries without a tenant go to that tenant.
 
-Exit codes: 2 the file is unreadable or truncated; 3 an instance or a deployment was rejected; 5
-the source has changed; 7 the source or the cluster is unavailable; 8 --verify found
-differences.
+Exit codes: 2 the file is unreadable or incomplete; 3 an item was rejected, or --dry-run found an
+instance at risk; 5 the source has changed; 7 the source or the cluster is unavailable; 8 --verify
+found differences.
 
 Examples:
   skep import instances.ndjson --dry-run
@@ -79,7 +81,7 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ExportCommand {
-    /// Write the running process instances and all definitions to a file that `skep import` reads
+    /// Write the running process instances, definitions, buffered messages and job limits to a file that `skep import` reads
     #[command(after_help = "\
 It changes nothing in the cluster, and covers all tenants of the caller unless --tenant names one.
 Instances that keep running are exported as they are when their turn comes.
@@ -148,7 +150,7 @@ impl ImportArgs {
         format: Format,
     ) -> Result<(), Failure> {
         if self.camunda7.is_given() && engine != Engine::Camunda7 {
-            let message = "--models and --binary-variables require --from camunda7";
+            let message = "--models, --binary-variables and --map-variable require --from camunda7";
             return Err(Failure::Usage(message.to_owned()));
         }
         let url = self.file.to_string_lossy();
@@ -181,25 +183,39 @@ impl ImportArgs {
         };
         let summary = report.summary;
         let result = result.and(display.finish());
-        let (instances, deployments) = (summary.instances, summary.deployments);
-        if result.is_err() && instances.total() + deployments.total() == 0 {
+        let Summary { instances, deployments, messages, job_limits, .. } = summary;
+        let counts = [
+            ("instances", instances),
+            ("deployments", deployments),
+            ("messages", messages),
+            ("job limits", job_limits),
+        ];
+        if result.is_err() && counts.iter().all(|it| it.1.total() == 0) {
             return result;
         }
         let mut text = summary_text(&summary);
-        if instances.imported > 0 && result.is_ok() {
+        if instances.imported + deployments.imported > 0 && result.is_ok() {
             let name = quoted(source.name());
             text += &format!(
-                "\nThe imported instances are suspended. When the source has stopped, run `skep resume import {name}`."
+                "\nThe imported instances are suspended, and the start events are closed. When the source has stopped, run `skep resume import {name}`."
             );
         }
         let mut json = json!(summary);
         (json["source"], json["complete"]) = (json!(source.name()), json!(result.is_ok()));
         format.done(&text, &json)?;
         result?;
-        let failed =
-            format!("{} instances and {} deployments", instances.failed(), deployments.failed());
-        match instances.failed() + deployments.failed() {
-            0 => Ok(()),
+        let failed = counts.iter().filter(|it| it.1.failed() > 0);
+        let failed = failed
+            .map(|(what, counts)| format!("{} {what}", counts.failed()))
+            .collect::<Vec<_>>()
+            .join(" and ");
+        match summary.grades.at_risk {
+            at_risk @ 1.. if failed.is_empty() && self.dry_run => Err(Failure::guided(
+                3,
+                format!("{at_risk} instances are at risk"),
+                "They can be imported, but may then fail or go on differently. Remove the risks above; --report names the instances.",
+            )),
+            _ if failed.is_empty() => Ok(()),
             _ if self.verify => Err(Failure::guided(
                 8,
                 format!("{failed} differ"),
@@ -271,17 +287,25 @@ impl ResumeImportArgs {
         let resumed =
             skep_import::resume(&cluster, source, connection.tenant().as_deref(), &mut progress);
         display.finish()?;
-        let resumed = resumed?;
-        if resumed == 0 {
+        let Resumed { hierarchies: resumed, definitions, closed } = resumed?;
+        if resumed + definitions == 0 {
             return Err(Failure::guided(
                 4,
                 format!("no import from '{source}' waits for its resumption"),
                 "Check the name and --tenant, unless it has been resumed already.",
             ));
         }
-        let text = format!(
-            "resumed {resumed} imports from '{source}'; what is suspended there, or was suspended again here, stays suspended"
+        let mut text = format!(
+            "resumed {resumed} instances and {definitions} definitions from '{source}'; what is suspended there, or was \
+             suspended again here, stays suspended"
         );
-        format.done(&text, &json!({"source": source, "resumed": resumed}))
+        if !closed.is_empty() {
+            let ids = Vec::from_iter(closed.iter().map(String::as_str)).join(", ");
+            text += &format!(
+                "\nstart events stay closed, because the process is suspended in the source or was not selected: {ids}"
+            );
+        }
+        let json = json!({"source": source, "resumed": resumed, "resumedDefinitions": definitions, "closedProcesses": closed});
+        format.done(&text, &json)
     }
 }

@@ -35,6 +35,21 @@ fn throws_compensation(element: &Element) -> bool {
     )
 }
 
+/// A completed scope with a handler of its own has two subscriptions. Skep has one, which runs both kinds of handlers.
+fn merge_own_handlers(all: &mut Vec<Completed<'_>>, is_scope: impl Fn(&Completed<'_>) -> bool) {
+    let mut scopes = BTreeMap::<_, usize>::new();
+    for it in all.iter().filter(|it| is_scope(it)) {
+        *scopes.entry((it.place, &it.row.execution_id)).or_default() += 1;
+    }
+    all.retain(|it| match scopes.get_mut(&(it.place, &it.row.execution_id)) {
+        Some(count @ 1..) if !is_scope(it) && !it.is_one_of_many => {
+            *count -= 1;
+            false
+        }
+        _ => true,
+    });
+}
+
 /// The tree does not say which instance each handler belongs to.
 pub(super) fn of_multi_instance() -> Fault {
     let reason =
@@ -151,6 +166,9 @@ impl<'a> Converter<'a> {
         let rows = snapshot.subscriptions.iter().filter(|it| it.event_type == "compensate");
         let mut all = rows.map(|row| self.completed(row)).collect::<Read<Vec<_>>>()?;
         all.sort_by_key(|it| (it.row.created_date, creation_rank(&it.row.id)));
+        merge_own_handlers(&mut all, |it| {
+            self.model.element(it.place.0).id.as_ref() == it.row.activity_id
+        });
         // The API does not link a scope's subscription to its execution. Those of one element pair up by age.
         let mut scopes: BTreeMap<Place, VecDeque<usize>> = BTreeMap::new();
         for (at, it) in all.iter().enumerate() {

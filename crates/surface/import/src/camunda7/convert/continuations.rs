@@ -24,6 +24,7 @@ impl Converter<'_> {
         self.nodes[scope].out.tokens.push(token);
         for name in variables.keys() {
             self.warn(format!("the variable '{name}' of a token at '{}' is left out", gateway.id));
+            self.output.derived.insert(format!("end of the variable '{name}'"));
         }
     }
 

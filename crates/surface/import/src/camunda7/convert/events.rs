@@ -1,11 +1,12 @@
 //! Timers, and message, signal and conditional subscriptions.
 
 use skep_bpmn::model::{Element, ElementIndex, ElementKind, EventDefinition};
-use skep_rest_model::hierarchy::{HierarchySubscription, HierarchyTimer};
+use skep_rest_model::hierarchy::HierarchySubscription;
 
 use super::{Converter, unmatched};
 use crate::camunda7::api::{Fault, Read};
-use crate::camunda7::rows::{Date, HistoricActivity, Job};
+use crate::camunda7::rows::{HistoricActivity, Job, JobDefinition};
+use crate::camunda7::timers::{self, Schedule};
 
 impl<'a> Converter<'a> {
     /// The events that an activity instance can wait for. Its own come with `true`.
@@ -80,7 +81,7 @@ impl<'a> Converter<'a> {
                 "timer-transition"
                 | "timer-intermediate-transition"
                 | "timer-start-event-subprocess" => {
-                    self.add_timer(job, id, definition.cycle())?;
+                    self.add_timer(job, id, definition)?;
                 }
                 kind => {
                     return Err(Fault::Blocked(format!(
@@ -95,20 +96,33 @@ impl<'a> Converter<'a> {
         Ok(())
     }
 
-    fn add_timer(&mut self, job: &Job, id: &str, cycle: Option<&str>) -> Read<()> {
+    fn add_timer(&mut self, job: &Job, id: &str, definition: &JobDefinition) -> Read<()> {
         let (at, event) = self.subscriber(job.execution_id.as_ref(), id)?;
         if job.exception_message.is_some() || job.retries <= 0 {
             self.warn(format!("the timer '{id}' has failed in the source, and fires again"));
         }
-        let due_date = job.due_date.or(job.create_time).map(Date::time);
-        let mut timer = HierarchyTimer { due_date, ..HierarchyTimer::default() };
-        match cycle {
-            // Without a count, or a cron expression.
-            Some(cycle) if cycle.starts_with("R/") || !cycle.contains(['R', '{']) => {
-                timer.repetitions = Some(-1);
-            }
-            Some(_) => timer.firings = self.firings(at, event)?,
-            None => {}
+        let blocked = |what: String| {
+            Fault::Blocked(format!(
+                "the timer '{id}' {what}. Correct the model, or let it fire in the source"
+            ))
+        };
+        let Some(EventDefinition::Timer(converted)) = event.kind.event() else {
+            return Err(blocked("is no timer in the converted model".to_owned()));
+        };
+        let Schedule { mut timer, is_counted, risk } =
+            timers::schedule(job, definition, converted).map_err(blocked)?;
+        if is_counted {
+            timer.firings = self.firings(at, event)?;
+        }
+        self.output.risks.extend(risk);
+        let own = &self.snapshot.instance.definition_id;
+        let mut versions =
+            self.snapshot.history.iter().filter_map(|it| it.process_definition_id.as_ref());
+        if definition.cycle().is_some() && versions.any(|it| it != own) {
+            self.output.risks.insert(format!(
+                "it was migrated, and the timer '{id}' may have kept the cycle of its earlier version; here it repeats as \
+                 the converted model says"
+            ));
         }
         let subscriptions = &mut self.nodes[at].out.subscriptions;
         if subscriptions.iter().any(|it| it.element_id == id) {

@@ -20,7 +20,7 @@ use skep_rest_model::hierarchy::{
 };
 
 use self::variables::Variables;
-use super::BinaryVariables;
+use super::Values;
 use super::api::{Fault, Read};
 use super::catalog::{Catalog, Definition};
 use super::rows::{Activity, Date, Job, JobDefinition};
@@ -37,6 +37,8 @@ struct Output {
     steps: Vec<HierarchyStep>,
     derived: BTreeSet<String>,
     warnings: BTreeSet<String>,
+    risks: BTreeSet<String>,
+    altered: BTreeSet<String>,
 }
 
 /// An activity instance or an asynchronous continuation. Nodes name each other by their positions; the root is first.
@@ -65,7 +67,7 @@ struct Converter<'a> {
     catalog: &'a Catalog,
     definition: &'a Definition,
     model: &'a Process,
-    binary_variables: BinaryVariables,
+    values: &'a Values,
     /// Parents before their children.
     nodes: Vec<Node<'a>>,
     by_id: BTreeMap<&'a str, usize>,
@@ -81,7 +83,7 @@ pub(super) fn hierarchy(
     root: &str,
     snapshots: &Snapshots,
     catalog: &Catalog,
-    binary_variables: BinaryVariables,
+    values: &Values,
 ) -> Read<(Instance, BTreeSet<String>)> {
     let (mut output, mut used, mut seen) = (Output::default(), BTreeSet::new(), BTreeSet::new());
     let mut tenant_id = None;
@@ -109,7 +111,7 @@ pub(super) fn hierarchy(
             catalog,
             definition,
             model: &definition.model,
-            binary_variables,
+            values,
             nodes: Vec::new(),
             by_id: BTreeMap::new(),
             by_execution: BTreeMap::new(),
@@ -123,6 +125,9 @@ pub(super) fn hierarchy(
         hierarchy: Hierarchy { elements: output.elements, steps: output.steps, map_inputs: true },
         derived: output.derived.into_iter().collect(),
         warnings: output.warnings.into_iter().collect(),
+        risks: output.risks.into_iter().collect(),
+        altered: output.altered,
+        ..Instance::default()
     };
     Ok((instance, used))
 }

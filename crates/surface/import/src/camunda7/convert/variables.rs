@@ -7,6 +7,7 @@ use skep_rest_model::hierarchy::RawObject;
 
 use super::Converter;
 use crate::camunda7::api::{Fault, Read};
+use crate::camunda7::rows::Variable;
 use crate::cluster::to_json;
 
 /// The JSON text of each name.
@@ -51,6 +52,7 @@ impl<'a> Converter<'a> {
             let named = variable.activity_instance_id.as_deref().and_then(|id| self.by_id.get(id));
             let outermost = self.nodes_of(variable.execution_id.as_ref()).first();
             let at = outermost.map(|outermost| *named.unwrap_or(outermost));
+            let at = at.map(|at| self.scope_of(variable, at));
             let scope = match at {
                 None => detached.entry(execution).or_default(),
                 Some(at) if self.is_running_body(at) => {
@@ -66,6 +68,26 @@ impl<'a> Converter<'a> {
             }
         }
         Ok(detached)
+    }
+
+    /// A parallel branch has variables of its own, which the source attributes to its current activity. Skep has no such
+    /// scope, so they go to the scope around the branch, unless that would change what another path sees.
+    fn scope_of(&mut self, variable: &Variable, at: usize) -> usize {
+        let (node, name) = (&self.nodes[at], &variable.name);
+        let has_no_scope = node.continuation.is_some()
+            || self.definition.original.without_scope.contains(&*node.element.id);
+        let is_of_branch =
+            has_no_scope && variable.task_id.is_none() && !node.is_body && !self.is_iteration(at);
+        let Some(parent) = node.parent.filter(|_| is_of_branch) else { return at };
+        if self.snapshot.variables.iter().any(|it| it.name == *name && it.id != variable.id) {
+            self.output.risks.insert(format!(
+                "the variable '{name}' belongs to a parallel branch and exists elsewhere too, so it ends with '{}'",
+                node.element.id
+            ));
+            return at;
+        }
+        self.output.derived.insert(format!("scope of the variable '{name}'"));
+        parent
     }
 
     fn is_running_body(&self, at: usize) -> bool {

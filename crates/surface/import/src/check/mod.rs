@@ -1,0 +1,102 @@
+//! Finds what will go wrong after the resumption of an instance that the cluster accepts.
+
+pub(crate) mod numbers;
+#[cfg(test)]
+mod tests;
+mod uses;
+mod walk;
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use skep_feel::{Environment, Value};
+
+use self::walk::{Token, Walk};
+use crate::models::Definitions;
+use crate::source::Instance;
+use crate::tree::{self, Node};
+
+/// The check of one hierarchy.
+struct Check<'a> {
+    definitions: &'a Definitions,
+    tenant_id: &'a str,
+    nodes: Vec<Node<'a>>,
+    altered: &'a BTreeSet<String>,
+    environment: Environment,
+    /// The parsed variables, by their scope and name.
+    values: RefCell<BTreeMap<(usize, String), Option<Value>>>,
+    /// For each node, the bytes of the variables that it sees.
+    bytes: Vec<usize>,
+    /// The calls that have been followed.
+    called: BTreeSet<(String, Token)>,
+    risks: BTreeSet<String>,
+}
+
+pub(crate) fn now_ms() -> i64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
+}
+
+/// One text for each risk. They name no key or value, so that they can be counted.
+pub(crate) fn risks(definitions: &Definitions, instance: &Instance) -> Vec<String> {
+    let nodes = tree::nodes(&instance.hierarchy);
+    let mut check = Check {
+        definitions,
+        tenant_id: &instance.tenant_id,
+        bytes: visible_bytes(&nodes),
+        nodes,
+        altered: &instance.altered,
+        environment: Environment::at(now_ms()),
+        values: RefCell::default(),
+        called: BTreeSet::new(),
+        risks: numbers::of_hierarchy(&instance.hierarchy).into_iter().collect(),
+    };
+    for (root, active) in walk::instances(&check) {
+        let Some(process) = &check.nodes[root].element.process else { continue };
+        match definitions.of(check.tenant_id, process).filter(|it| it.process.is_some()) {
+            Some(version) => Walk::instance(&mut check, version, &active),
+            None => {
+                check.risks.insert(format!(
+                    "the model of '{}' is not in the source, and the caller may not export it, so it is not checked",
+                    process.id
+                ));
+            }
+        }
+    }
+    check.risks.into_iter().collect()
+}
+
+/// The scope of the variable that a node sees under a name.
+fn owner(nodes: &[Node<'_>], scope: Option<usize>, name: &str) -> Option<usize> {
+    let mut scopes = std::iter::successors(scope, |at| nodes[*at].scope);
+    scopes.find(|at| nodes[*at].variables.contains_key(name))
+}
+
+fn visible_bytes(nodes: &[Node<'_>]) -> Vec<usize> {
+    let mut all: Vec<usize> = Vec::new();
+    for node in nodes {
+        let mut bytes = node.scope.map_or(0, |scope| all[scope]);
+        for (name, value) in &node.variables {
+            bytes += value.get().len();
+            match owner(nodes, node.scope, name) {
+                Some(hidden) => bytes -= nodes[hidden].variables[name].get().len(),
+                None => bytes += name.len() + r#""":,"#.len(),
+            }
+        }
+        all.push(bytes);
+    }
+    all
+}
+
+impl Check<'_> {
+    fn variable(&self, scope: Option<usize>, name: &str) -> Option<Value> {
+        let at = owner(&self.nodes, scope, name)?;
+        let parse = || Value::from_json(self.nodes[at].variables[name].get());
+        self.values.borrow_mut().entry((at, name.to_owned())).or_insert_with(parse).clone()
+    }
+
+    fn visible_bytes(&self, scope: Option<usize>) -> usize {
+        scope.map_or(0, |at| self.bytes[at])
+    }
+}

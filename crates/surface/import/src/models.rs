@@ -1,0 +1,135 @@
+//! The parsed processes of deployments, and the definitions that they can refer to.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use skep_bpmn::Process;
+use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent};
+use skep_rest_model::hierarchy::{
+    DefinitionType, DefinitionVersion, HierarchyProcess, VersionedDeployment, VersionedResource,
+};
+use skep_terminal::failure::Failure;
+
+use crate::cluster::Cluster;
+
+fn text(file: &VersionedResource) -> Option<String> {
+    let bytes = match &file.content {
+        Some(text) => text.clone().into_bytes(),
+        None => STANDARD.decode(file.content_base64.as_ref()?).ok()?,
+    };
+    let text = skep_text::xml(&bytes).or_else(|_| skep_text::plain(&bytes)).ok()?;
+    Some(text.into_owned())
+}
+
+/// Empty for a file that is no BPMN.
+pub(crate) fn processes(file: &VersionedResource) -> Vec<Process> {
+    text(file).and_then(|xml| skep_bpmn::parse_deployed(&xml).ok()).unwrap_or_default()
+}
+
+/// The ids and timers of the start events of a process.
+pub(crate) fn start_timers(process: &Process) -> impl Iterator<Item = (&str, &TimerEvent)> {
+    let starts = process.root().kind.scope().into_iter().flat_map(|it| &it.event_starts);
+    starts.map(|index| process.element(*index)).filter_map(|element| match &element.kind {
+        ElementKind::StartEvent(EventDefinition::Timer(timer)) => Some((&*element.id, timer)),
+        _ => None,
+    })
+}
+
+/// The version tag of a decision or a form, if this file has it.
+fn version_tag(text: &str, definition: &DefinitionVersion) -> Option<String> {
+    if definition.r#type == DefinitionType::Decision {
+        let document = roxmltree::Document::parse(text).ok()?;
+        let mut decisions = document.root_element().children();
+        let decision = decisions.find(|it| it.attribute("id") == Some(&definition.id))?;
+        let tag = decision.descendants().find(|it| it.tag_name().name() == "versionTag")?;
+        return tag.attribute("value").map(str::to_owned);
+    }
+    let form: serde_json::Value = serde_json::from_str(text).ok()?;
+    form["versionTag"].as_str().filter(|_| form["id"] == definition.id).map(str::to_owned)
+}
+
+/// A version of a definition.
+pub(crate) struct Version {
+    pub(crate) process: Option<Rc<Process>>,
+    pub(crate) tag: String,
+    /// The ordinals of the deployments that list it.
+    pub(crate) deployments: Vec<usize>,
+    pub(crate) is_deleted: bool,
+}
+
+/// The tenant, type and id of a definition.
+type Name = (String, u8, String);
+
+/// What the cluster has after an import.
+#[derive(Default)]
+pub(crate) struct Definitions {
+    versions: BTreeMap<Name, BTreeMap<u32, Version>>,
+    deployments: usize,
+    /// By tenant: whether the caller may read the cluster's definitions.
+    loaded: BTreeMap<String, bool>,
+}
+
+impl Definitions {
+    pub(crate) fn add(&mut self, tenant_id: &str, deployment: &VersionedDeployment) {
+        self.deployments += 1;
+        let mut parsed: Option<Vec<Rc<Process>>> = None;
+        let files = || deployment.resources.iter();
+        for definition in &deployment.versions {
+            let name = (tenant_id.to_owned(), definition.r#type as u8, definition.id.clone());
+            let version = self.versions.entry(name).or_default().entry(definition.version);
+            let version = version.or_insert_with(|| {
+                let (mut process, mut tag) = (None, None);
+                match definition.r#type {
+                    DefinitionType::Process => {
+                        let parse = || files().flat_map(processes).map(Rc::new).collect();
+                        let mut all = parsed.get_or_insert_with(parse).iter();
+                        process = all.find(|it| *it.id == *definition.id).cloned();
+                        tag = process.as_ref().map(|it| it.version_tag.to_string());
+                    }
+                    DefinitionType::Decision | DefinitionType::Form => {
+                        let mut texts = files().filter_map(text);
+                        tag = texts.find_map(|it| version_tag(&it, definition));
+                    }
+                    DefinitionType::DecisionRequirements | DefinitionType::Resource => {}
+                }
+                let (tag, is_deleted) = (tag.unwrap_or_default(), definition.deleted);
+                Version { process, tag, deployments: Vec::new(), is_deleted }
+            });
+            version.deployments.push(self.deployments);
+        }
+    }
+
+    /// Adds the cluster's definitions of a tenant, once.
+    pub(crate) fn load(&mut self, cluster: &Cluster, tenant_id: &str) -> Result<(), Failure> {
+        if !self.loaded.contains_key(tenant_id) {
+            let read = cluster.pages("/v2/exports/deployments", tenant_id, &mut |it| {
+                self.add(tenant_id, &it);
+                Ok(())
+            })?;
+            self.loaded.insert(tenant_id.to_owned(), read.is_ok());
+        }
+        Ok(())
+    }
+
+    pub(crate) fn is_complete(&self, tenant_id: &str) -> bool {
+        self.loaded.get(tenant_id) == Some(&true)
+    }
+
+    /// The versions that can be started or used, the latest first.
+    pub(crate) fn usable(&self, tenant_id: &str, kind: DefinitionType, id: &str) -> Vec<&Version> {
+        let versions = self.versions.get(&(tenant_id.to_owned(), kind as u8, id.to_owned()));
+        versions.iter().flat_map(|it| it.values().rev()).filter(|it| !it.is_deleted).collect()
+    }
+
+    /// The version that a process instance runs on.
+    pub(crate) fn of(&self, tenant_id: &str, process: &HierarchyProcess) -> Option<&Version> {
+        let kind = DefinitionType::Process;
+        if process.version == 0 {
+            return self.usable(tenant_id, kind, &process.id).first().copied();
+        }
+        let name = (tenant_id.to_owned(), kind as u8, process.id.clone());
+        self.versions.get(&name)?.get(&process.version)
+    }
+}
