@@ -12,13 +12,14 @@ from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
-from checks import fixed_models, imports, random_models
+from checks import fixed_models, imports, moves, random_models
 from checks.random_models import PLANTS, Experiment
 from models.known_differences import DIFFERENCES
 from models.wait_states import SCENARIOS
 from support.engine import Engine
 from support.operaton import Operaton
 from support.servers import SUITE, run_operaton, run_skep
+from support.skep import Skep
 
 # It returns a summary, or raises an exception.
 Check = Callable[[], str]
@@ -29,6 +30,7 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("--seed", type=int, default=1, help="seed of the first random model")
     add("--models", type=int, default=100, help="number of random models")
+    add("--moves", type=int, default=20, help="number of random models that are moved")
     add("--instances", type=int, default=250, help="instances of the wait state models")
     add("--imported", type=int, default=50, help="instances that are imported and run to their end")
     add("--sample", type=int, default=250, help="most of these that Operaton runs to their end")
@@ -48,9 +50,10 @@ def parse_options() -> argparse.Namespace:
 
 
 def checks(
-    options: argparse.Namespace, binary: Path, operaton: Operaton, skep: Engine
+    options: argparse.Namespace, binary: Path, operaton: Operaton, skep: Skep
 ) -> Iterator[tuple[str, Check]]:
-    engines, output = [operaton, skep], options.output
+    engines: list[Engine] = [operaton, skep]
+    output = options.output
 
     def random_model(seed: int) -> str:
         folder = output / "failures" / f"seed-{seed}"
@@ -69,6 +72,9 @@ def checks(
         yield f"planted: {name}", partial(random_models.check_plant, name, engines, folder)
     for seed in range(options.seed, options.seed + options.models):
         yield f"random: seed {seed}", partial(random_model, seed)
+    for seed in range(options.seed, options.seed + options.moves):
+        mover = imports.Bench(operaton, binary.resolve(), output.resolve() / "moves" / str(seed))
+        yield f"move: seed {seed}", partial(moves.check, mover, skep, seed)
     # Last, because Operaton takes long to delete many instances.
     count = options.instances
     yield "wait states", partial(fixed_models.check_population, operaton, binary, count, output)

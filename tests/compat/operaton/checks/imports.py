@@ -37,7 +37,7 @@ QUERY = re.compile(
 EXACT = {
     *("nested-scopes", "user-tasks", "signals", "conditions", "timers", "interrupted"),
     *("compensation-pending", "compensation-running", "continuations", "variables"),
-    *("opaque-variables", "versions.1", "versions.2"),
+    *("versions.1", "versions.2"),
 }
 
 
@@ -87,7 +87,7 @@ class Bench:
             "SKEP_REST_ADDRESS": skep.url,
             # No command here uses gRPC. Its default address may be that of another server.
             "SKEP_ADDRESS": skep.url.removeprefix("http://"),
-            "SKEP_USERNAME": "admin",
+            "SKEP_USERNAME": "admin" if skep.admin_password else "",
             "SKEP_PASSWORD": skep.admin_password or "",
             "CAMUNDA": self.operaton.rest.url,
             "no_proxy": "127.0.0.1",

@@ -46,9 +46,11 @@ def drive(
     with_history: bool = True,
     follows: Callable[[str], str] = str,
     records_errors: bool = False,
+    rounds_min: int = 0,
 ) -> Trace:
-    """Runs until nothing waits, or for `rounds_max` rounds. Round 0 only observes.
+    """Runs until nothing waits after `rounds_min`, or for `rounds_max` rounds.
 
+    Round 0 only observes.
     Leave out the history to compare with instances that started in another engine. A case makes
     the choices of the one that it `follows`. With `records_errors`, a rejected request is a line
     of its trace, and the other cases continue.
@@ -72,7 +74,7 @@ def drive(
         engine.set_clock(plan.start + number * TICK)
         engine.run_due_work()
         cases = engine.waits()
-        if not cases:
+        if not cases and number >= rounds_min:
             break
         concurrently(partial(act, number), cases.values())
         engine.run_due_work()

@@ -17,6 +17,8 @@ from .variables import Variables
 WORKER = "worker"
 # Of a job that has not failed.
 RETRIES = 3
+# A process with only a timer start event. Its instances are no cases.
+SCHEDULED = "scheduled"
 
 
 class Kind(StrEnum):

@@ -4,12 +4,13 @@ import itertools
 import uuid
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from .bpmn import Dialect
 from .engine import (
     RETRIES,
+    SCHEDULED,
     WORKER,
     History,
     Kind,
@@ -21,7 +22,7 @@ from .engine import (
     millis,
 )
 from .rest import Rest, RestError, concurrently
-from .variables import OPAQUE, Variables, as_json, for_operaton, timestamp
+from .variables import OPAQUE, Typed, Variables, as_json, for_operaton, timestamp
 
 Row = dict[str, Any]
 
@@ -87,7 +88,7 @@ class Operaton:
         self._execute_jobs()
 
     def waits(self) -> dict[str, list[Wait]]:
-        waits = [self._job(row) for row in self.rows("job")]
+        waits = [self._job(row) for row in self.rows("job") if row["processInstanceId"]]
         for row in self.rows("external-task"):
             kind, detail = job_state(RETRIES if row["retries"] is None else row["retries"])
             waits.append(self._wait(row, kind, row["activityId"], detail))
@@ -103,6 +104,7 @@ class Operaton:
 
     def results(self) -> dict[str, Result]:
         roots = list(self.rows("history/process-instance", rootProcessInstances="true"))
+        roots = [row for row in roots if row["processDefinitionKey"] != SCHEDULED]
         results = {row["id"]: Result(row["state"]) for row in roots}
         for row in self.rows("history/variable-instance", deserializeValues="false"):
             # Not `activityInstanceId`: for an input mapping, history has that of the outer scope.
@@ -110,6 +112,16 @@ class Operaton:
             if result and not row["name"].startswith(OPAQUE):
                 result.variables[row["name"]] = as_json(row)
         return {row["businessKey"]: results[row["id"]] for row in roots}
+
+    def scheduled_starts(self) -> list[datetime]:
+        rows = self.rows("history/process-instance", processDefinitionKey=SCHEDULED)
+        return sorted(datetime.fromisoformat(it["startTime"]).astimezone(UTC) for it in rows)
+
+    def serialized(self, value: list[object]) -> Typed:
+        """The value as the JVM serializes its collections and numbers."""
+        info = {"objectTypeName": "java.util.ArrayList"}
+        info["serializationDataFormat"] = "application/x-java-serialized-object"
+        return Typed("Object", self.rest.call("POST", "test-serialization", value), info)
 
     def history(self) -> History:
         cases = {row["id"]: row["businessKey"] for row in self.rows("history/process-instance")}
@@ -193,10 +205,10 @@ class Operaton:
 
     def _wait(self, row: Row, kind: Kind, element: str, detail: str) -> Wait:
         instance = row["processInstanceId"]
-        if instance not in self._cases:
+        if instance and instance not in self._cases:
             self._cases |= {it["id"]: it["businessKey"] for it in self.rows("process-instance")}
         # Ids are time-based UUIDs, which do not follow the pinned clock.
-        age, case = uuid.UUID(row["id"]).time, self._cases[instance]
+        age, case = uuid.UUID(row["id"]).time, self._cases[instance] if instance else SCHEDULED
         return Wait(kind, element, detail, age, case, row["id"], instance, row["tenantId"])
 
 

@@ -10,7 +10,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from .bpmn import Dialect
-from .engine import WORKER, History, Kind, Result, Wait, by_case, epoch_millis, job_state, millis
+from .engine import SCHEDULED, WORKER, History, Kind, Result, Wait, by_case, epoch_millis, job_state, millis
 from .rest import Rest
 from .variables import OPAQUE, Variables, for_skep, timestamp
 
@@ -87,12 +87,17 @@ class Skep:
 
     def results(self) -> dict[str, Result]:
         roots = self.search("process-instances", parentProcessInstanceKey={"$exists": False})
-        results = {row["processInstanceKey"]: Result(row["state"]) for row in roots}
+        cases = (row for row in roots if row["processDefinitionId"] != SCHEDULED)
+        results = {row["processInstanceKey"]: Result(row["state"]) for row in cases}
         for row in self.search("variables"):
             result = results.get(row["scopeKey"])
             if result and not row["name"].startswith(OPAQUE):
                 result.variables[row["name"]] = json.loads(row["value"])
         return {self._case(key): result for key, result in results.items()}
+
+    def scheduled_starts(self) -> list[datetime]:
+        rows = self.search("process-instances", processDefinitionId=SCHEDULED)
+        return sorted(datetime.fromisoformat(it["startDate"]) for it in rows)
 
     def history(self) -> History:
         history: History = defaultdict(Counter)

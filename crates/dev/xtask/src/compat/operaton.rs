@@ -18,6 +18,9 @@ pub(crate) struct Options {
     /// Number of random models
     #[arg(long, default_value_t = 100)]
     models: u32,
+    /// Number of random models that are stopped in Operaton, imported, and continued in both engines
+    #[arg(long, default_value_t = 20)]
+    moves: u32,
     /// Instances of the models that have every kind of wait state
     #[arg(long, default_value_t = 250)]
     instances: u32,
@@ -27,7 +30,7 @@ pub(crate) struct Options {
     /// Most of these that Operaton runs to their end; the others repeat the paths of that sample
     #[arg(long, default_value_t = 250)]
     sample: u32,
-    /// Only checks with this in their name: `random`, `planted`, `known`, `wait` or `import`
+    /// Only checks with this in their name: `random`, `move:`, `planted`, `known`, `wait` or `import`
     #[arg(long, value_name = "NAME")]
     only: Option<String>,
     /// Run only the model that a failure saved in this folder
@@ -55,6 +58,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
         .env("SKEP_BINARY", binary)
         .arg(format!("--seed={}", options.seed))
         .arg(format!("--models={}", options.models))
+        .arg(format!("--moves={}", options.moves))
         .arg(format!("--instances={}", options.instances))
         .arg(format!("--imported={}", options.imported))
         .arg(format!("--sample={}", options.sample))

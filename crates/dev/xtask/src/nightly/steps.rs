@@ -18,7 +18,7 @@ pub(super) const SWEEP_SEEDS: u64 = 10_000;
 /// Seeds of one piece of the sweep.
 const PIECE_SEEDS: u64 = 500;
 
-/// Random models that are compared with Operaton; each takes a second or two.
+/// Random models that are compared with Operaton, and as many that are moved from it; each takes a second or two.
 const MODELS: u64 = 500;
 
 /// Models of one piece, which starts an Operaton of its own.
@@ -293,9 +293,17 @@ fn operaton(seed: u64) -> Vec<Piece> {
     let random = |first| {
         xtask(&format!("operaton-test --seed {first} --models {PIECE_MODELS} --only random"))
     };
-    let others = xtask("operaton-test --models 0");
+    let moved =
+        |first| xtask(&format!("operaton-test --seed {first} --moves {PIECE_MODELS} --only move:"));
+    let others = xtask("operaton-test --models 0 --moves 0");
     let import = xtask(&format!("operaton-test --imported {IMPORTED} --only population"));
-    firsts.map(random).chain([others, import]).map(Piece::Cargo).collect()
+    firsts
+        .clone()
+        .map(random)
+        .chain(firsts.map(moved))
+        .chain([others, import])
+        .map(Piece::Cargo)
+        .collect()
 }
 
 /// The tests of the view's VFS under Valgrind.

@@ -1,9 +1,13 @@
 package skep.compat;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.ObjectOutputStream;
 import java.io.OutputStream;
 import java.util.Date;
 import org.operaton.bpm.engine.impl.util.ClockUtil;
@@ -13,7 +17,7 @@ import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** An unmodified Operaton, with one more endpoint that sets its clock. */
+/** An unmodified Operaton, with endpoints that set its clock and serialize a value. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 public class OperatonServer {
@@ -29,6 +33,28 @@ public class OperatonServer {
   @Bean
   ServletRegistrationBean<Clock> clockServlet() {
     return new ServletRegistrationBean<>(new Clock(), "/engine-rest/test-clock");
+  }
+
+  @Bean
+  ServletRegistrationBean<Serialization> serializationServlet() {
+    return new ServletRegistrationBean<>(new Serialization(), "/engine-rest/test-serialization");
+  }
+
+  /** {@code POST} of JSON returns its Java serialization, as a string of Base64. */
+  static final class Serialization extends HttpServlet {
+    private static final long serialVersionUID = 1;
+    private static final ObjectMapper JSON =
+        new ObjectMapper().enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+
+    @Override
+    protected void doPost(HttpServletRequest request, HttpServletResponse response)
+        throws IOException {
+      var bytes = new ByteArrayOutputStream();
+      try (var objects = new ObjectOutputStream(bytes)) {
+        objects.writeObject(JSON.readValue(request.getInputStream(), Object.class));
+      }
+      JSON.writeValue(response.getOutputStream(), bytes.toByteArray());
+    }
   }
 
   /** {@code PUT ?millis=N} pins the engine's clock. */
