@@ -38,7 +38,7 @@ impl LintArgs {
             && let projects @ 2.. = models::projects::separate(&mut files)
         {
             note!(
-                "note: several folders define the same ids, so they were checked as {projects} separate deployments"
+                "note: several folders or versions define the same ids, so they were checked as {projects} separate deployments"
             );
         }
         models::connectors::warn(&mut files, &Default::default());

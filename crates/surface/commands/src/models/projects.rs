@@ -1,6 +1,7 @@
-//! Splits the models of a folder into projects: subfolders that define the same ids are deployed apart.
+//! Splits the models of a folder into projects: subfolders that define the same ids are deployed apart, and so are the
+//! versions of a model that an import takes, such as `order@3.bpmn`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
 use super::{ModelFile, tried};
@@ -11,7 +12,7 @@ pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
         let others = file.trial.conflicts.iter().filter_map(|other| files.get(*other));
         others.map(|other| common_depth(&file.path, &other.path))
     });
-    let Some(depth) = conflicts.flatten().min() else { return 1 };
+    let Some(depth) = conflicts.flatten().min() else { return separate_versions(files) };
     let mut projects: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for file in files.drain(..) {
         let folder: Vec<_> =
@@ -27,6 +28,33 @@ pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
     }
     files.sort_by(|one, other| one.path.cmp(&other.path));
     count
+}
+
+/// Checks each version of a model with the files that have no rival. Returns the number of deployments.
+fn separate_versions(files: &mut [ModelFile]) -> usize {
+    let is_version = |at: usize| {
+        let stem = files[at]
+            .path
+            .file_name()
+            .and_then(|it| it.to_str()?.rsplit_once('@')?.1.split_once('.'));
+        stem.is_some_and(|it| it.0.parse::<u32>().is_ok())
+    };
+    let pairs = files
+        .iter()
+        .enumerate()
+        .flat_map(|(at, file)| file.trial.conflicts.iter().map(move |other| [at, *other]));
+    let versions: BTreeSet<usize> =
+        pairs.filter(|pair| pair.iter().any(|at| is_version(*at))).flatten().collect();
+    for version in &versions {
+        let members: Vec<usize> =
+            (0..files.len()).filter(|at| at == version || !versions.contains(at)).collect();
+        let entry = |file: &ModelFile| {
+            (file.resource.content.to_vec(), file.path.clone(), file.resource.name.clone())
+        };
+        let checked = tried(members.iter().map(|at| entry(&files[*at])).collect());
+        members.into_iter().zip(checked).for_each(|(at, file)| files[at] = file);
+    }
+    versions.len().max(1)
 }
 
 fn folders(file: &Path) -> impl Iterator<Item = Component<'_>> {
