@@ -13,7 +13,7 @@ import models
 import scenario
 from contract import Contract
 from proxy import Exchange, Proxy
-from servers import PASSWORD, Sandbox, Server, basic, equal, until
+from servers import HOUR_MS, PASSWORD, START_MS, Response, Sandbox, Server, basic, equal, until
 
 GUIDE = Path(__file__).parents[3] / "docs/migrating.md"
 
@@ -162,6 +162,60 @@ def check_each_fault_blocks_only_its_instance(sandbox: Sandbox, known: Contract)
     outcomes = sandbox.imports(proxy.url, target, "--verify").exits(8).instances()
     equal({slow, stale}, {key for key, it in outcomes.items() if it["status"] == "different"})
     assert "variables.number is 9 in the source" in outcomes[slow]["reasons"][0]
+
+
+def check_timers_keep_their_schedules(sandbox: Sandbox, known: Contract) -> None:
+    """One was created when an incident was resolved; the other is that of a start event."""
+    source, target = sandbox.serve(), sandbox.serve()
+    late = models.boundary("late", "work", models.timer("P7D"), True)
+    work = models.task("work", models.mapping("input", "assert(ready, ready)", "checked"))
+    files = {
+        "delayed.bpmn": models.process("delayed", work, late, models.flows("start work")),
+        "hourly.bpmn": models.process("hourly", start=models.timer("R3/PT1H")),
+    }
+    source.deploy(files)
+    key = source.create("delayed", {"ready": False})
+    scenario.set_clock(source, START_MS + HOUR_MS)
+    until(lambda: len(source.find("process-instances")) == 2, "the start timer has fired")
+    source.do(f"/element-instances/{key}/variables", {"variables": {"ready": True}}, "PUT")
+    source.do(f"/incidents/{source.find('incidents')[0]['incidentKey']}/resolution", {})
+    scenario.set_clock(target, scenario.CUT_OVER_MS)
+    for release, grade in ((8, "atRisk"), (10, "derived")):
+        url = Proxy(sandbox, known, source, release).url
+        equal(grade, sandbox.imports(url, target, "--dry-run").instances()[key]["grade"])
+    sandbox.imports(url, target).exits(0)
+    sandbox.imports(url, target, "--verify").exits(0)
+    target.do("/imports/resumption", {"source": "camunda8"})
+    timers = [server.find("timers") for server in (source, target)]
+    equal(*(sorted((it["dueDate"], it["repetitions"]) for it in found) for found in timers))
+
+
+def check_an_instance_that_was_not_suspended_is_at_risk(sandbox: Sandbox, known: Contract) -> None:
+    """Camunda rejects the suspension of a banned instance, and lists it as active."""
+    proxy, target, (banned, *others) = plain(sandbox, known, 3)
+    for key in others:
+        proxy.source.do(f"/process-instances/{key}/suspension", {})
+    result = sandbox.imports(proxy.url, target, "--ignore-suspension", "--dry-run").exits(3)
+    equal([banned], [key for key, it in result.instances().items() if it["risks"]])
+
+
+def check_a_job_based_task_has_the_assignee_of_tasklist(sandbox: Sandbox, known: Contract) -> None:
+    source, target = sandbox.serve(), sandbox.serve()
+    task = models.node("userTask", "review", zeebe='<zeebe:assignmentDefinition assignee="ada"/>')
+    source.deploy({"review.bpmn": models.process("job-based", task, models.flows("start review"))})
+    key = source.create("job-based")
+
+    class WithTasklist(Proxy):
+        def respond(self, method: str, target: str, body: bytes, authorization: str) -> Response:
+            if not target.startswith("/v1/tasks/"):
+                return super().respond(method, target, body, authorization)
+            task = {"id": target.removeprefix("/v1/tasks/"), "assignee": "bob"}
+            return Response(200, json.dumps(task).encode())
+
+    without = sandbox.imports(Proxy(sandbox, known, source, 8).url, target, "--dry-run")
+    equal(["assignee of 'review'"], without.instances()[key]["derived"])
+    sandbox.imports(WithTasklist(sandbox, known, source, 8).url, target).exits(0)
+    equal("bob", target.find("jobs")[0]["customHeaders"]["io.camunda.zeebe:assignee"])
 
 
 def check_bulk_requests_and_a_source_that_goes_away(sandbox: Sandbox, known: Contract) -> None:

@@ -11,7 +11,7 @@ use crate::cluster::{stored_tenant, to_json};
 use crate::job_limits::MovedJobLimit;
 use crate::limits::{BATCH_HIERARCHIES_MAX, BATCH_JSON_BYTES_MAX, FILE_ENTRY_BYTES_MAX};
 use crate::messages::Message;
-use crate::report::{Outcome, Report, Status};
+use crate::report::{Outcome, Report, Status, Summary};
 use crate::source::{Instance, Item, Source};
 
 /// How a source is imported or verified.
@@ -49,7 +49,13 @@ pub(crate) trait Sink {
         report: &mut Report<'_>,
     ) -> Result<(), Failure>;
 
-    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure>;
+    /// Comes after all other items, which `summary` has counted.
+    fn job_limit(
+        &mut self,
+        tenant_id: &str,
+        limit: &MovedJobLimit,
+        summary: &Summary,
+    ) -> Result<Outcome, Failure>;
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure>;
 
@@ -148,7 +154,7 @@ pub(crate) fn read_all<S: Sink>(
         let message = format!("the name of the source must have 1 to {SOURCE_KEY_BYTES_MAX} bytes");
         return Err(Failure::Usage(message));
     }
-    let mut batches = Batches::default();
+    let (mut batches, mut limits) = (Batches::default(), Vec::new());
     let end = loop {
         let read = source.read();
         if let Ok(Some(item)) = &read {
@@ -169,10 +175,7 @@ pub(crate) fn read_all<S: Sink>(
                 continue;
             }
             Ok(Some(Item::JobLimit { tenant_id, limit })) => {
-                report.add(&match target_tenant(&tenant_id, options) {
-                    Ok(tenant_id) => sink.job_limit(&tenant_id, &limit)?,
-                    Err(reason) => limit.outcome(&tenant_id, S::FAILED).because(reason),
-                })?;
+                limits.push((tenant_id, limit));
                 continue;
             }
             Ok(Some(Item::Message(message))) => {
@@ -215,6 +218,12 @@ pub(crate) fn read_all<S: Sink>(
     };
     report.summary.run_warnings.extend(source.run_warnings());
     batches.flush(sink, report)?;
+    for (tenant_id, limit) in limits {
+        report.add(&match target_tenant(&tenant_id, options) {
+            Ok(tenant_id) => sink.job_limit(&tenant_id, &limit, &report.summary)?,
+            Err(reason) => limit.outcome(&tenant_id, S::FAILED).because(reason),
+        })?;
+    }
     report.progress(source.progress());
     end
 }

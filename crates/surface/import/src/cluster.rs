@@ -154,6 +154,10 @@ impl Cluster {
         }
     }
 
+    pub(crate) fn is_forbidden(&self, path: &str) -> Result<bool, Failure> {
+        Ok(self.respond(("GET", path), None)?.0 == 403)
+    }
+
     /// Visits the items of all pages of such a route.
     pub(crate) fn pages<T: DeserializeOwned>(
         &self,

@@ -18,7 +18,7 @@ use crate::job_limits::MovedJobLimit;
 use crate::messages::{self, Message};
 use crate::models::Definitions;
 use crate::rehearsal::Rehearsal;
-use crate::report::{Grade, Outcome, Report, Status};
+use crate::report::{Grade, Outcome, Report, Status, Summary};
 use crate::source::{Instance, Source};
 
 const STAYS_SUSPENDED: &str = "it is suspended in the source, so it stays suspended when the import is resumed; \
@@ -183,11 +183,19 @@ impl Importer<'_> {
             ..Outcome::of_instance(tenant_id, hierarchy.root_key(), status)
         };
         if matches!(status, Status::Duplicate | Status::Rejected) {
-            return Outcome { warnings: result.warnings, ..outcome };
+            let mut outcome = Outcome { warnings: result.warnings, ..outcome };
+            // The cluster's reason for such a number does not name its variable.
+            outcome.reasons.extend(
+                check::numbers::of_hierarchy(hierarchy)
+                    .into_iter()
+                    .filter(|_| status == Status::Rejected),
+            );
+            return outcome;
         }
-        let found = check::risks(&self.definitions, &instance);
+        let found = check::findings(&self.definitions, &instance);
         let Instance { hierarchy, mut derived, mut warnings, mut risks, .. } = instance;
-        risks.extend(found);
+        risks.extend(found.risks);
+        warnings.extend(found.warnings);
         derived.extend(result.derived);
         warnings.extend(result.warnings);
         if hierarchy.processes().any(|it| it.suspended) {
@@ -253,8 +261,27 @@ impl Sink for Importer<'_> {
         Ok(Outcome { warnings, ..outcome(status) })
     }
 
-    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure> {
-        limit.import(self.cluster, tenant_id, self.is_dry_run)
+    fn job_limit(
+        &mut self,
+        tenant_id: &str,
+        limit: &MovedJobLimit,
+        summary: &Summary,
+    ) -> Result<Outcome, Failure> {
+        let Summary { deployments, instances, .. } = summary;
+        let mut is_pending =
+            instances.duplicate == 0 && (instances.total() > 0 || deployments.duplicate == 0);
+        if !is_pending {
+            // Without that route, the deployments were rejected.
+            let _ = self.cluster.pages(
+                "/v2/imports/definitions",
+                tenant_id,
+                &mut |hold: DefinitionHold| {
+                    is_pending |= hold.source.as_ref() == Some(&self.source);
+                    Ok(())
+                },
+            )?;
+        }
+        limit.import(self.cluster, tenant_id, self.is_dry_run, is_pending)
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {

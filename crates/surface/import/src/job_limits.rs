@@ -35,6 +35,18 @@ struct Rate {
 
 const DIFFERS: &str = "the job type has another limit or pause here";
 
+fn escaped(text: &str) -> String {
+    utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
+}
+
+/// Whether [`list`] may omit limits without an error: the caller may not read every job type.
+pub(crate) fn may_be_hidden(cluster: &Cluster, tenant_id: &str) -> Result<bool, Failure> {
+    cluster.is_forbidden(&format!(
+        "/v2/job-limits/any-job-type?tenantId={}",
+        escaped(tenant_or_default(tenant_id))
+    ))
+}
+
 /// The limits of the caller's tenants, each with its tenant.
 pub(crate) fn list(
     cluster: &Cluster,
@@ -69,12 +81,14 @@ impl MovedJobLimit {
         Ok(list(cluster)?.map(|all| all.into_iter().find(is_same).map(|it| it.1)))
     }
 
-    /// What the cluster has for this job type stays: it may protect work that runs there.
+    /// What the cluster has for this job type stays: it may protect work that runs there. Unless the import
+    /// `is_pending`, it has been resumed, and a limit that is missing may have been removed on purpose.
     pub(crate) fn import(
         &self,
         cluster: &Cluster,
         tenant_id: &str,
         is_dry_run: bool,
+        is_pending: bool,
     ) -> Result<Outcome, Failure> {
         let rejected =
             |Rejected(reason)| Ok(self.outcome(tenant_id, Status::Rejected).because(reason));
@@ -86,16 +100,24 @@ impl MovedJobLimit {
         };
         match self.find(cluster, tenant_id)? {
             Err(denial) => return rejected(denial),
-            Ok(None) => {}
+            Ok(None) if is_pending => {}
+            Ok(None) => {
+                let warning = format!(
+                    "'{}' is not limited or paused again, because this import has been resumed",
+                    self.job_type
+                );
+                return warned(Status::Duplicate, Some(warning));
+            }
             // An earlier run has ended between the two requests.
-            Ok(Some(found)) if self.paused && self.is_limited() && !found.is_limited() => {}
+            Ok(Some(found))
+                if is_pending && self.paused && self.is_limited() && !found.is_limited() => {}
             Ok(Some(found)) => {
                 let warning = (found != *self)
                     .then(|| format!("'{}': {DIFFERS}, which stays", self.job_type));
                 return warned(Status::Duplicate, warning);
             }
         }
-        let escaped = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
+
         let path = format!("/v2/job-limits/{}", escaped(&self.job_type));
         let query = format!("?tenantId={}", escaped(tenant_or_default(tenant_id)));
         let limit =

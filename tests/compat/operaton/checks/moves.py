@@ -24,12 +24,15 @@ ROUNDS_BEFORE_MAX = 7
 ROUNDS_AFTER_MAX = 20
 # By then a counted start timer has fired for the last time.
 SCHEDULE_ROUNDS = 10
+# The time in a UUID is below this. What is imported is older than any key of Skep.
+AGES_END = 2**60
 # Serialized by the JVM, so traces omit it.
 JAVA = f"{OPAQUE}Collection"
 # The states that docs/migrating-from-camunda-7.md lists as blocked.
 BLOCKED = re.compile(
     "does not tell how often the timer|does not tell which throw event|is being compensated"
 )
+MIGRATED = re.compile("was migrated|after a migration")
 
 
 def random_json(choices: random.Random, depth: int) -> object:
@@ -104,7 +107,7 @@ def check(bench: Bench, skep: Skep, seed: int) -> str:
     blocked = [it for it in run.instances if it["status"] != "imported"]
     assert len(run.instances) == len(cases) and run.code == (3 if blocked else 0), f"import: {run}"
     assert all(BLOCKED.search(it["reasons"][0]) for it in blocked), f"import: {run}"
-    risks = [risk for it in run.instances for risk in it["risks"] if "was migrated" not in risk]
+    risks = [risk for it in run.instances for risk in it["risks"] if not MIGRATED.search(risk)]
     assert not risks, f"an instance that runs is at risk: {risks[0]}"
     moved = {cases[it["sourceKey"]]: it for it in run.instances if it not in blocked}
     verified = bench.run(skep, "--models=models", "--verify")
@@ -114,6 +117,11 @@ def check(bench: Bench, skep: Skep, seed: int) -> str:
     for case, outcome in moved.items():
         copy = copies[outcome["processInstanceKey"]]
         assert copy == serialized[case], f"{serialized[case]} has become {copy}"
+    ages = {it.id: it.age - AGES_END for waits in operaton.waits().values() for it in waits}
+    keys = (it for it in skep.search("imported-keys") if it["sourceKey"] in ages)
+    skep.ages = {it["key"]: ages[it["sourceKey"]] for it in keys}
+    # Operaton's migration reopens the events of an interrupted scope, against BPMN.
+    moved = {case: it for case, it in moved.items() if "interrupted" not in str(it["risks"])}
     skep.run_due_work()
     assert not skep.scheduled_starts(), "a start timer has fired before the resumption"
     resumed = bench.execute(skep, [str(bench.binary), "resume", "import", "camunda7"])

@@ -10,7 +10,18 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from .bpmn import Dialect
-from .engine import SCHEDULED, WORKER, History, Kind, Result, Wait, by_case, epoch_millis, job_state, millis
+from .engine import (
+    SCHEDULED,
+    WORKER,
+    History,
+    Kind,
+    Result,
+    Wait,
+    by_case,
+    epoch_millis,
+    job_state,
+    millis,
+)
 from .rest import Rest
 from .variables import OPAQUE, Variables, for_skep, timestamp
 
@@ -36,6 +47,8 @@ class Skep:
         self.rest, self._management = Rest(f"{url}/v2", login), Rest(management_url, login)
         self._cases: dict[str, str] = {}
         self._now: datetime | None = None
+        # Of imported jobs and user tasks, whose keys do not follow their ages.
+        self.ages: dict[str, int] = {}
 
     def search(self, entity: str, **conditions: object) -> Iterator[Row]:
         query = {"truncateValues": "false"} if entity == "variables" else {}
@@ -55,6 +68,7 @@ class Skep:
     def reset(self, now: datetime) -> None:
         self._management.call("POST", "actuator/cluster/purge")
         self._cases.clear()
+        self.ages.clear()
         self.set_clock(now)
 
     def deploy(self, name: str, xml: str, tenant: str | None = None) -> dict[str, str]:
@@ -172,13 +186,14 @@ class Skep:
                 kind, detail = Kind.TIMER, timestamp(due)
             case other:
                 kind, detail = Kind[other], ""
+        id = details.get("jobKey") or details.get("taskKey") or row["elementInstanceKey"]
         return Wait(
             kind,
             row["elementId"],
             detail,
-            age=int(row["elementInstanceKey"]),
+            age=self.ages.get(id, int(row["elementInstanceKey"])),
             case=self._case(row["rootProcessInstanceKey"] or row["processInstanceKey"]),
-            id=details.get("jobKey") or details.get("taskKey") or row["elementInstanceKey"],
+            id=id,
             instance=row["processInstanceKey"],
             tenant=None if row["tenantId"] == DEFAULT_TENANT else row["tenantId"],
         )

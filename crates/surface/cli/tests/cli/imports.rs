@@ -125,6 +125,10 @@ fn schedules_messages_and_pauses_move_and_typos_fail() {
         (timer["dueDate"].as_str().unwrap().to_owned(), timer["repetitions"].clone())
     };
     assert_eq!(schedule(&target), schedule(&source));
+
+    target.json(&["job-limits", "delete", "pay"]);
+    assert_eq!(target.json(&["import", file])["jobLimits"]["duplicate"], 1);
+    assert_eq!(target.exit_code(&["job-limits", "show", "pay"]), 4);
 }
 
 #[test]
@@ -144,6 +148,21 @@ fn a_dry_run_fails_for_an_instance_at_risk() {
     );
     target.deploy("child", &task("start", "pack"));
     assert_eq!(target.json(&["import", file, "--dry-run"])["grades"]["exact"], 1);
+}
+
+#[test]
+fn lint_checks_the_versions_of_a_converted_model_apart() {
+    let server = Server::start(&[]);
+    let xml = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL">
+        <process id="order" isExecutable="true"><startEvent id="start"/></process></definitions>"#;
+    let folder = server.folder().join("models");
+    std::fs::create_dir(&folder).unwrap();
+    for name in ["order@1.bpmn", "order.bpmn", "order@2.bpmn"] {
+        std::fs::write(folder.join(name), xml).unwrap();
+        assert_eq!(server.exit_code(&["lint", "models"]), 0, "{name}");
+    }
+    std::fs::write(folder.join("order@1.bpmn"), xml.replace("startEvent", "endEvent")).unwrap();
+    assert_eq!(server.exit_code(&["lint", "models"]), 1);
 }
 
 /// The release 7789150c has written it.

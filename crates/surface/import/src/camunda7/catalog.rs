@@ -14,7 +14,7 @@ use skep_terminal::failure::Failure;
 
 use super::api::{Api, Fault, Read, escaped};
 use super::models::{Converted, Models};
-use super::rows::{Count, Deployment, JobDefinition, ProcessDefinition};
+use super::rows::{Count, Date, Deployment, JobDefinition, ProcessDefinition};
 use super::timers;
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
 use crate::source::Item;
@@ -58,6 +58,9 @@ pub(super) struct Catalog {
 struct Xml {
     bpmn20_xml: String,
 }
+
+/// By the id of a deployment.
+type Times<'a> = BTreeMap<&'a str, Option<Date>>;
 
 /// A definition with its converted model.
 struct Match<'a> {
@@ -322,13 +325,21 @@ impl Catalog {
     format!("'{}' has start events, which are active at once unless --models has deployed it", it.row.key)
 }));
         } else {
-            catalog.add_start_timers(api, &mut matches)?;
-            catalog.plan_deployments(api, &matches, models, selected)?;
+            let deployed = api.list::<Deployment>("/deployment", None)?;
+            let times: Times<'_> =
+                deployed.iter().map(|it| (it.id.as_str(), it.deployment_time)).collect();
+            catalog.add_start_timers(api, &times, &mut matches)?;
+            catalog.plan_deployments(&times, &matches, models, selected);
         }
         Ok(catalog)
     }
 
-    fn add_start_timers(&mut self, api: &Api, matches: &mut [Match<'_>]) -> Read<()> {
+    fn add_start_timers(
+        &mut self,
+        api: &Api,
+        times: &Times<'_>,
+        matches: &mut [Match<'_>],
+    ) -> Read<()> {
         let starts: Vec<_> =
             self.job_definitions.values().filter(|it| it.job_type == "timer-start-event").collect();
         for it in
@@ -339,8 +350,13 @@ impl Catalog {
                 .copied()
                 .filter(|job| job.process_definition_id.as_ref() == Some(&it.row.id));
             let warnings;
-            (it.start_timers, warnings) =
-                timers::of_start_events(api, &it.converted.process, &own.collect::<Vec<_>>())?;
+            let deployed = times.get(it.row.deployment_id.as_str()).copied().flatten();
+            (it.start_timers, warnings) = timers::of_start_events(
+                api,
+                &it.converted.process,
+                &own.collect::<Vec<_>>(),
+                deployed,
+            )?;
             self.notes.extend(warnings);
         }
         Ok(())
@@ -365,14 +381,11 @@ impl Catalog {
 
     fn plan_deployments(
         &mut self,
-        api: &Api,
+        times: &Times<'_>,
         matches: &[Match<'_>],
         models: &Models,
         selected: &[String],
-    ) -> Result<(), Failure> {
-        let deployed = api.list::<Deployment>("/deployment", None)?;
-        let times: BTreeMap<_, _> =
-            deployed.iter().map(|it| (it.id.as_str(), it.deployment_time)).collect();
+    ) {
         let wanted = with_callees(selected, matches);
         let mut groups: BTreeMap<&str, Vec<&Match<'_>>> = BTreeMap::new();
         for it in matches {
@@ -397,7 +410,6 @@ impl Catalog {
             (times.get(id).copied(), group.iter().map(|it| it.row.version).max())
         });
         self.deployments.extend(groups.iter().map(|(_, group)| deployment(group, models)));
-        Ok(())
     }
 
     pub(super) fn definition(&self, id: &str) -> Read<&Definition> {

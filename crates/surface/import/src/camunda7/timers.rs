@@ -19,22 +19,41 @@ pub(super) struct Schedule {
     pub(super) risk: Option<String>,
 }
 
+/// With the mean length of a month. Rounding absorbs the difference, and that of daylight saving time.
+fn intervals_between(interval: &str, from: Date, to: Date) -> Option<i32> {
+    let Interval { months, days, time_ms } =
+        Interval::parse(interval).ok().filter(|it| it.is_positive())?;
+    let step_ms = months as f64 * 2_629_746e3 + days as f64 * 86_400e3 + time_ms as f64;
+    Some((((to.ms - from.ms) as f64 / step_ms).round() as i32).max(0))
+}
+
+/// The repetitions of a counted cycle that lie before its job. Camunda 7 counts those that it has missed too.
+pub(super) fn passed_slots(
+    job: &Job,
+    definition: &JobDefinition,
+    created: Option<Date>,
+) -> Option<u32> {
+    let due = job.due_date?;
+    let count = match definition.cycle()?.split('/').collect::<Vec<_>>()[..] {
+        [_, interval] => intervals_between(interval, created?, due)? - 1,
+        [_, start, interval] => intervals_between(interval, due.in_same_zone(start)?, due)?,
+        _ => return None,
+    };
+    Some(count.max(0).unsigned_abs())
+}
+
 /// The firings from `due` up to the end of a cycle such as `R/P1D/2030-01-07T00:00:00Z`, which are counted back from it.
 fn firings_until_end(cycle: &str, due: Date) -> Option<Result<i32, String>> {
     let [_, interval, end] = cycle.split('/').collect::<Vec<_>>()[..] else { return None };
     if !interval.starts_with('P') {
         return None;
     }
-    let count = || {
-        let (interval, end) =
-            (Interval::parse(interval).ok().filter(|it| it.is_positive())?, due.in_same_zone(end)?);
-        // The mean length of a month. Rounding absorbs the difference, and that of daylight saving time.
-        let step_ms = interval.months as f64 * 2_629_746e3
-            + interval.days as f64 * 86_400e3
-            + interval.time_ms as f64;
-        Some((((end.ms - due.ms) as f64 / step_ms).round() as i32).max(0).saturating_add(1))
-    };
-    Some(count().ok_or_else(|| format!("has the cycle '{cycle}', whose end cannot be read")))
+    let count = due.in_same_zone(end).and_then(|end| intervals_between(interval, due, end));
+    Some(
+        count
+            .map(|it| it.saturating_add(1))
+            .ok_or_else(|| format!("has the cycle '{cycle}', whose end cannot be read")),
+    )
 }
 
 /// The error says what the timer has.
@@ -80,6 +99,7 @@ pub(super) fn of_start_events(
     api: &Api,
     converted: &Process,
     definitions: &[&JobDefinition],
+    deployed: Option<Date>,
 ) -> Read<(Vec<StartTimer>, Vec<String>)> {
     let (mut timers, mut warnings) = (Vec::new(), Vec::new());
     for (id, event) in start_timers(converted) {
@@ -110,7 +130,9 @@ pub(super) fn of_start_events(
                 continue;
             }
         };
-        if is_counted {
+        if is_counted && let Some(slots) = passed_slots(job, definition, deployed) {
+            timer.firings = slots;
+        } else if is_counted {
             // Each firing creates the next job.
             let created = api
                 .each::<Count>(&[format!("/history/job-log/count?creationLog=true&{filter}")])?

@@ -30,7 +30,14 @@ struct Check<'a> {
     bytes: Vec<usize>,
     /// The calls that have been followed.
     called: BTreeSet<(String, Token)>,
-    risks: BTreeSet<String>,
+    found: Findings,
+}
+
+/// The texts name no key or value, so that they can be counted.
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) risks: BTreeSet<String>,
+    pub(crate) warnings: BTreeSet<String>,
 }
 
 pub(crate) fn now_ms() -> i64 {
@@ -38,8 +45,7 @@ pub(crate) fn now_ms() -> i64 {
     i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// One text for each risk. They name no key or value, so that they can be counted.
-pub(crate) fn risks(definitions: &Definitions, instance: &Instance) -> Vec<String> {
+pub(crate) fn findings(definitions: &Definitions, instance: &Instance) -> Findings {
     let nodes = tree::nodes(&instance.hierarchy);
     let mut check = Check {
         definitions,
@@ -50,21 +56,22 @@ pub(crate) fn risks(definitions: &Definitions, instance: &Instance) -> Vec<Strin
         environment: Environment::at(now_ms()),
         values: RefCell::default(),
         called: BTreeSet::new(),
-        risks: numbers::of_hierarchy(&instance.hierarchy).into_iter().collect(),
+        found: Findings::default(),
     };
+    check.found.risks.extend(numbers::of_hierarchy(&instance.hierarchy));
     for (root, active) in walk::instances(&check) {
         let Some(process) = &check.nodes[root].element.process else { continue };
         match definitions.of(check.tenant_id, process).filter(|it| it.process.is_some()) {
             Some(version) => Walk::instance(&mut check, version, &active),
             None => {
-                check.risks.insert(format!(
+                check.found.risks.insert(format!(
                     "the model of '{}' is not in the source, and the caller may not export it, so it is not checked",
                     process.id
                 ));
             }
         }
     }
-    check.risks.into_iter().collect()
+    check.found
 }
 
 /// The scope of the variable that a node sees under a name.

@@ -59,7 +59,10 @@ fn check(elements: &[&str], flows: &str, variables: Value) -> String {
     ]});
     let hierarchy = serde_json::from_str(&hierarchy.to_string()).unwrap();
     let altered = BTreeSet::from(["file".to_owned()]);
-    risks(&definitions, &Instance { hierarchy, altered, ..Instance::default() }).join("\n")
+    Vec::from_iter(
+        findings(&definitions, &Instance { hierarchy, altered, ..Instance::default() }).risks,
+    )
+    .join("\n")
 }
 
 #[track_caller]

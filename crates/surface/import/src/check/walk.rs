@@ -429,12 +429,18 @@ impl<'a, 'b> Walk<'a, 'b> {
         };
         if !(has_gap && token.is_open) {
             self.report(element, &format!("has the expression `{text}`, which {problem}"));
+        } else if !matches!(expected, Expected::Any | Expected::Boolean) {
+            let (id, process) = (&element.id, &self.process.id);
+            self.check.found.warnings.insert(format!("'{id}' in '{process}' needs `{text}`, which has no value yet; it raises an incident unless an earlier step sets one"));
         }
         None
     }
 
     fn report(&mut self, element: &Element, finding: &str) {
-        self.check.risks.insert(format!("'{}' in '{}' {finding}", element.id, self.process.id));
+        self.check
+            .found
+            .risks
+            .insert(format!("'{}' in '{}' {finding}", element.id, self.process.id));
     }
 }
 

@@ -99,6 +99,14 @@ impl Exporter<'_, '_> {
     }
 
     fn job_limits(&mut self, tenants: &[String]) -> Result<(), Failure> {
+        if let Some(tenant_id) = tenants.first()
+            && job_limits::may_be_hidden(self.cluster, tenant_id)?
+        {
+            self.left_behind(
+                "other job limits and pauses",
+                Rejected("that needs SYSTEM READ_JOB_METRIC on `*`".to_owned()),
+            );
+        }
         let limits = job_limits::list(self.cluster)?;
         let limits = limits.map_err(|denial| self.left_behind("job limits and pauses", denial));
         for (tenant_id, limit) in limits.into_iter().flatten().filter(|it| tenants.contains(&it.0))

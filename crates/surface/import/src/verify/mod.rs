@@ -20,7 +20,7 @@ use crate::cluster::{Cluster, Rejected, to_json, unexpected};
 use crate::job_limits::MovedJobLimit;
 use crate::messages::{self, Message};
 use crate::models::Definitions;
-use crate::report::{Outcome, Report, Status};
+use crate::report::{Outcome, Report, Status, Summary};
 use crate::source::{Instance, Source};
 use crate::tree;
 
@@ -196,7 +196,12 @@ impl Sink for Verifier<'_> {
         Ok(())
     }
 
-    fn job_limit(&mut self, tenant_id: &str, limit: &MovedJobLimit) -> Result<Outcome, Failure> {
+    fn job_limit(
+        &mut self,
+        tenant_id: &str,
+        limit: &MovedJobLimit,
+        _: &Summary,
+    ) -> Result<Outcome, Failure> {
         limit.verify(self.cluster, tenant_id)
     }
 

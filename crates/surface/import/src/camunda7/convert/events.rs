@@ -46,6 +46,15 @@ impl<'a> Converter<'a> {
             .find_map(|at| Some((*at, self.events(*at).into_iter().find(|it| it.0 == index)?.1)));
         let (at, is_own) = found.ok_or_else(|| unmatched("an event subscription", id))?;
         self.nodes[at].waits |= is_own;
+        let has_interrupted = |child: &usize| matches!(&self.nodes[*child].element.kind, ElementKind::EventSubProcess(it) if it.interrupting);
+        if matches!(event.kind, ElementKind::StartEvent(_))
+            && self.nodes[at].children.iter().any(has_interrupted)
+        {
+            self.output.risks.insert(format!(
+        "the source waits for '{id}' although an event sub-process has interrupted its scope, as it does after a \
+         migration; here that event has no effect"
+    ));
+        }
         Ok((at, event))
     }
 
@@ -111,14 +120,17 @@ impl<'a> Converter<'a> {
         };
         let Schedule { mut timer, is_counted, risk } =
             timers::schedule(job, definition, converted).map_err(blocked)?;
-        if is_counted {
-            timer.firings = self.firings(at, event)?;
-        }
         self.output.risks.extend(risk);
         let own = &self.snapshot.instance.definition_id;
         let mut versions =
             self.snapshot.history.iter().filter_map(|it| it.process_definition_id.as_ref());
-        if definition.cycle().is_some() && versions.any(|it| it != own) {
+        let is_migrated = versions.any(|it| it != own);
+        if is_counted {
+            let slots = timers::passed_slots(job, definition, self.nodes[at].start_time)
+                .filter(|_| !is_migrated);
+            timer.firings = self.firings(at, event)?.max(slots.unwrap_or(0));
+        }
+        if definition.cycle().is_some() && is_migrated {
             self.output.risks.insert(format!(
                 "it was migrated, and the timer '{id}' may have kept the cycle of its earlier version; here it repeats as \
                  the converted model says"

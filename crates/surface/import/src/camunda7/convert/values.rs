@@ -60,7 +60,8 @@ impl Converter<'_> {
             }
             "Object" => {
                 let bytes = STANDARD.decode(text()?).map_err(|_| "is no Base64 text".to_owned());
-                match bytes.and_then(|it| java::read(&it)) {
+                let offset_ms = self.snapshot.start_time.map(|it| it.offset_ms);
+                match bytes.and_then(|it| java::read(&it, offset_ms)) {
                     Ok(java::Object { custom: Some(class), .. })
                         if !self.values.mappings.has(name) =>
                     {

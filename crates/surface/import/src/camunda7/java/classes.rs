@@ -75,7 +75,7 @@ fn uuid(part: &Part) -> Option<Value> {
 }
 
 /// `None` for a class that is unknown, or not in its documented form.
-fn standard(part: &Part, all: &[Part]) -> Option<Value> {
+fn standard(part: &Part, all: &[Part], offset_ms: Option<i64>) -> Option<Value> {
     let (field, objects) = (|name: &str| part.fields.get(name).cloned(), &part.objects[..]);
     let instant = |ms: i64| Value::of(&skep_env::rfc3339(ms));
     let name = part.class.name.strip_prefix("java.").unwrap_or(&part.class.name);
@@ -93,6 +93,17 @@ fn standard(part: &Part, all: &[Part]) -> Option<Value> {
         "math.BigInteger" => big_integer(part)?,
         "math.BigDecimal" => big_decimal(part)?,
         "UUID" => uuid(part)?,
+        "Date"
+            if let Some(it) = all
+                .iter()
+                .find(|it| matches!(&*it.class.name, "java.sql.Date" | "java.sql.Time")) =>
+        {
+            let ms = Input(&part.data).long().ok()?;
+            match offset_ms.filter(|_| &*it.class.name == "java.sql.Date") {
+                Some(offset_ms) => Value::of(&time::day(ms, offset_ms)?),
+                None => Value { custom: Some(it.class.name.clone()), ..instant(ms) },
+            }
+        }
         "Date" => {
             // A `java.sql.Timestamp` keeps the fraction of its second apart.
             let nanos = all.iter().filter(|it| &*it.class.name == "java.sql.Timestamp");
@@ -145,13 +156,14 @@ fn standard(part: &Part, all: &[Part]) -> Option<Value> {
 }
 
 /// An object of an application's class becomes its fields.
-pub(super) fn value(parts: &[Part]) -> Value {
+pub(super) fn value(parts: &[Part], offset_ms: Option<i64>) -> Value {
     let is_library =
         |it: &&Part| it.class.name.starts_with("java.") || it.class.name.starts_with("org.joda.");
     let own = || parts.iter().filter(|it| !is_library(it));
     let has_own_data =
         own().any(|it| !it.fields.is_empty() || !it.data.is_empty() || !it.objects.is_empty());
-    if !has_own_data && let Some(value) = parts.iter().find_map(|it| standard(it, parts)) {
+    if !has_own_data && let Some(value) = parts.iter().find_map(|it| standard(it, parts, offset_ms))
+    {
         return value;
     }
     if let Some(part) = parts.iter().find(|it| !it.data.is_empty() || !it.objects.is_empty()) {

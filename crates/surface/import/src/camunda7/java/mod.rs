@@ -47,10 +47,11 @@ pub(super) struct Object {
     pub(super) custom: Option<String>,
 }
 
-pub(super) fn read(bytes: &[u8]) -> Parsed<Object> {
+/// `offset_ms` is that of the time zone of the source's JVM, in which a `java.sql.Date` has its day.
+pub(super) fn read(bytes: &[u8], offset_ms: Option<i64>) -> Parsed<Object> {
     let input = Input(bytes.strip_prefix(&HEADER).ok_or("has no header of Java's serialization")?);
     let mut reader =
-        Reader { input, handles: Vec::new(), depth: 0, bytes_left: JAVA_JSON_BYTES_MAX };
+        Reader { input, handles: Vec::new(), offset_ms, depth: 0, bytes_left: JAVA_JSON_BYTES_MAX };
     let Value { json, custom, .. } = reader.value()?;
     if !reader.input.0.is_empty() {
         return Err("is followed by further data".to_owned());
@@ -171,6 +172,7 @@ impl<'a> Input<'a> {
 struct Reader<'a> {
     input: Input<'a>,
     handles: Vec<Handle>,
+    offset_ms: Option<i64>,
     depth: usize,
     bytes_left: usize,
 }
@@ -238,7 +240,7 @@ impl Reader<'_> {
             (TC_ENUM, _) => self.value()?,
             (TC_CLASS, Some(class)) => Value::of(&&*class.name),
             (TC_ARRAY, Some(class)) => self.array(&class)?,
-            (_, Some(class)) => classes::value(&self.parts(class)?),
+            (_, Some(class)) => classes::value(&self.parts(class)?, self.offset_ms),
         };
         self.handles[handle] = Handle::Value(value.clone());
         Ok(value)

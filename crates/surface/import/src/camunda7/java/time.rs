@@ -15,6 +15,15 @@ pub(super) fn instant(ms: i64, nanos: i64) -> Option<String> {
     })
 }
 
+/// The local day of an instant, which is usually its midnight. The offset may be that of the other season.
+pub(super) fn day(ms: i64, offset_ms: i64) -> Option<String> {
+    const HOUR_MS: i64 = 3_600_000;
+    let local_ms = ms.checked_add(offset_ms)?;
+    let margin_ms = if local_ms % HOUR_MS == 0 { HOUR_MS } else { 0 };
+    let time = Timestamp::from_millisecond(local_ms.checked_add(margin_ms)?).ok()?;
+    Some(jiff::tz::Offset::UTC.to_datetime(time).date().to_string())
+}
+
 fn date(input: &mut Input<'_>) -> Parsed<Date> {
     let year = i16::try_from(input.int()?).map_err(|it| it.to_string())?;
     Date::new(year, input.byte()?.cast_signed(), input.byte()?.cast_signed())
