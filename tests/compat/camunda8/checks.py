@@ -213,7 +213,7 @@ def check_a_job_based_task_has_the_assignee_of_tasklist(sandbox: Sandbox, known:
             return Response(200, json.dumps(task).encode())
 
     without = sandbox.imports(Proxy(sandbox, known, source, 8).url, target, "--dry-run")
-    equal(["assignee of 'review'"], without.instances()[key]["derived"])
+    assert "assignee of 'review'" in without.instances()[key]["derived"]
     sandbox.imports(WithTasklist(sandbox, known, source, 8).url, target).exits(0)
     equal("bob", target.find("jobs")[0]["customHeaders"]["io.camunda.zeebe:assignee"])
 

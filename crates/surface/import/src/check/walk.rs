@@ -116,15 +116,13 @@ impl<'a, 'b> Walk<'a, 'b> {
         let inside = Token { element: index, is_leaving: true, scope: Some(at), is_open };
         let outside = Token { scope, ..inside };
         if given.state == ElementState::Activating {
-            // The element that has failed gives the same incident as in the source.
-            let is_known = given.incident.is_some() && scope.is_some();
-            let scope = if is_known || scope.is_none() { Some(at) } else { scope };
-            return vec![Token {
-                scope,
-                is_leaving: is_known,
-                is_open: is_open || is_known,
-                ..inside
-            }];
+            // Its incident already names the expression that fails. A continuation of Camunda 7 has not begun.
+            let has_failed = given.incident.as_ref().is_some_and(|it| it.error_type != "UNKNOWN");
+            let token = if scope.is_some() { outside } else { inside };
+            return match has_failed {
+                true => self.activated(element, token.open()),
+                false => vec![token.entering(index)],
+            };
         }
         if given.job.is_some() || element.kind.has_job() {
             self.check_size(element, Some(at));
