@@ -58,6 +58,7 @@ export type AnySchema =
   | DecisionInstance
   | DecisionInstanceDetail
   | DecisionRequirements
+  | DefinitionHold
   | DefinitionVersion
   | DeployedDecision
   | DeployedDecisionRequirements
@@ -83,6 +84,7 @@ export type AnySchema =
   | EvaluatedInput
   | EvaluatedOutput
   | ExportedHierarchy
+  | ExportedMessage
   | ExporterLag
   | ExporterOverview
   | ExportingStatus
@@ -112,6 +114,7 @@ export type AnySchema =
   | HierarchyUserTask
   | HistoryBackup
   | HistorySnapshot
+  | HoldPage
   | ImportResult
   | ImportStatus
   | ImportedDefinition
@@ -150,11 +153,13 @@ export type AnySchema =
   | MappingRule
   | MatchedRule
   | MessageExplanation
+  | MessagePage
   | MessageReason
   | MessageRecipient
   | MessageSubscription
   | MessageSubscriptionsStatistic
   | ModeOperation
+  | MovedMessage
   | OwnAuthorizations
   | OwnerType
   | Page
@@ -199,6 +204,7 @@ export type AnySchema =
   | SequenceFlow
   | Session
   | SessionUser
+  | StartTimer
   | StepCoverage
   | StoredToken
   | Tenant
@@ -1255,6 +1261,67 @@ export interface DecisionRequirements {
   resourceName: string;
   tenantId: string;
 }
+/**
+ * An imported process definition whose start events are closed.
+ */
+export interface DefinitionHold {
+  processDefinitionKey: Key;
+  processDefinitionId: string;
+  processDefinitionVersion: number;
+  /**
+   * The import whose resumption it waits for. Null after that: only a new version has start events again.
+   */
+  source: string | null;
+  /**
+   * The resumption does not open its start events.
+   */
+  staysClosed: boolean;
+  startTimers: StartTimer[];
+}
+export interface StartTimer {
+  elementId: string;
+  /**
+   * It has fired for the last time.
+   */
+  closed?: boolean;
+  timer?: HierarchyTimer | null;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | boolean
+    | HierarchyTimer
+    | null
+    | undefined;
+}
+export interface HierarchyTimer {
+  dueDate?: string | null;
+  /**
+   * The due date before a client changed it. A cycle continues from it.
+   */
+  originalDueDate?: string | null;
+  /**
+   * The firings that are left; -1 for no end.
+   */
+  repetitions?: number | null;
+  /**
+   * The date from which the timer is counted: for a cycle of months or years, and for an absent due date.
+   */
+  anchorDate?: string | null;
+  /**
+   * The firings so far, from which an absent due date and absent repetitions are derived.
+   */
+  firings?: number;
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | number
+    | undefined;
+}
 export interface DefinitionVersion {
   type: "PROCESS" | "DECISION_REQUIREMENTS" | "DECISION" | "FORM" | "RESOURCE";
   id: string;
@@ -1267,6 +1334,14 @@ export interface DefinitionVersion {
    * The source keeps this version of a process only for its running instances.
    */
   deleted?: boolean;
+  /**
+   * The process is suspended in the source, so its start events stay closed when the import is resumed.
+   */
+  suspended?: boolean;
+  /**
+   * The schedules of the timer start events of a process.
+   */
+  startTimers?: StartTimer[];
   [k: string]:
     | {
         [k: string]: unknown;
@@ -1279,6 +1354,7 @@ export interface DefinitionVersion {
     | string
     | number
     | boolean
+    | StartTimer[]
     | undefined;
 }
 export interface DeployedDecision {
@@ -1519,12 +1595,17 @@ export interface Hierarchy {
    * What runs when the instances are resumed, in order.
    */
   steps?: HierarchyStep[];
+  /**
+   * The input mappings have not run in the source, so they set the local variables that an element lacks.
+   */
+  mapInputs?: boolean;
   [k: string]:
     | {
         [k: string]: unknown;
       }
     | HierarchyElement[]
     | HierarchyStep[]
+    | boolean
     | undefined;
 }
 /**
@@ -1697,33 +1778,6 @@ export interface HierarchySubscription {
     | HierarchyTimer
     | undefined;
 }
-export interface HierarchyTimer {
-  dueDate?: string | null;
-  /**
-   * The due date before a client changed it. A cycle continues from it.
-   */
-  originalDueDate?: string | null;
-  /**
-   * The firings that are left; -1 for no end.
-   */
-  repetitions?: number | null;
-  /**
-   * The date from which a cycle of months or years is counted.
-   */
-  anchorDate?: string | null;
-  /**
-   * The firings so far, from which an absent due date and absent repetitions are derived.
-   */
-  firings?: number;
-  [k: string]:
-    | {
-        [k: string]: unknown;
-      }
-    | string
-    | null
-    | number
-    | undefined;
-}
 export interface HierarchyJob {
   key?: string;
   type?: string | null;
@@ -1893,6 +1947,39 @@ export interface HierarchyTaskChange {
     | string[]
     | undefined;
 }
+export interface ExportedMessage {
+  message: MovedMessage;
+  /**
+   * What an import will not restore.
+   */
+  warnings: string[];
+}
+/**
+ * A message in the buffer of the source.
+ */
+export interface MovedMessage {
+  key: string;
+  name: string;
+  expirationDate: string;
+  correlationKey?: string;
+  messageId?: string;
+  businessId?: string;
+  variables?: {
+    [k: string]: unknown;
+  } | null;
+  /**
+   * The ids of the processes that have taken it. None of their instances takes it again.
+   */
+  correlatedProcesses?: string[];
+  [k: string]:
+    | {
+        [k: string]: unknown;
+      }
+    | string
+    | null
+    | string[]
+    | undefined;
+}
 export interface ExportingStatus {
   /**
    * `MIXED` while brokers differ.
@@ -1963,11 +2050,22 @@ export interface HistoryBackup {
   failureReason: string | null;
   details: HistorySnapshot[];
 }
+export interface HoldPage {
+  /**
+   * It may be empty although more follows.
+   */
+  items: DefinitionHold[];
+  /**
+   * Null on the last page.
+   */
+  next: Key | null;
+  minItems?: 0;
+}
 export interface ImportResult {
   sourceKey: string;
   status: ImportStatus;
   /**
-   * The key of the root process instance here.
+   * The key of the root process instance here; null for a message.
    */
   processInstanceKey: Key | null;
   /**
@@ -1992,6 +2090,10 @@ export interface ImportedDefinition {
    * This version was deployed already, with the same content.
    */
   isDuplicate: boolean;
+  /**
+   * It is a duplicate whose start events are still closed, and the request has another schedule for them.
+   */
+  updatesStartEvents: boolean;
 }
 export interface ImportedDeployment {
   warnings: string[];
@@ -2581,6 +2683,17 @@ export interface MessageRecipient {
    */
   differences: string[];
 }
+export interface MessagePage {
+  /**
+   * It may be empty although more follows.
+   */
+  items: ExportedMessage[];
+  /**
+   * Null on the last page.
+   */
+  next: Key | null;
+  minItems?: 0;
+}
 export interface MessageSubscriptionsStatistic {
   processDefinitionId: string;
   tenantId: string;
@@ -2856,6 +2969,10 @@ export interface ResumedImports {
    * The call hierarchies that this request has resumed. Repeat it until that is 0.
    */
   resumed: number;
+  /**
+   * The process definitions that no longer wait for the resumption.
+   */
+  resumedDefinitions: number;
 }
 export interface Rights {
   tenants: GrantedIds;
@@ -2927,6 +3044,10 @@ export interface Timer {
    * The due date that the model gave it; null unless it was changed.
    */
   originalDueDate: string | null;
+  /**
+   * The date from which the intervals of a cycle are counted.
+   */
+  anchorDate: string | null;
   /**
    * How often it still fires, this time included; -1 for a cycle without end.
    */
