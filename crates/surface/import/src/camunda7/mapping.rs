@@ -26,6 +26,9 @@ impl FromStr for VariableMapping {
             .ok_or("write NAME=EXPRESSION")?;
         let source = source.trim_start().strip_prefix('=').unwrap_or(source);
         let expression = Expression::parse(source).map_err(|it| it.to_string())?;
+        if ["now", "today"].iter().any(|it| !expression.calls_of(it).is_empty()) {
+            return Err("now() and today() would differ at --verify; write the date".to_owned());
+        }
         Ok(Self { name: name.trim().to_owned(), expression })
     }
 }
@@ -56,7 +59,7 @@ impl Mappings {
         let value = Value::from_json(&json).ok_or("its value is nested too deeply")?;
         let variables =
             BTreeMap::from([(name.to_owned(), value.clone()), (VALUE.to_owned(), value)]);
-        // A verification has to get the same result, so the clock stands still.
+        // It is deterministic, so that a verification gets the same result.
         let result =
             expression.evaluate(&variables, &Environment::at(0)).map_err(|it| it.to_string())?;
         match result.warnings.first() {
