@@ -26,8 +26,9 @@ impl FromStr for VariableMapping {
             .ok_or("write NAME=EXPRESSION")?;
         let source = source.trim_start().strip_prefix('=').unwrap_or(source);
         let expression = Expression::parse(source).map_err(|it| it.to_string())?;
-        if ["now", "today"].iter().any(|it| !expression.calls_of(it).is_empty()) {
-            return Err("now() and today() would differ at --verify; write the date".to_owned());
+        let impure = ["now", "today", "random number", "uuid"];
+        if let Some(function) = impure.iter().find(|it| !expression.calls_of(it).is_empty()) {
+            return Err(format!("{function}() would differ at --verify; write a constant"));
         }
         Ok(Self { name: name.trim().to_owned(), expression })
     }

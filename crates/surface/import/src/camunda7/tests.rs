@@ -546,7 +546,9 @@ fn a_java_list_is_data_and_another_class_needs_a_mapping() {
     let reason = read_with(object("G$Order"), BinaryVariables::Block).unwrap_err();
     assert!(reason.contains("has a G$Order; --map-variable"), "{reason}");
 
-    assert!("due=string(today())".parse::<VariableMapping>().unwrap_err().contains("--verify"));
+    for impure in ["due=string(today())", "due=now()", "n=random number()", "id=uuid()"] {
+        assert!(impure.parse::<VariableMapping>().unwrap_err().contains("--verify"));
+    }
     let mapped = |mapping: &str| {
         let responses = object("G$Order");
         let mut source = open(
