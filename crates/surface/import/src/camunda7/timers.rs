@@ -139,9 +139,7 @@ pub(super) fn of_start_events(
                 .pop();
             match created.and_then(Result::ok).and_then(|it| it.count.checked_sub(1)) {
                 Some(firings) => timer.firings = u32::try_from(firings).unwrap_or(u32::MAX),
-                None => warn(
-                    "has no job log in the source's history, so its repetitions are counted anew",
-                ),
+                None => warn("has no job log in the source's history, so its repetitions restart"),
             }
         }
         warnings.extend(risk);

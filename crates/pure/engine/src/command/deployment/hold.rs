@@ -118,7 +118,7 @@ pub(super) fn warnings(process: &Process, hold: &Hold) -> Vec<String> {
                 "it continues from the time of the import"
             }
             TimerKind::Cycle => {
-                "its repetitions are counted anew, unless its start date tells which have passed"
+                "its repetitions restart, unless its start date tells which have passed"
             }
             TimerKind::Date | TimerKind::Duration => "it counts as fired if its date has passed",
         };
