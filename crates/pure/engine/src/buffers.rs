@@ -98,6 +98,7 @@ pub(crate) fn copy_job(job: &JobRecord, buffers: [String; 4]) -> JobRecord {
         lease_token: rare_text(&job.lease_token),
         business_id: rare_text(&job.business_id),
         secrets: job.secrets.clone(),
+        precondition: job.precondition.clone(),
         ..*job
     }
 }
@@ -138,6 +139,7 @@ mod tests {
             lease_token: "lease".to_owned(),
             business_id: "business".to_owned(),
             secrets: Some(Box::default()),
+            precondition: Some(Box::default()),
             ..JobRecord::default()
         };
         let mut pool = StringPool::default();

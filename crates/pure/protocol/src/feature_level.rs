@@ -146,6 +146,8 @@ impl Feature {
     pub const PERMIT_TRANSFER: Self = Self::v4("transferring a job's permit");
     /// JOB_PERMIT EVALUATED. Below it, the text of the expression names the pool.
     pub const POOL_EXPRESSION: Self = Self::v4("a job limit for each value of an expression");
+    /// A leader at level 3 would skip the check.
+    pub const EXPECTED_VARIABLES: Self = Self::v4("expectedVariables");
 
     /// A feature of level 2.
     #[must_use]
@@ -308,6 +310,10 @@ impl Command {
             Payload::ProcessInstanceCreation(_, it) if !it.version_tag.is_empty() => {
                 Some(Feature::CREATION_BY_VERSION_TAG)
             }
+            Payload::UserTask(_, it) if it.precondition.is_some() => {
+                Some(Feature::EXPECTED_VARIABLES)
+            }
+            Payload::Job(_, it) if it.precondition.is_some() => Some(Feature::EXPECTED_VARIABLES),
             Payload::Job(_, it) if !it.business_id.is_empty() => {
                 Some(Feature::COMPLETION_BUSINESS_ID)
             }

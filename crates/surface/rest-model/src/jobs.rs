@@ -33,6 +33,9 @@ requests! {
         /// The token of an activation with `withLease`.
         pub job_lease_token: Option<String>,
         pub business_id: Option<String>,
+        /// The request fails with 409 unless the variables that the job sees have these values; null also matches a missing one. A Skep extension.
+        #[schemars(with = "Option<Object>")]
+        pub expected_variables: Option<Box<RawValue>>,
     }
 
     #[derive(Default)]

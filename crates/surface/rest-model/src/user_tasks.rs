@@ -12,6 +12,9 @@ requests! {
         pub action: Option<String>,
         /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
         pub expected_assignee: Option<String>,
+        /// The request fails with 409 unless the variables that the task sees have these values; null also matches a missing one. A Skep extension.
+        #[schemars(with = "Option<Object>")]
+        pub expected_variables: Option<Box<RawValue>>,
     }
 
     #[derive(Default)]

@@ -92,7 +92,7 @@ impl Check<'_, '_> {
                 intent @ (UserTaskIntent::Complete | UserTaskIntent::Assign | UserTaskIntent::Claim
                     | UserTaskIntent::Update),
                 value,
-            ) => self.on_user_task(*intent, &value.assignee),
+            ) => self.on_user_task(*intent, value),
             Payload::DecisionEvaluation(DecisionEvaluationIntent::Evaluate, value) => self.evaluate_decision(value),
             Payload::Message(MessageIntent::Publish, value) => {
                 self.member_of(&value.tenant_id)?;

@@ -3,7 +3,7 @@
 use skep_protocol::access::{Permission, PermissionType, ResourceType};
 use skep_protocol::{
     HistoryType, Key, NO_KEY, Rejection, RejectionType, ResourceDeletionRecord, TimerIntent,
-    TimerRecord, UserTaskIntent, permission,
+    TimerRecord, UserTaskIntent, UserTaskRecord, permission,
 };
 
 use super::{CREATE, Check, UPDATE, Verdict, require};
@@ -85,22 +85,23 @@ impl Check<'_, '_> {
     }
 
     /// The permission may come from the process or from a property of the task. UPDATE includes the others.
-    pub(super) fn on_user_task(&self, intent: UserTaskIntent, assignee: &str) -> Verdict {
+    pub(super) fn on_user_task(&self, intent: UserTaskIntent, value: &UserTaskRecord) -> Verdict {
         use PermissionType::{
-            Claim, ClaimUserTask, Complete, CompleteUserTask, Update, UpdateUserTask,
+            Claim, ClaimUserTask, Complete, CompleteUserTask, Read, ReadUserTask, Update,
+            UpdateUserTask,
         };
         let (rights, key) = (self.rights, self.command.key);
         let update = (UpdateUserTask, Update);
         let needed = match intent {
             UserTaskIntent::Complete => (CompleteUserTask, Complete),
             // A claim for somebody else is an assignment.
-            UserTaskIntent::Claim if self.command.caller.name() == Some(assignee) => {
+            UserTaskIntent::Claim if self.command.caller.name() == Some(&value.assignee) => {
                 (ClaimUserTask, Claim)
             }
             _ => update,
         };
         let of_process = |kind| Permission(ResourceType::ProcessDefinition, kind);
-        let is_allowed = |UserTask { record: task, .. }: &UserTask| {
+        let verdict = |UserTask { record: task, .. }: &UserTask| {
             let allows = |(by_process, by_property)| {
                 rights.allows(of_process(by_process), &task.bpmn_process_id)
                     || rights.allows_task(
@@ -110,10 +111,17 @@ impl Check<'_, '_> {
                         &task.candidate_groups,
                     )
             };
-            rights.has_tenant(&task.tenant_id).then(|| allows(needed) || allows(update))
+            rights.has_tenant(&task.tenant_id).then(|| {
+                require(allows(needed) || allows(update), of_process(needed.0))?;
+                // The outcome of a precondition reveals the values of variables.
+                require(
+                    value.precondition.is_none() || allows((ReadUserTask, Read)),
+                    of_process(ReadUserTask),
+                )
+            })
         };
-        if let Some(is_allowed) = self.context.state.user_tasks.read(&key, is_allowed).flatten() {
-            return require(is_allowed, of_process(needed.0));
+        if let Some(verdict) = self.context.state.user_tasks.read(&key, verdict).flatten() {
+            return verdict;
         }
         let verb = intent.name().to_lowercase();
         let reason = format!(

@@ -15,6 +15,7 @@ pub(crate) mod message;
 mod message_backlog;
 mod message_start;
 mod path;
+pub(crate) mod precondition;
 pub(crate) mod secrets;
 mod step_backlog;
 pub(crate) mod tree;

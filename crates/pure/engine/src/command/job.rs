@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 use super::business_id;
-use crate::behavior::variables;
+use crate::behavior::{precondition, variables};
 use crate::context::Context;
 use crate::document;
 use crate::element::check_dates;
@@ -117,6 +117,12 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
     let (event, number) = (job.record.listener_event, job.record.listener_index);
     if let Err(reason) = check_result(&job.record, value) {
         return context.reject(command, RejectionType::InvalidArgument, reason);
+    }
+    let subject = || format!("job with key '{}'", command.key);
+    if let Err(rejection) =
+        precondition::check(&context.state, key, value.precondition.as_deref(), subject)
+    {
+        return context.reject(command, rejection.kind, rejection.reason);
     }
     if corrects_modeled_assignee(context, &job.record, value) {
         let reason = "Expected a creating listener to correct the assignee only when the model sets none, but it sets \

@@ -111,7 +111,7 @@ fn user_task_of(context: &Context<'_>, job: &JobRecord) -> Option<Box<UserTaskRe
     let state = &context.state;
     let key = state.element_instances.read(&job.element_instance_key, |it| it.user_task_key)?;
     let task = state.user_tasks.get(&key)?;
-    Some(Box::new(task.next.unwrap_or(task.record)))
+    Some(Box::new(UserTaskRecord { precondition: None, ..task.next.unwrap_or(task.record) }))
 }
 
 /// Adds what only workers get of the process instance of a job.

@@ -58,6 +58,9 @@ pub(super) fn process(
         );
         return context.reject(command, RejectionType::InvalidState, reason);
     }
+    if let Err(rejection) = context.check_task_precondition(&task.record, value) {
+        return context.reject(command, rejection.kind, rejection.reason);
+    }
     match change(&task, value) {
         Ok((intent, next)) => {
             // The answer waits for the listeners of the task.
@@ -93,8 +96,8 @@ fn complete(task: &UserTask, value: &UserTaskRecord) -> Change {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return Err(Rejection::new(RejectionType::InvalidArgument, reason));
     }
-    let variables = value.variables.clone();
-    let next = UserTaskRecord { variables, ..with_action(task, value, "complete") };
+    let (variables, precondition) = (value.variables.clone(), value.precondition.clone());
+    let next = UserTaskRecord { variables, precondition, ..with_action(task, value, "complete") };
     Ok((UserTaskIntent::Completing, next))
 }
 

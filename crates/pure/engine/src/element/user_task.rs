@@ -14,7 +14,7 @@ use super::Current;
 use super::listener::event_of;
 use crate::behavior::forms::FoundForm;
 use crate::behavior::job::{JobProperties, header, headers, json_list};
-use crate::behavior::variables;
+use crate::behavior::{precondition, variables};
 use crate::context::Context;
 use crate::limits::STUCK_ELEMENTS_MAX;
 use crate::outcome::{Effect, Response};
@@ -155,10 +155,31 @@ impl Context<'_> {
         match asked.nth(listener as usize) {
             Some(asked) => self.ask_task_listener(&current, &task, &asked, (event, listener)),
             None => {
-                self.finish_user_task(&current, key, state, task);
+                // Variables may have changed while the listeners ran.
+                match self.check_task_precondition(
+                    &task.record,
+                    task.next.as_ref().unwrap_or(&task.record),
+                ) {
+                    Ok(()) => self.finish_user_task(&current, key, state, task),
+                    Err(rejection) => self.deny(key, &task, &rejection.reason.clone(), rejection),
+                }
                 Ok(())
             }
         }
+    }
+
+    pub(crate) fn check_task_precondition(
+        &self,
+        task: &UserTaskRecord,
+        change: &UserTaskRecord,
+    ) -> Result<(), Rejection> {
+        let subject = || format!("user task with key '{}'", task.user_task_key);
+        precondition::check(
+            &self.state,
+            task.element_instance_key,
+            change.precondition.as_deref(),
+            subject,
+        )
     }
 
     fn ask_task_listener(
@@ -201,7 +222,16 @@ impl Context<'_> {
         let Some(task) = self.state.user_tasks.get(&key) else { return };
         if let Some(result) = result {
             if result.denied {
-                return self.deny(key, &task, &result.denied_reason);
+                let reason = &result.denied_reason;
+                let message = format!(
+                    "Expected to change user task with key '{key}', but a listener denied it. Reason to deny: '{reason}'"
+                );
+                return self.deny(
+                    key,
+                    &task,
+                    reason,
+                    Rejection::new(RejectionType::InvalidState, message),
+                );
             }
             if !result.corrected_attributes.is_empty() {
                 let mut next = task.next.unwrap_or_else(|| task.record.clone());
@@ -239,8 +269,8 @@ impl Context<'_> {
         (key, payload)
     }
 
-    /// A listener does not allow a change: the task is as before, and whoever asked hears why.
-    fn deny(&mut self, key: Key, task: &UserTask, reason: &str) {
+    /// Undoes the announced change, and rejects the request for it.
+    fn deny(&mut self, key: Key, task: &UserTask, reason: &str, rejection: Rejection) {
         let (intent, command) = if task.is(UserTaskState::Completing) {
             (UserTaskIntent::CompletionDenied, "COMPLETE")
         } else if task.is(UserTaskState::Updating) {
@@ -252,10 +282,6 @@ impl Context<'_> {
         self.event(key, Payload::UserTask(intent, Box::new(record)));
         self.forget_document(task);
         if let Some(request) = self.waiting.user_tasks.remove(&key) {
-            let reason = format!(
-                "Expected to change user task with key '{key}', but a listener denied it. Reason to deny: '{reason}'"
-            );
-            let rejection = Rejection::new(RejectionType::InvalidState, reason);
             let response = Response::Rejected { intent: command, rejection };
             self.effect(Effect::Respond { request, response });
         }
@@ -270,7 +296,7 @@ impl Context<'_> {
         task: UserTask,
     ) {
         let is_assigned_by_model = !task.record.assignee.is_empty();
-        let mut record = task.next.unwrap_or(task.record);
+        let mut record = UserTaskRecord { precondition: None, ..task.next.unwrap_or(task.record) };
         let (mut assignee, variables) = (String::new(), record.variables.clone());
         if state != UserTaskState::Completing {
             // They are variables then, and no part of the task.

@@ -9,6 +9,7 @@
 //! | `complete JOB {JSON}`, `fail JOB retries= [message=] [backoff=] {JSON}`, `throw-error JOB code= {JSON}` | what workers answer |
 //! | `update JOB [retries=] [timeout=] [priority=]`, `yield JOB [message=]` | changes a job, gives it back |
 //! | `complete-task TASK {JSON}`, `assign-task`, `claim-task TASK assignee=`, `update-task TASK due= groups= priority=` | user tasks; `expect=` is the expected assignee |
+//! | `complete JOB {JSON} if {JSON}`, `complete-task TASK {JSON} if {JSON}` | with expected variables |
 //! | `complete JOB deny="reason"`, `complete JOB assignee= priority=` | what task listeners decide |
 //! | `complete JOB choose=a,b [done] [cancel-rest]` | what the worker of an ad-hoc sub-process decides |
 //! | `publish NAME [key=] [ttl=] [id=] [business=] {JSON}`, `correlate NAME [key=] [business=] {JSON}` | messages |
@@ -260,6 +261,7 @@ fn run_job(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "complete" => {
             value.business_id = arguments.text("business");
             value.result = job_result(arguments).map(Box::new);
+            value.precondition = precondition(arguments);
             JobIntent::Complete
         }
         "fail" => {
@@ -325,12 +327,19 @@ pub(super) fn chosen(ids: &[String], arguments: &Arguments<'_>) -> Vec<ActivateE
     ids.iter().map(element).collect()
 }
 
+/// `if {JSON}`, behind the variables.
+fn precondition(arguments: &Arguments<'_>) -> Option<Box<Precondition>> {
+    let json = arguments.words.iter().skip_while(|word| word.text != "if").nth(1)?;
+    Some(Box::new(Precondition { variables: document(&json.text) }))
+}
+
 fn run_user_task(world: &mut World, arguments: &Arguments<'_>) -> bool {
     let mut value =
         UserTaskRecord { variables: arguments.variables(), ..UserTaskRecord::default() };
     value.assignee = arguments.text("assignee");
     value.action = arguments.text("action");
     value.expected_assignee = arguments.get("expect").map(|_| arguments.text("expect"));
+    value.precondition = precondition(arguments);
     let intent = match arguments.words[0].text.as_str() {
         "complete-task" => UserTaskIntent::Complete,
         "assign-task" => UserTaskIntent::Assign,

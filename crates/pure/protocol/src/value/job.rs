@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::fields::{Field, root};
-use crate::{ActivateElement, DEFAULT_TENANT, Key, SecretReferenceRecord};
+use crate::{ActivateElement, DEFAULT_TENANT, Key, Precondition, SecretReferenceRecord};
 
 /// A header of a job.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -218,6 +218,9 @@ pub struct JobRecord {
     /// The secret references in its variables; only in an activated job, for the gateway to resolve.
     #[prost(message, optional, boxed, tag = "31")]
     pub secrets: Option<Box<SecretReferenceRecord>>,
+    /// COMPLETE: it is rejected unless this holds.
+    #[prost(message, optional, boxed, tag = "32")]
+    pub precondition: Option<Box<Precondition>>,
 }
 
 /// Value of JOB_BATCH: activation of jobs of one type.
@@ -333,6 +336,7 @@ crate::fields::fields! {
         changes_priority "changesPriority",
         business_id "businessId",
         secrets "secrets",
+        precondition "precondition",
     }
     JobBatchRecord {
         job_type "type",

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::fields::root;
-use crate::{Header, Key};
+use crate::{Header, Key, Precondition};
 
 /// Value of USER_TASK.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -80,6 +80,9 @@ pub struct UserTaskRecord {
     /// In a command: it is rejected unless the task has this assignee; empty means unassigned.
     #[prost(string, optional, tag = "24")]
     pub expected_assignee: Option<String>,
+    /// COMPLETE: it is rejected unless this holds. COMPLETING: it is denied unless this still holds after the listeners.
+    #[prost(message, optional, boxed, tag = "25")]
+    pub precondition: Option<Box<Precondition>>,
 }
 
 crate::fields::fields! {
@@ -110,5 +113,6 @@ crate::fields::fields! {
         + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
     } {
         expected_assignee "expectedAssignee",
+        precondition "precondition",
     }
 }

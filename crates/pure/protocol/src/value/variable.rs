@@ -73,7 +73,18 @@ pub struct VariableDocumentRecord {
     pub tenant_id: String,
 }
 
+/// What has to hold for a job or a user task to be completed.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Precondition {
+    /// The values that variables have, as seen from its element instance. Null also matches a missing variable.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub variables: Bytes,
+}
+
 crate::fields::fields! {
+    Precondition {
+        variables "variables": Document,
+    }
     VariableRecord {
         name "name",
         value "value": Value,

@@ -233,6 +233,11 @@ impl Reader<'_> {
                 "variables wait for the updating listeners of one of its user tasks. Complete their jobs".to_owned()
             );
         }
+        if row.next.as_ref().is_some_and(|next| next.precondition.is_some()) {
+            return Err(
+"a completion with expectedVariables waits for the listeners of one of its user tasks. Complete their jobs".to_owned()
+);
+        }
         let transition = match row.state() {
             UserTaskState::Created => None,
             UserTaskState::Creating => Some(TaskTransition::Creating),

@@ -114,7 +114,8 @@ encoders! {
         6 process_definition_key, 7 process_instance_key, 8 headers, 9 worker, 10 retries, 11 retry_back_off_ms,
         12 recurring_time_ms, 13 deadline_ms, 14 timeout_ms, 15 variables, 16 error_message, 17 error_code, 18 tenant_id,
         19 changes_retries, 20 changes_timeout, 21 root_process_instance_key, 22 kind, 23 listener_event,
-        24 listener_index, 25 result, 26 tags, 27 priority, 28 changes_priority, 29 lease_token, 30 business_id, 31 secrets
+        24 listener_index, 25 result, 26 tags, 27 priority, 28 changes_priority, 29 lease_token, 30 business_id, 31 secrets,
+        32 precondition
     }
     header: Header { 1 key, 2 value }
     message_subscription: MessageSubscriptionRecord {

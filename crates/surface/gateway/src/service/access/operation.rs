@@ -131,7 +131,7 @@ operations! {
     FailJob "fail_job" PerResource(ProcessDefinition: UpdateProcessInstance),
     ThrowError "throw_error" PerResource(ProcessDefinition: UpdateProcessInstance),
     UpdateJob "update_job" PerResource(ProcessDefinition: UpdateProcessInstance),
-    CompleteUserTask "complete_user_task" PerResource(ProcessDefinition: CompleteUserTask, ProcessDefinition: UpdateUserTask, UserTask: Complete, UserTask: Update),
+    CompleteUserTask "complete_user_task" PerResource(ProcessDefinition: CompleteUserTask, ProcessDefinition: UpdateUserTask, UserTask: Complete, UserTask: Update, ProcessDefinition: ReadUserTask, UserTask: Read),
     AssignUserTask "assign_user_task" PerResource(ProcessDefinition: UpdateUserTask, ProcessDefinition: ClaimUserTask, UserTask: Update, UserTask: Claim),
     UpdateUserTask "update_user_task" PerResource(ProcessDefinition: UpdateUserTask, UserTask: Update),
     SetVariables "set_variables" PerResource(ProcessDefinition: UpdateProcessInstance),

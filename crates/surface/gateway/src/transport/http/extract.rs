@@ -10,6 +10,7 @@ use http::{HeaderMap, StatusCode, header};
 use http_body_util::{BodyExt, Collected, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
+use skep_protocol::Precondition;
 use skep_rest_model::Key;
 use skep_transcode::{self as transcode, EMPTY_DOCUMENT};
 
@@ -225,6 +226,14 @@ pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, Gat
             })
         }
     }
+}
+
+/// The precondition of a completion with these `expectedVariables`.
+pub(crate) fn precondition(
+    json: Option<&RawValue>,
+) -> Result<Option<Box<Precondition>>, GatewayError> {
+    let variables = json.map(|json| document("expectedVariables", Some(json))).transpose()?;
+    Ok(variables.map(|variables| Box::new(Precondition { variables })))
 }
 
 /// The variables of a request from [`parse_with_variables`].

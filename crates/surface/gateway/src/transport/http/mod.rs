@@ -20,7 +20,7 @@ use http::{HeaderValue, header};
 pub use self::base_path::BasePath;
 pub(crate) use self::extract::{
     BatchKey, Body, LargeBody, OptionalBody, PathKey, Query, document, is_json, missing_body,
-    parse, parse_key, parse_with_variables, too_large, unreadable, variables,
+    parse, parse_key, parse_with_variables, precondition, too_large, unreadable, variables,
 };
 pub(crate) use self::problem::Problem;
 use crate::json::Json;

@@ -18,7 +18,7 @@ use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Dispatched, Operation, validate};
 use crate::transport::http::{
-    Body, OptionalBody, PathKey, Problem, document, json_response, variables,
+    Body, OptionalBody, PathKey, Problem, document, json_response, precondition, variables,
 };
 
 pub(super) async fn activate(
@@ -107,6 +107,7 @@ pub(super) fn dispatch_completion(
             business_id: request.business_id.unwrap_or_default(),
             variables: variables(transcoded, request.variables.as_deref())?,
             result: request.result.map(job_result).transpose()?.flatten(),
+            precondition: precondition(request.expected_variables.as_deref())?,
             lease_token: request.job_lease_token.unwrap_or_default(),
             ..JobRecord::default()
         })

@@ -7,7 +7,7 @@ use skep_rest_model::user_tasks::{Assignment, Completion, TaskAttributes, Unassi
 use crate::error::GatewayError;
 use crate::service::command::changed_task;
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{OptionalBody, PathKey, Query, document};
+use crate::transport::http::{OptionalBody, PathKey, Query, document, precondition};
 
 async fn command(
     call: Call,
@@ -33,6 +33,7 @@ pub(super) async fn complete(
             variables: document("variables", request.variables.as_deref())?,
             action: request.action.unwrap_or_default(),
             expected_assignee: request.expected_assignee,
+            precondition: precondition(request.expected_variables.as_deref())?,
             ..UserTaskRecord::default()
         };
         Ok((UserTaskIntent::Complete, record))

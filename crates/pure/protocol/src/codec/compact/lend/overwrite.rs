@@ -90,6 +90,7 @@ pub(super) fn job(entry: &Bytes, length: usize, job: &mut JobRecord) -> Option<(
     fields.text(29, &mut job.lease_token)?;
     fields.text(30, &mut job.business_id)?;
     fields.message(31, &mut job.secrets)?;
+    fields.message(32, &mut job.precondition)?;
     fields.end()
 }
 
@@ -279,6 +280,7 @@ mod tests {
             lease_token: "lease".to_owned(),
             business_id: "business".to_owned(),
             secrets: number.is_multiple_of(3).then(Box::default),
+            precondition: number.is_multiple_of(2).then(Box::default),
         }
     }
 

@@ -74,6 +74,39 @@ async fn a_stale_page_does_not_override_another_user() {
 }
 
 #[tokio::test]
+async fn a_completion_expects_variables_as_a_search_returns_them() {
+    for (extensions, list, field) in
+        [("<zeebe:userTask/>", "user-tasks", "userTaskKey"), ("", "jobs", "jobKey")]
+    {
+        let (engine, key) = start(extensions, list, field).await;
+        let (_, found) = engine.post("/v2/process-instances/search", json!({})).await;
+        let instance = found["items"][0]["processInstanceKey"].as_str().unwrap().to_owned();
+        let values = json!({"amount": 90_000, "id": u64::MAX, "rates": [0.1, 1e300, -0.0, 1e-7], "text": "a\u{0}ü😀"});
+        let path = format!("/v2/element-instances/{instance}/variables");
+        assert_eq!(
+            call(&engine.router, "PUT", &path, Some(json!({"variables": values}))).await.0,
+            204
+        );
+        let path = format!("/v2/{list}/{key}/completion");
+        for stale in [json!({"amount": 100}), json!({"id": u64::MAX - 1}), json!({"text": null})] {
+            let (status, problem) = engine.post(&path, json!({"expectedVariables": stale})).await;
+            assert_eq!(status, 409, "{problem}");
+        }
+        assert_eq!(engine.post(&path, json!({"expectedVariables": [1]})).await.0, 400);
+        let (_, found) = engine.post("/v2/variables/search", json!({})).await;
+        let read = |it: &Value| {
+            let value: Value = serde_json::from_str(it["value"].as_str().unwrap()).unwrap();
+            (it["name"].as_str().unwrap().to_owned(), value)
+        };
+        let seen: serde_json::Map<_, _> =
+            found["items"].as_array().unwrap().iter().map(read).collect();
+        assert_eq!(seen.len(), 4);
+        assert_eq!(engine.post(&path, json!({"expectedVariables": seen})).await.0, 204);
+        engine.broker.shutdown().await;
+    }
+}
+
+#[tokio::test]
 async fn a_job_based_task_has_no_claim_and_completes_once() {
     let (engine, job) =
         start(r#"<zeebe:assignmentDefinition assignee="ada"/>"#, "jobs", "jobKey").await;
