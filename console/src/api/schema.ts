@@ -74,6 +74,7 @@ export type AnySchema =
   | DocumentLink
   | DocumentMetadata
   | DocumentReference
+  | Documentation
   | DryRunResult
   | Durations
   | ElementCount
@@ -1487,6 +1488,12 @@ export interface FailedDocument {
 export interface DocumentLink {
   url: string;
   expiresAt: string;
+}
+export interface Documentation {
+  /**
+   * Empty if the element has none.
+   */
+  text: string;
 }
 /**
  * Percentiles are nearest-rank. They, the minimum and the maximum are within 0.8 % of the exact value.

@@ -18,6 +18,7 @@
 
 pub mod connectors;
 pub mod deadlock;
+mod documentation;
 pub mod job_types;
 pub mod limits;
 pub mod model;
@@ -27,6 +28,7 @@ pub mod secrets;
 pub mod timer;
 mod xml;
 
+pub use documentation::documentation;
 pub use model::Process;
 pub use properties::{Property, properties};
 pub use read::camunda::check_decisions;

@@ -22,6 +22,7 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("common_message", 2, flags, common_message)?;
     connection.create_scalar_function("has_key", 2, flags, has_key)?;
     connection.create_scalar_function("has_keyword", -1, flags, has_keyword)?;
+    connection.create_scalar_function("has_keyword_in_json", 2, flags, has_keyword_in_json)?;
     connection.create_scalar_function("is_match", 3, flags, is_match)?;
     connection.create_scalar_function("meets", 2, flags, meets)
 }
@@ -67,6 +68,32 @@ fn has_keyword(context: &Context<'_>) -> rusqlite::Result<bool> {
         context.get_or_create_aux(0, |keyword| keyword.as_str().map(str::to_lowercase))?;
     let mut texts = (1..context.len()).filter_map(|index| context.get_raw(index).as_str().ok());
     Ok(texts.any(|text| text.to_lowercase().contains(keyword.as_str())))
+}
+
+/// `has_keyword_in_json(keyword, json)`: whether a string or a number in it contains the keyword, ignoring case. Names of
+/// members do not count.
+fn has_keyword_in_json(context: &Context<'_>) -> rusqlite::Result<bool> {
+    fn contains(value: &serde_json::Value, keyword: &str) -> bool {
+        match value {
+            serde_json::Value::String(text) => text.to_lowercase().contains(keyword),
+            serde_json::Value::Number(number) => number.to_string().contains(keyword),
+            serde_json::Value::Array(items) => items.iter().any(|it| contains(it, keyword)),
+            serde_json::Value::Object(members) => members.values().any(|it| contains(it, keyword)),
+            serde_json::Value::Null | serde_json::Value::Bool(_) => false,
+        }
+    }
+    let keyword: Arc<String> =
+        context.get_or_create_aux(0, |keyword| keyword.as_str().map(str::to_lowercase))?;
+    let json = context.get_raw(1).as_str().unwrap_or_default();
+    // Without escapes, only a text that contains it has to be parsed.
+    if !json.contains('\\') && !json.to_lowercase().contains(keyword.as_str()) {
+        return Ok(false);
+    }
+    // A value that nests too deeply for the parser is searched as text.
+    Ok(serde_json::from_str(json).map_or_else(
+        |_| json.to_lowercase().contains(keyword.as_str()),
+        |value| contains(&value, &keyword),
+    ))
 }
 
 /// `cause_hash(definition, element_id, error_type, message)`: see [`cause::hash_code`].

@@ -19,6 +19,11 @@ requests! {
         pub definitions: String,
     }
 
+    pub struct FormQuery {
+        pub form_id: String,
+        pub tenant_id: Option<String>,
+    }
+
     pub struct LintRequest {
         /// The file name, whose extension selects BPMN, DMN or form.
         pub name: String,
@@ -27,6 +32,11 @@ requests! {
 }
 
 responses! {
+    pub struct Documentation {
+        /// Empty if the element has none.
+        pub text: String,
+    }
+
     pub struct Session {
         #[schemars(extend("enum" = ["none", "basic", "oidc"]))]
         pub authentication: String,

@@ -25,7 +25,7 @@ pub struct Restricted {
     /// A query that has [`StateQuery::permissions`]; any other is forbidden.
     #[prost(
         oneof = "StateQuery",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 26, 50, 51, 52, 53"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 26, 50, 51, 52, 53"
     )]
     pub question: Option<StateQuery>,
     /// The caller's rights.
@@ -49,7 +49,7 @@ impl StateQuery {
             Self::MessageDiagnosis(_) => Some(&[READ_MESSAGE, READ_INSTANCE]),
             Self::UserTasks(_) => Some(&[READ_TASK, permission!(UserTask: Read)]),
             Self::Awaited(_) => Some(&[CREATE_INSTANCE, READ_INSTANCE]),
-            Self::Form(_) | Self::Resource(_) => Some(&[READ_RESOURCE]),
+            Self::Form(_) | Self::LatestForm(_) | Self::Resource(_) => Some(&[READ_RESOURCE]),
             Self::StartForm(_) => Some(&[READ_DEFINITION]),
             Self::ClusterVariables(_) => Some(&[READ_CLUSTER_VARIABLE]),
             Self::GlobalListeners(_) => Some(&[READ_LISTENER]),
@@ -103,6 +103,9 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
                 &form.form_id,
                 StateResult::Form(Default::default()),
             )
+        }
+        Progress::LatestForm(id) => {
+            check(READ_RESOURCE, &id.tenant_id, &id.form_id, StateResult::Form(Default::default()))
         }
         Progress::Resource(key) => {
             let file = state.resources.get(key)?;

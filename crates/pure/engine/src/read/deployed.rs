@@ -5,7 +5,23 @@ use skep_bpmn::model::{Form, Value};
 use skep_protocol::{FormRecord, Key};
 
 use super::lookup::Lookup;
-use crate::state::DefinitionKind;
+use crate::state::{DefinitionKind, State, TenantName};
+
+/// A form, whatever its version.
+#[derive(Clone, PartialEq, Message)]
+pub struct FormId {
+    /// Tenant; empty means the default one.
+    #[prost(string, tag = "1")]
+    pub tenant_id: String,
+    /// Its id.
+    #[prost(string, tag = "2")]
+    pub form_id: String,
+}
+
+/// Without a key when there is none.
+pub(super) fn latest_form(state: &State, id: &FormId) -> FormRecord {
+    state.latest_form(&TenantName::new(&id.tenant_id, &id.form_id)).unwrap_or_default()
+}
 
 /// What people fill in to start a process.
 #[derive(Clone, PartialEq, Message)]

@@ -42,7 +42,7 @@ pub use awaited::Awaited;
 pub use batch_operations::{BatchOperation, BatchOperationField};
 pub use buffered_messages::{BufferedMessage, BufferedMessageField};
 pub use cluster_variables::{ClusterVariable, ClusterVariableField};
-pub use deployed::StartForm;
+pub use deployed::{FormId, StartForm};
 pub use diagnosis::{Deliveries, Diagnosis, Reason, ReasonCode, Reasons, Recipient};
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
@@ -85,6 +85,9 @@ pub enum StateQuery {
     /// The form with this key.
     #[prost(uint64, tag = "7")]
     Form(Key),
+    /// The latest version of a form. Its result is [`StateResult::Form`].
+    #[prost(message, tag = "19")]
+    LatestForm(FormId),
     /// The form that starts the process with this key.
     #[prost(uint64, tag = "8")]
     StartForm(Key),
@@ -207,7 +210,7 @@ pub enum StateResult {
 struct QueryEnvelope {
     #[prost(
         oneof = "StateQuery",
-        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 26, 30, 40, 50, 51, 52, 53"
+        tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 19, 26, 30, 40, 50, 51, 52, 53"
     )]
     question: Option<StateQuery>,
 }
@@ -251,6 +254,7 @@ impl StateQuery {
             | Self::MessageDiagnosis(_)
             | Self::MessageSubscribers(_)
             | Self::Form(_)
+            | Self::LatestForm(_)
             | Self::StartForm(_)
             | Self::Resource(_)
             | Self::WaitCounts(_)
@@ -288,6 +292,7 @@ enum Progress {
     Elements(Box<Searching<Element>>),
     UserTasks(Box<Searching<UserTask>>),
     Form(Key),
+    LatestForm(FormId),
     StartForm(Key),
     Resource(Key),
     Evaluation(Evaluation),
@@ -322,6 +327,7 @@ impl Reading {
             StateQuery::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
             StateQuery::UserTasks(search) => Progress::UserTasks(Box::new(Searching::new(search))),
             StateQuery::Form(key) => Progress::Form(key),
+            StateQuery::LatestForm(id) => Progress::LatestForm(id),
             StateQuery::StartForm(key) => Progress::StartForm(key),
             StateQuery::Resource(key) => Progress::Resource(key),
             StateQuery::Evaluation(evaluation) => Progress::Evaluation(evaluation),
@@ -390,6 +396,7 @@ impl Engine {
             Progress::Form(key) => {
                 Some(StateResult::Form(state.forms.get(key).unwrap_or_default()))
             }
+            Progress::LatestForm(id) => Some(StateResult::Form(deployed::latest_form(state, id))),
             Progress::StartForm(key) => {
                 Some(StateResult::StartForm(deployed::start_form(lookup, *key)))
             }

@@ -80,4 +80,5 @@ const COLUMNS: &[Column] = &[
     variables("processInstanceVariables", "j.instance"),
     text("completedBy", completed_by!("j", "j.state = 1")).or_null().only_filters(),
     keywords!("j"),
+    keywords!("j", with_values),
 ];

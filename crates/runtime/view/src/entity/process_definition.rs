@@ -3,7 +3,9 @@
 use skep_protocol::permission;
 
 use super::state::DefinitionState;
-use super::{Access, Column, Entity, boolean, choice, integer, key, tenant, tenant_of, text};
+use super::{
+    Access, Column, Entity, boolean, choice, integer, key, tenant, tenant_of, text, texts,
+};
 
 /// See the module.
 pub const PROCESS_DEFINITIONS: Entity = Entity {
@@ -37,6 +39,6 @@ const COLUMNS: &[Column] = &[
             "))"
         ),
     )
-    .hidden()
-    .only_filters(),
+    .hidden().only_filters(),
+Column { is_relation: true, ..texts("resourceContains", "(instr(d.resource, CAST($ AS BLOB)) > 0)").hidden() },
 ];

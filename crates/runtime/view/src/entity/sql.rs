@@ -43,13 +43,30 @@ macro_rules! completed_by {
 }
 pub(super) use completed_by;
 
-/// The filter `keywords` of a task: each is one of its keys, or part of one of its names, ignoring case.
+/// A filter of tasks by words: each is one of a task's keys, or part of one of its names, ignoring case.
 macro_rules! keywords {
     ($task:literal) => {
+        keywords!($task, "keywords", "")
+    };
+    // Or part of a value in the scope of the task or of its process instance.
+    ($task:literal, with_values) => {
+        keywords!(
+            $task,
+            "fullText",
+            concat!(
+                " OR EXISTS (SELECT 1 FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first AND \
+                 s.first + s.more WHERE s.owner IN (", $task, ".instance, ", $task, ".element) AND s.is_inner = 0 \
+                 AND coalesce(w.scope, w.key - w.distance) = s.owner AND has_keyword_in_json($, w.value) \
+                 UNION ALL SELECT 1 FROM old_variable w WHERE w.instance = ", $task, ".instance \
+                 AND w.scope IN (w.instance, ", $task, ".element) AND has_keyword_in_json($, w.value))"
+            )
+        )
+    };
+    ($task:literal, $name:literal, $alternative:expr) => {
         Column {
             is_relation: true,
             ..texts(
-                "keywords",
+                $name,
                 concat!(
                     "(has_keyword($, coalesce(n.name, ",
                     $task,
@@ -59,7 +76,9 @@ macro_rules! keywords {
                     $task,
                     ".key AS TEXT), CAST(",
                     $task,
-                    ".instance AS TEXT)))"
+                    ".instance AS TEXT))",
+                    $alternative,
+                    ")"
                 ),
             )
             .hidden()

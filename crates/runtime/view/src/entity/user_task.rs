@@ -61,6 +61,7 @@ const COLUMNS: &[Column] = &[
         .detail(),
     text("completedBy", completed_by!("u", "u.state = 5")).or_null().only_filters().detail(),
     keywords!("u"),
+    keywords!("u", with_values),
     boolean("isSuspended", "(u.ended IS NULL AND p.state IS 3)").only_filters(),
 ];
 const _: () = assert!(InstanceState::Suspended as u8 == 3, "the SQL has the number");

@@ -194,7 +194,7 @@ fn tests_instance_variables(entity: &Entity, search: &Search) -> bool {
     search
         .fields()
         .filter_map(|field| entity.column(field))
-        .any(|it| it.name == "processInstanceVariables")
+        .any(|it| ["processInstanceVariables", "fullText"].contains(&it.name))
 }
 
 /// Whether a filter has a lookup, a range or a process, which is more selective than the list of permitted definitions.

@@ -6,6 +6,7 @@ mod changes;
 mod cluster;
 mod download;
 mod files;
+mod forms;
 mod instance;
 mod lint;
 mod pack;
@@ -13,6 +14,7 @@ mod rates;
 mod redirects;
 mod rights;
 mod routes;
+mod tasks;
 
 use std::sync::Arc;
 

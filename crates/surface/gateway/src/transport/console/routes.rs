@@ -1,8 +1,13 @@
 //! Every route of the console.
 
-use skep_rest_model::console::{ClusterPage, InstancePage, LintReport, Rates, Rights};
+use skep_rest_model::console::{
+    ClusterPage, Documentation, InstancePage, LintReport, Rates, Rights,
+};
+use skep_rest_model::resources::Form;
 
-use super::{changes, cluster, download, files, instance, lint, rates, redirects, rights};
+use super::{
+    changes, cluster, download, files, forms, instance, lint, rates, redirects, rights, tasks,
+};
 use crate::transport::http::openapi::Schema;
 use crate::transport::http::route::{CSV_VARIABLE, Route, route, tagged};
 
@@ -16,6 +21,10 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /console/api/rights", "Get the caller's rights", rights::rights).returns::<Rights>(),
         route("POST /console/api/lint", "Validate a model without deploying it", lint::lint).returns::<LintReport>()
             .errors(&[501]),
+        route("GET /console/api/forms/latest", "Get the latest version of a form, if there is one", forms::latest)
+            .returns::<Form>().responds(204, None),
+        route("GET /console/api/user-tasks/{userTaskKey}/documentation", "Get the documentation of a task's element", tasks::documentation)
+            .returns::<Documentation>(),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
             .parameter(("search", "The body of the search request, as JSON.", Schema::of::<String>())).parameter(CSV_VARIABLE)

@@ -1,25 +1,70 @@
 //! Forms and other deployed resources, which every partition has.
 
 use serde::Deserialize;
-use skep_broker_api::read::{StateQuery, StateResult};
+use skep_broker_api::read::{FormId, StateQuery, StateResult};
 use skep_protocol::access::Ids;
-use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of, permission};
+use skep_protocol::{
+    DeployedResourceRecord, FormRecord, Key, NO_KEY, key::partition_of, permission,
+};
 use skep_rest_model::resources::{Form, ResourceMetadata};
-use skep_view::entity::USER_TASKS;
+use skep_view::entity::{PROCESS_DEFINITIONS, USER_TASKS};
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
+use crate::service::command::FIRST_PARTITION;
 use crate::service::query::not_found;
 
 const GONE: &str = "it may have been deleted";
 
+/// What a task refers to.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Task {
+    form_key: Option<String>,
+    process_definition_key: skep_rest_model::Key,
+    element_id: String,
+}
+
+fn internal(error: impl std::fmt::Display) -> GatewayError {
+    GatewayError::new(ErrorKind::Internal, error.to_string())
+}
+
 impl Scope {
+    async fn task(&self, key: i64) -> Result<Task, GatewayError> {
+        serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(internal)
+    }
+
+    /// The documentation of a user task's element. The right to read the task includes it.
+    pub(crate) async fn user_task_documentation(&self, key: i64) -> Result<String, GatewayError> {
+        let task = self.task(key).await?;
+        let scope =
+            self.with_permission(permission!(ProcessDefinition: ReadProcessDefinition), Ids::All);
+        let file =
+            scope.definition_file(&PROCESS_DEFINITIONS, task.process_definition_key.0).await?;
+        let text = tokio::task::spawn_blocking(move || {
+            let xml = skep_text::xml(&file).map_err(internal)?;
+            Ok(skep_bpmn::documentation(&xml, &task.element_id))
+        });
+        text.await.map_err(internal)?
+    }
     /// The form with this key.
     pub(crate) async fn form(&self, key: i64) -> Result<FormRecord, GatewayError> {
         let (_, key) = self.gateway().locate(key)?;
         self.form_of(key, key).await
+    }
+
+    /// The latest version of a form in the request's tenant, if it is deployed.
+    pub(crate) async fn latest_form(
+        &self,
+        form_id: String,
+    ) -> Result<Option<FormRecord>, GatewayError> {
+        let query = StateQuery::LatestForm(FormId { tenant_id: self.record_tenant(), form_id });
+        match self.read_state(FIRST_PARTITION, query, REQUEST_TIMEOUT_DEFAULT).await? {
+            StateResult::Form(form) => Ok(Some(form).filter(|it| it.form_key != NO_KEY)),
+            _ => Err(GatewayError::unexpected_response("a query for a form")),
+        }
     }
 
     /// The form of a user task, if it has a deployed one.
@@ -27,15 +72,8 @@ impl Scope {
         &self,
         user_task_key: i64,
     ) -> Result<Option<FormRecord>, GatewayError> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Task {
-            form_key: Option<String>,
-        }
         let (_, near) = self.gateway().locate(user_task_key)?;
-        let task = self.get(&USER_TASKS, user_task_key).await?;
-        let task: Task = serde_json::from_str(&task)
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let task = self.task(user_task_key).await?;
         let form_key = task.form_key.and_then(|key| key.parse().ok());
         match form_key {
             None => Ok(None),

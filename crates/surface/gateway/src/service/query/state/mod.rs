@@ -203,7 +203,7 @@ mod tests {
         // Only the view computes these; a search of the state rejects them as unknown filters.
         let mut declared = searchable(entity.fields());
         declared.retain(|name| {
-            !["causeHashCode", "completedBy", "keywords", "isSuspended"].contains(name)
+            !["causeHashCode", "completedBy", "keywords", "fullText", "isSuspended"].contains(name)
         });
         assert_eq!(searchable(E::fields()), declared, "{}", entity.name);
         let numbers: BTreeSet<i32> = E::fields().iter().map(|field| field.number).collect();

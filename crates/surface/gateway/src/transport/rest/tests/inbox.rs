@@ -88,6 +88,31 @@ async fn the_cost_of_finding_job_based_tasks_does_not_grow_with_other_jobs() {
 }
 
 #[tokio::test]
+async fn full_text_also_finds_the_values_of_variables() {
+    let native = for_each("q", "userTask", "<zeebe:userTask/>");
+    let engine = Engine::with(&(for_each("p", "userTask", "") + &native)).await;
+    for (process, path) in [("p", SEARCH), ("q", "/v2/user-tasks/search")] {
+        for name in ["Zoë Müller", "\"Ben\""] {
+            let variables = json!({"items": [1], "customer": {"name": name, "ids": [4711]}});
+            let body = json!({"processDefinitionId": process, "variables": variables});
+            assert_eq!(engine.post("/v2/process-instances", body).await.0, 200);
+        }
+        for (words, count) in [
+            (json!(["MÜLLER", "refund"]), 1),
+            (json!(["\"ben"]), 1),
+            (json!(["4711"]), 2),
+            (json!(["müller", "ben"]), 0),
+            (json!(["name"]), 0),
+        ] {
+            let found = find(&engine, path, &json!({"fullText": words})).await.0;
+            assert_eq!(found.len(), count, "{path} {words}");
+        }
+        assert_eq!(find(&engine, path, &json!({"keywords": ["müller"]})).await.0.len(), 0);
+    }
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
 async fn every_keyword_has_to_match_and_case_is_ignored() {
     let native = for_each("q", "userTask", "<zeebe:userTask/>");
     let engine = Engine::with(&(for_each("p", "userTask", "") + &native)).await;

@@ -93,6 +93,10 @@ async fn a_task_worker_reads_its_task_with_form_and_variables_and_nothing_else()
         client.search("user-tasks", filter).await["page"]["totalItems"].clone()
     };
     assert_eq!(matches("a", json!("\"a\"")).await, 1);
+    let full_text = async |word: &str| {
+        client.search("user-tasks", json!({"fullText": [word]})).await["page"]["totalItems"].clone()
+    };
+    assert_eq!(full_text("7").await, 0);
     assert_eq!(
         [matches("secret", json!("7")).await, matches("secret", json!({"$gt": "1"})).await],
         [0, 0]
@@ -110,10 +114,12 @@ async fn a_task_worker_reads_its_task_with_form_and_variables_and_nothing_else()
 
     // An ended task reveals nothing that can still change.
     assert_eq!(all.post(&format!("/v2/user-tasks/{own}/completion"), json!({})).await.0, 204);
-    let later = json!({"variables": {"verdict": 1}});
+    let later = json!({"variables": {"verdict": 1, "remark": "guilty"}});
     let path = format!("/v2/element-instances/{}/variables", text(instance));
     assert_eq!(all.send("PUT", &path, &later).await.0, 204);
     assert_eq!(all.search("variables", json!({"name": "verdict"})).await["page"]["totalItems"], 1);
+    client.grant(rights(&[(TASK_READ, &["assignee"])]));
+    assert_eq!(full_text("guilty").await, 0);
     for (process, expected) in [("p", 1), ("other", 0)] {
         client.grant(rights(&[(TASK_READ, &["assignee"]), (READ, &[process])]));
         for list in ["variables", "effective-variables"] {

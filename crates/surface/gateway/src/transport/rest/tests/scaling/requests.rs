@@ -60,6 +60,7 @@ const CONSTANT: &[&str] = &[
     "GET /v2/decision-instances/{decisionEvaluationInstanceKey}",
     "GET /v2/batch-operations/{batchOperationKey}",
     "GET /console/api/instances/{processInstanceKey}",
+    "GET /console/api/user-tasks/{userTaskKey}/documentation",
     "GET /console/api/rates",
 ];
 

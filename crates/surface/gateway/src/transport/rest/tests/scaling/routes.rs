@@ -46,7 +46,8 @@ const NOT_MEASURED: &str = "
     DELETE /v2/user-tasks/{}/assignee,
     POST /v2/audit-logs/search, GET /v2/audit-logs/{}, POST /v2/user-tasks/{}/audit-logs/search,
     GET /, GET /console, GET /console/, GET /console/{}, GET /operate, GET /operate/, GET /operate/{}, GET /tasklist,
-    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes, POST /console/api/lint";
+    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes, POST /console/api/lint,
+    GET /console/api/forms/latest";
 
 /// A path with `with` in place of each parameter.
 pub(super) fn filled(path: &str, mut with: impl FnMut(&str) -> String) -> String {
