@@ -5,6 +5,7 @@
 //! | `runtime` | starts and stops everything |
 //! | `api`, `remote` | the cluster's REST API, in this process or over HTTP |
 //! | `state` | what runtimes share through that API: path owners, listener problems, encrypted tokens, receipts of mails |
+//! | `declaration` | the settings of each connector, and the element templates that are generated from them |
 //! | `outbound` | the job worker, result and error expressions, and one file per connector |
 //! | `inbound` | finds the deployed listeners, correlates events, and has the webhook and the e-mail listener |
 //! | `secrets` | where secrets come from, where a model may use them, and their masking |
@@ -14,13 +15,14 @@
 //! | `feel` | FEEL over JSON |
 //! | `listen` | the webhook port of `skep connectors` |
 //!
-//! To add an outbound connector, implement `outbound::Connector` in a file of its own, and list it in `outbound::all` and
-//! in `skep_bpmn::connectors::BUILT_IN`.
+//! To add an outbound connector, declare its settings, implement `outbound::Connector` in a file of its own, and list it in
+//! `outbound::all`, in `skep_bpmn::connectors::BUILT_IN` and among the templates.
 //!
 //! *Never:* a request that bypasses `egress`; a secret in an error or a log; a masked result; state on a local disk.
 #![forbid(unsafe_code)]
 
 mod api;
+mod declaration;
 mod documents;
 mod egress;
 mod failure;

@@ -43,6 +43,7 @@ use super::rest::Authenticator;
 use super::upstream::quote;
 use super::{Call, Connector, Input};
 use crate::api::Retry;
+use crate::declaration::{self, Declaration};
 use crate::failure::Failure;
 use crate::feel;
 use crate::limits::CORRECTIONS_MAX;
@@ -72,12 +73,16 @@ impl Connector for Agent {
         self.job_type
     }
 
-    fn inputs(&self) -> &'static [&'static str] {
+    fn settings(&self) -> Declaration {
+        declaration::agent::SETTINGS
+    }
+
+    fn inputs(&self) -> Vec<&'static str> {
+        let mut inputs = declaration::variables(self.settings());
         if self.is_sub_process {
-            &["provider", "data", "agentContext", "toolCallResults", "adHocSubProcessElements"]
-        } else {
-            &["provider", "data"]
+            inputs.extend(["agentContext", "toolCallResults", "adHocSubProcessElements"]);
         }
+        inputs
     }
 
     fn data_inputs(&self) -> &'static [&'static str] {
@@ -138,12 +143,14 @@ impl Connector for Agent {
 
 impl Agent {
     pub(super) fn task(job_type: &'static str) -> Self {
-        let known = Known::new(&[provider::INPUTS, settings::INPUTS, settings::TASK_INPUTS]);
+        let declared = [declaration::agent::SETTINGS, declaration::agent::OF_TASK].concat();
+        let known = Known::new(&declared, &[provider::INPUTS, settings::ALIASES]);
         Self { job_type, is_sub_process: false, known, authenticator: Authenticator::default() }
     }
 
     pub(super) fn sub_process(job_type: &'static str) -> Self {
-        let known = Known::new(&[provider::INPUTS, settings::INPUTS]);
+        let known =
+            Known::new(declaration::agent::SETTINGS, &[provider::INPUTS, settings::ALIASES]);
         Self { job_type, is_sub_process: true, known, authenticator: Authenticator::default() }
     }
 

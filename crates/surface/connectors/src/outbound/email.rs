@@ -14,8 +14,9 @@ use tokio::sync::Semaphore;
 
 use self::actions::Action;
 use super::input::invalid;
-use super::known::{Known, Names};
+use super::known::Known;
 use super::{Call, Connector, Input, Job};
+use crate::declaration::{self, Declaration};
 use crate::failure::Failure;
 use crate::limits::{CACHE_ENTRIES_MAX, MAIL_CONNECTIONS_MAX};
 use crate::mail::{Account, IMAP, SMTP, Session, smtp};
@@ -23,20 +24,7 @@ use crate::{feel, media};
 
 const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
 
-const INPUTS: Names = &[
-    ("authentication", "type username password"),
-    ("data", "smtpActionDiscriminator imapActionDiscriminator"),
-    ("data.smtpConfig", "smtpHost smtpPort smtpCryptographicProtocol"),
-    ("data.smtpAction", "from to cc bcc subject body htmlBody contentType headers attachments"),
-    ("data.imapConfig", "imapHost imapPort imapCryptographicProtocol"),
-    (
-        "data.imapAction",
-        "listEmailsFolder maxToBeRead sortField sortOrder searchEmailFolder criteria",
-    ),
-    ("data.imapAction", "messageId readEmailFolder deleteEmailFolder fromFolder toFolder"),
-];
-
-static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[INPUTS]));
+static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(declaration::email::SETTINGS, &[]));
 
 pub(super) struct Email {
     /// The free connections of each server.
@@ -74,8 +62,8 @@ impl Connector for Email {
         skep_bpmn::connectors::EMAIL
     }
 
-    fn inputs(&self) -> &'static [&'static str] {
-        &["protocol", "authentication", "data"]
+    fn settings(&self) -> Declaration {
+        declaration::email::SETTINGS
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {

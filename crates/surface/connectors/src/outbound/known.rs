@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::Connector;
 use super::input::{Input, invalid};
+use crate::declaration::{self, Group};
 
 /// Groups of inputs, each with the names in it; spaces separate them. A name covers all that is below it.
 ///
@@ -55,9 +56,10 @@ pub(super) fn reject_unread_credential(
 pub(super) type IsLeftover<'a> = &'a dyn Fn(&[&str]) -> bool;
 
 impl Known {
-    pub(super) fn new(tables: &[Names]) -> Self {
-        let mut inputs = Vec::new();
-        for &(group, names) in tables.iter().copied().flatten() {
+    /// The declared settings, and further names that models may use.
+    pub(super) fn new(settings: &[Group], aliases: &[Names]) -> Self {
+        let mut inputs = Vec::from_iter(declaration::paths(settings));
+        for &(group, names) in aliases.iter().copied().flatten() {
             for name in names.split_whitespace() {
                 inputs.push(group.split('.').chain(name.split('.')).collect());
             }
@@ -144,7 +146,7 @@ mod tests {
     #[test]
     fn only_an_unknown_input_with_a_value_is_rejected() {
         let check = |data: Value| {
-            Known::new(&[NAMES])
+            Known::new(&[], &[NAMES])
                 .check_input(&Input(json!({"data": data, "other": {"a": 1}})), &|_| false)
         };
         let valid = json!({
@@ -184,7 +186,7 @@ mod tests {
     #[test]
     fn a_mapping_may_set_a_group_or_a_helper() {
         let is_valid = |(target, source): (&str, &str)| {
-            Known::new(&[NAMES])
+            Known::new(&[], &[NAMES])
                 .check_mappings(&[(target.to_owned(), source.to_owned())].into(), &|_| false)
                 .is_ok()
         };

@@ -29,6 +29,7 @@ use super::input::invalid;
 use super::known::{Known, Names};
 use super::rest::Authenticator;
 use super::{Call, Connector, Input, Job, upstream};
+use crate::declaration::{self, Declaration};
 use crate::egress::NO_RESPONSE;
 use crate::failure::Failure;
 use crate::limits::{MCP_CLOSE_TIMEOUT, MCP_TIMEOUT_DEFAULT};
@@ -37,26 +38,11 @@ use crate::{egress, feel, media};
 /// The code of a JSON-RPC error, and of a violation of the protocol.
 const MCP_ERROR: &str = "MCP_ERROR";
 
-const AUTHENTICATION: &str = "data.transport.http|sse.authentication";
+/// A cache would only save time, so a model may ask for one.
+const ALIASES: Names = &[("data", "options.clientCache")];
 
-const INPUTS: Names = &[
-    // A cache would only save time, so a model may ask for one.
-    ("data", "options.clientCache transport.type connectorMode.type"),
-    ("data.transport.http|sse", "url headers timeout"),
-    (AUTHENTICATION, "type username password token name value apiKeyLocation refreshToken"),
-    (AUTHENTICATION, Authenticator::OAUTH_INPUTS),
-    ("data.connectorMode.toolOperation", "method params"),
-    (
-        "data.connectorMode.operation",
-        "type toolName toolArguments resourceUri promptName promptArguments",
-    ),
-    (
-        "data.connectorMode.toolModeFilters|standaloneModeFilters.tools|resources|prompts",
-        "included excluded",
-    ),
-];
-
-static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[INPUTS]));
+static KNOWN: LazyLock<Known> =
+    LazyLock::new(|| Known::new(declaration::mcp::SETTINGS, &[ALIASES]));
 
 type Session = RunningService<RoleClient, ClientConfig>;
 
@@ -102,8 +88,8 @@ impl Connector for McpClient {
         skep_bpmn::connectors::MCP_CLIENT
     }
 
-    fn inputs(&self) -> &'static [&'static str] {
-        &["data"]
+    fn settings(&self) -> Declaration {
+        declaration::mcp::SETTINGS
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {

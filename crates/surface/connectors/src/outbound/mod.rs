@@ -28,6 +28,7 @@ use self::input::Input;
 pub(crate) use self::job::WORKER_NAME;
 use self::job::{Call, Job};
 pub(crate) use self::worker::work;
+use crate::declaration::{self, Declaration};
 use crate::failure::Failure;
 
 /// One job type. The worker handles secrets, result and error expressions, retries and concurrency.
@@ -35,12 +36,16 @@ use crate::failure::Failure;
 pub(crate) trait Connector: Send + Sync {
     fn job_type(&self) -> &'static str;
 
-    /// The variables that it reads.
-    fn inputs(&self) -> &'static [&'static str];
+    fn settings(&self) -> Declaration;
 
-    /// The paths that it reads below an input that may also have helper variables.
-    fn members(&self) -> &'static [&'static str] {
-        &[]
+    /// The variables that it reads.
+    fn inputs(&self) -> Vec<&'static str> {
+        declaration::variables(self.settings())
+    }
+
+    /// Whether models may map helper variables beside its nested inputs, so that only lint can find a typo there.
+    fn has_helpers(&self) -> bool {
+        false
     }
 
     /// The input that the other methods get.
@@ -111,7 +116,11 @@ pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> 
 /// Finds a mistake that raises no incident by itself, or not in every run.
 pub(crate) fn lint(usage: &skep_bpmn::connectors::Usage) -> Option<String> {
     let connector = all().into_iter().find(|it| it.job_type() == usage.connector_type)?;
-    let inputs = [connector.inputs(), connector.members()].concat();
+    let members = declaration::paths(connector.settings())
+        .filter(|it| it.len() > 1 && connector.has_helpers());
+    let members = Vec::from_iter(members.map(|it| it.join(".")));
+    let mut inputs = connector.inputs();
+    inputs.extend(members.iter().map(String::as_str));
     // An agent may map any variable for its tools.
     match misspelled::find(&usage.inputs, &inputs).filter(|_| !connector.is_agent()) {
         Some((target, input)) => {

@@ -20,10 +20,11 @@ pub(super) use self::authenticator::Authenticator;
 use self::oauth::Tokens;
 use self::return_format::ReturnFormat;
 use super::input::invalid;
-use super::known::{Known, Names};
+use super::known::Known;
 use super::model::spellings;
 use super::{Call, Connector, Input, Job};
 use crate::api::Retry;
+use crate::declaration::{self, Declaration};
 use crate::documents::File;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
@@ -41,12 +42,8 @@ const METHODS: [Method; 7] = [
 ];
 
 /// Templates that are built on this connector have helper inputs of their own, also under `authentication`.
-const GROUPS: Names = &[
-    ("clientTls", "clientCertificate clientPrivateKey trustedCertificate"),
-    (return_format::INPUT, "choice encoding"),
-];
-
-static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(&[GROUPS]));
+static KNOWN: LazyLock<Known> =
+    LazyLock::new(|| Known::new(&[declaration::rest::TLS, declaration::rest::RETURN_FORMAT], &[]));
 
 #[derive(Default)]
 pub(super) struct Rest {
@@ -59,23 +56,12 @@ impl Connector for Rest {
         skep_bpmn::connectors::REST
     }
 
-    #[rustfmt::skip]
-    fn inputs(&self) -> &'static [&'static str] {
-        &[
-            "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
-            "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "skipEncoding",
-            credential::INPUT, return_format::INPUT,
-        ]
+    fn settings(&self) -> Declaration {
+        declaration::rest::SETTINGS
     }
 
-    #[rustfmt::skip]
-    fn members(&self) -> &'static [&'static str] {
-        &[
-            "authentication.type", "authentication.username", "authentication.password", "authentication.token",
-            "authentication.name", "authentication.value", "authentication.apiKeyLocation", "authentication.clientId",
-            "authentication.clientSecret", "authentication.oauthTokenEndpoint", "authentication.clientAuthentication",
-            "authentication.scopes", "authentication.audience", "authentication.refreshToken",
-        ]
+    fn has_helpers(&self) -> bool {
+        true
     }
 
     fn reads_model(&self, job: &Job) -> bool {

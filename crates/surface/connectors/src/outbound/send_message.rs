@@ -7,6 +7,7 @@ use skep_feel::Value;
 use super::input::invalid;
 use super::{Call, Connector, Input};
 use crate::api::Retry;
+use crate::declaration::{self, Declaration};
 use crate::failure::Failure;
 use crate::feel;
 
@@ -18,8 +19,12 @@ impl Connector for SendMessage {
         skep_bpmn::connectors::SEND_MESSAGE
     }
 
-    fn inputs(&self) -> &'static [&'static str] {
-        &["messageName", "correlationKey", "correlationType", "variables"]
+    fn settings(&self) -> Declaration {
+        declaration::message::SETTINGS
+    }
+
+    fn has_helpers(&self) -> bool {
+        true
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure> {

@@ -80,7 +80,7 @@ impl Worker {
             jobs: Vec<Job>,
         }
         let Executor { shared, connector, .. } = &self.executor;
-        let variables = [connector.inputs(), &[attempts::VARIABLE]].concat();
+        let variables = [connector.inputs(), vec![attempts::VARIABLE]].concat();
         let request = json!({
             "type": connector.job_type(), "worker": WORKER_NAME, "fetchVariable": variables,
             "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),

@@ -17,19 +17,7 @@ use crate::outbound::known::Names;
 const USER_PROMPT: &str = "data.userPrompt.prompt";
 const SCHEMA: &str = "data.response.format.schema";
 
-pub(super) const INPUTS: Names = &[
-    (
-        "data",
-        "systemPrompt.prompt userPrompt.prompt|documents limits.maxModelCalls events.behavior",
-    ),
-    ("data.memory", "contextWindowSize maxMessages storage.type|timeToLive|customProperties"),
-    ("data.response", "includeAssistantMessage includeAgentContext"),
-    ("data.response.format", "type parseJson schema schemaName"),
-];
-
-/// The further inputs of a task.
-pub(super) const TASK_INPUTS: Names =
-    &[("data", "context tools.containerElementId|toolCallResults")];
+pub(super) const ALIASES: Names = &[("data.memory", "maxMessages")];
 
 pub(super) enum Format {
     Text {
