@@ -39,6 +39,10 @@ const COLUMNS: &[Column] = &[
             "))"
         ),
     )
-    .hidden().only_filters(),
-Column { is_relation: true, ..texts("resourceContains", "(instr(d.resource, CAST($ AS BLOB)) > 0)").hidden() },
+    .hidden()
+    .only_filters(),
+    Column {
+        is_relation: true,
+        ..texts("resourceContains", "(instr(d.resource, CAST($ AS BLOB)) > 0)").hidden()
+    },
 ];

@@ -235,8 +235,9 @@ impl Reader<'_> {
         }
         if row.next.as_ref().is_some_and(|next| next.precondition.is_some()) {
             return Err(
-"a completion with expectedVariables waits for the listeners of one of its user tasks. Complete their jobs".to_owned()
-);
+                "a completion with expectedVariables waits for the listeners of one of its user tasks. Complete their jobs"
+                    .to_owned(),
+            );
         }
         let transition = match row.state() {
             UserTaskState::Created => None,

@@ -49,6 +49,7 @@ impl Scope {
         });
         text.await.map_err(internal)?
     }
+
     /// The form with this key.
     pub(crate) async fn form(&self, key: i64) -> Result<FormRecord, GatewayError> {
         let (_, key) = self.gateway().locate(key)?;
