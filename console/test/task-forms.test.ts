@@ -93,7 +93,7 @@ const UNKEYED = [
 ];
 
 it.each(["opened", "focused"])(
-  "leaves every variable byte for byte the same if fields of every type are only %s",
+  "writes only the answers that are missing if fields of every type are only %s",
   async (how) => {
     const cases = KEYED.flatMap(([component, all]) => all.map((json) => ({ component, json })));
     const { me, key } = await open(
@@ -111,8 +111,18 @@ it.each(["opened", "focused"])(
         await me.key("Escape");
       }
     }
-    expect(await complete(me)).toEqual({});
-    expect(await variablesOf(key)).toEqual(before);
+    // Null is no answer, and an unchecked box means false. All else stays byte for byte.
+    const shown = {
+      v2: "",
+      v13: false,
+      v14: false,
+      v35: [],
+      v38: { name: "" },
+      v41: [{ due: null, sku: "" }],
+    };
+    expect(await complete(me)).toEqual(shown);
+    const written = Object.entries(shown).map(([name, it]) => [name, JSON.stringify(it)]);
+    expect(await variablesOf(key)).toEqual({ ...before, ...Object.fromEntries(written) });
   },
 );
 
@@ -176,7 +186,7 @@ it("sends the consequences of an edit, but keeps values that the form cannot sho
   });
 });
 
-it("keeps newer values of unedited fields, and creates the variables that are still missing", async () => {
+it("shows newer values of unedited fields, and creates the variables that are still missing", async () => {
   const { me, key } = await open(
     "tf-newer",
     [
@@ -194,6 +204,8 @@ it("keeps newer values of unedited fields, and creates the variables that are st
     late: "set",
     customer: { name: "A", city: "Ulm", id: 7 },
   });
+  await me.press("Complete and next");
+  await expect.poll(() => me.page.getByLabel("customer.city").inputValue()).toBe("Ulm");
   await complete(me);
   expect(await variablesOf(key)).toEqual({
     total: "2",

@@ -1,7 +1,13 @@
 /** The error of an attempt to save. For a conflict, it shows the values and lets the user choose. */
 import { pretty } from "../json.ts";
 import { Failed } from "../parts/small.tsx";
-import { ConflictError, type Resolution } from "./resolver.ts";
+import {
+  type Change,
+  ChangedError,
+  ConflictError,
+  type Edit,
+  type Resolution,
+} from "./resolver.ts";
 import "./conflicts.css";
 
 const VERSIONS = [
@@ -18,25 +24,23 @@ interface Props {
 }
 
 export function SaveError({ error, action, onResolve }: Props) {
+  if (error instanceof ChangedError) {
+    return (
+      <div class="stack">
+        <Failed error={error} />
+        {error.changes.map((it) => (
+          <Versions key={it.name} of={it} label={`Change of ${it.name}`} />
+        ))}
+      </div>
+    );
+  }
   if (!(error instanceof ConflictError)) return <Failed error={error} />;
   const { conflicts } = error;
   return (
     <div class="stack">
       <Failed error={error} />
       {conflicts.map((it) => (
-        <section key={it.name} class="conflict" aria-label={`Conflict in ${it.name}`}>
-          <b>{it.name}</b>
-          <dl>
-            {VERSIONS.map(([version, title]) => (
-              <div key={version}>
-                <dt class="quiet">{title}</dt>
-                <dd>
-                  {it[version] === undefined ? "not set" : <code>{pretty(it[version])}</code>}
-                </dd>
-              </div>
-            ))}
-          </dl>
-        </section>
+        <Versions key={it.name} of={it} label={`Conflict in ${it.name}`} />
       ))}
       <div class="row">
         <button type="button" onClick={() => onResolve({ keep: "current", conflicts })}>
@@ -47,5 +51,21 @@ export function SaveError({ error, action, onResolve }: Props) {
         </button>
       </div>
     </div>
+  );
+}
+
+function Versions({ of, label }: { of: Change & Partial<Edit>; label: string }) {
+  return (
+    <section class="conflict" aria-label={label}>
+      <b>{of.name}</b>
+      <dl>
+        {VERSIONS.filter(([version]) => version in of).map(([version, title]) => (
+          <div key={version}>
+            <dt class="quiet">{title}</dt>
+            <dd>{of[version] === undefined ? "not set" : <code>{pretty(of[version])}</code>}</dd>
+          </div>
+        ))}
+      </dl>
+    </section>
   );
 }

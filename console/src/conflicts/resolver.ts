@@ -4,17 +4,30 @@ import { isSameJson } from "../json.ts";
 /** JSON texts by name. */
 export type Values = ReadonlyMap<string, string>;
 
-/** Three versions of a value, as JSON texts. `undefined` means that it does not exist. */
-export interface Edit {
+/** Two versions of a value, as JSON texts. `undefined` means that it does not exist. */
+export interface Change {
   name: string;
   opened: string | undefined;
   current: string | undefined;
+}
+
+/** The same with the user's version. */
+export interface Edit extends Change {
   mine: string | undefined;
 }
 
 export class ConflictError extends Error {
   constructor(readonly conflicts: readonly Edit[]) {
     super("Nothing was saved: the stored values differ from those that you started with.");
+  }
+}
+
+/** Values that were displayed, and not edited, have changed. The page shows the current ones by now. */
+export class ChangedError extends Error {
+  constructor(readonly changes: readonly Change[]) {
+    super(
+      "Nothing was saved: these values changed after they were shown. Check them, and try again.",
+    );
   }
 }
 

@@ -78,9 +78,10 @@ export async function unassign(task: Task): Promise<void> {
   await call("DELETE", `/v2/user-tasks/${task.userTaskKey}/assignee?${query}`);
 }
 
-/** Fails if the assignee is no longer the one that the page shows. */
-export async function complete(task: Task, variables: string): Promise<void> {
+/** Fails if the assignee is no longer the one that the page shows, or a variable not the expected one. */
+export async function complete(task: Task, variables: string, expected?: string): Promise<void> {
   const path = `/v2/${task.isJob ? "jobs" : "user-tasks"}/${task.userTaskKey}/completion`;
-  const expected = task.isJob ? "" : `,"expectedAssignee":${JSON.stringify(task.assignee ?? "")}`;
-  await post(path, new Raw(`{"variables":${variables}${expected}}`));
+  const assignee = task.isJob ? "" : `,"expectedAssignee":${JSON.stringify(task.assignee ?? "")}`;
+  const values = expected ? `,"expectedVariables":${expected}` : "";
+  await post(path, new Raw(`{"variables":${variables}${assignee}${values}}`));
 }

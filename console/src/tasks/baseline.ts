@@ -3,14 +3,13 @@
  * among its options. That is not an edit, so the baseline follows it.
  */
 import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
-import type { Path } from "./submission.ts";
+import { type Path, setValue, startsWith } from "./paths.ts";
+import { keyedInstances } from "./read-form.ts";
 
 const CHOICES = ["select", "radio", "checklist", "taglist"];
 
-type Tree = { [name: string]: unknown };
-
 interface Update {
-  fieldInstance: { id: string; instanceId: string; valuePath: Path };
+  fieldInstance: { id: string; instanceId: string; valuePath: Path; value: unknown };
   value: unknown;
 }
 
@@ -19,6 +18,10 @@ export class Baseline {
   readonly removed: Path[] = [];
   /** The values that the viewer cleared, each with its original path. */
   readonly cleared: [Path, unknown][] = [];
+  /** The original path of each field whose value an action of the user has changed, even if a later one restored it. */
+  private readonly touched = new Map<string, Path>();
+  /** The field instances that have appeared, or got another stored value, since the user's last action. */
+  private readonly appeared = new Set<string>();
 
   /** Create it before the schema is imported. */
   constructor(
@@ -26,8 +29,7 @@ export class Baseline {
     container: HTMLElement,
     signal: AbortSignal,
   ) {
-    /** The field instances that have appeared since the user's last action. */
-    const appeared = new Set<string>();
+    const { appeared } = this;
     const options = { capture: true, signal };
     for (const type of ["input", "keydown", "mousedown"]) {
       container.addEventListener(type, (event) => event.isTrusted && appeared.clear(), options);
@@ -37,11 +39,18 @@ export class Baseline {
     form.on("formFieldInstance.added", ({ instanceId }: { instanceId: string }) => {
       appeared.add(instanceId);
     });
-    form.on("field.updated", ({ fieldInstance: { id, instanceId, valuePath }, value }: Update) => {
+    form.on("field.updated", ({ fieldInstance, value }: Update) => {
+      const { id, instanceId, valuePath } = fieldInstance;
+      const path = this.original(valuePath);
       const { type } = (form.get("formFieldRegistry") as FormFieldRegistry).get(id);
       const isCleared = value === null || Array.isArray(value);
       if (appeared.has(instanceId) && CHOICES.includes(type) && isCleared) {
-        this.cleared.push([this.original(valuePath), value]);
+        this.cleared.push([path, value]);
+      } else if (
+        type !== "expression" &&
+        JSON.stringify(value) !== JSON.stringify(fieldInstance.value)
+      ) {
+        this.touched.set(JSON.stringify(path), path);
       }
     });
     form.on("repeatRenderManager.remove", (row: { dataPath: Path; index: number }) => {
@@ -49,6 +58,8 @@ export class Baseline {
     });
     form.on("reset", () => {
       this.removed.length = 0;
+      this.touched.clear();
+      this.reappear();
     });
   }
 
@@ -57,10 +68,26 @@ export class Baseline {
     return this.removed.reduceRight(beforeRemoval, path);
   }
 
+  isTouched(path: Path): boolean {
+    return this.touched.has(JSON.stringify(this.original(path)));
+  }
+
+  /** The stored values at these paths have changed, and the form shows the new ones. */
+  replaced(paths: readonly Path[]): void {
+    const isKept = (path: Path) => !paths.some((it) => startsWith(path, it));
+    this.cleared.splice(0, this.cleared.length, ...this.cleared.filter(([path]) => isKept(path)));
+    for (const [key, path] of this.touched) if (!isKept(path)) this.touched.delete(key);
+    this.reappear();
+  }
+
+  private reappear(): void {
+    for (const it of keyedInstances(this.form)) this.appeared.add(it.instanceId);
+  }
+
   /** The form's data before any edit. */
   initial(): unknown {
-    const data: Tree = JSON.parse(JSON.stringify(this.form._getState().initialData));
-    for (const [path, value] of this.cleared) replace(data, path, value);
+    const data: unknown = JSON.parse(JSON.stringify(this.form._getState().initialData));
+    for (const [path, value] of this.cleared) setValue(data, path, value);
     return data;
   }
 }
@@ -68,12 +95,7 @@ export class Baseline {
 /** The path that a value had before this row was removed. */
 function beforeRemoval(path: Path, row: Path): Path {
   const last = row.length - 1;
-  const isInList = row.slice(0, last).every((step, at) => path[at] === step);
+  const isInList = startsWith(path, row.slice(0, last));
   const index = Number(path[last]);
   return isInList && index >= Number(row[last]) ? path.with(last, index + 1) : path;
-}
-
-function replace(data: Tree | undefined, [name = "", ...rest]: Path, value: unknown): void {
-  if (rest.length > 0) replace(data?.[name] as Tree | undefined, rest, value);
-  else if (data) data[name] = value;
 }

@@ -1,7 +1,7 @@
 /** A three-way merge of a filled form into the current variables. */
 import { type Edit, type Resolution, Resolver, type Values } from "../conflicts/resolver.ts";
 import { children, isSameJson, object } from "../json.ts";
-import type { Path } from "./submission.ts";
+import type { Path } from "./paths.ts";
 
 /** Each text is one JSON object of variables. */
 export interface Filled {
@@ -43,7 +43,8 @@ export function changedVariables(filled: Filled, now: Values, resolution?: Resol
 
   const merge = (edit: Edit, initial: string | undefined): string | undefined => {
     const { name, opened, current, mine } = edit;
-    if (isUnchanged(opened, mine)) return current;
+    if (opened === mine || (isUnchanged(opened, mine) && isSameJson(opened, current)))
+      return current;
     if (opened === undefined && isSameJson(mine, initial)) return current ?? mine;
     if (fields.has(name) || !isObject(mine) || !isObject(current) || !isObject(opened ?? "{}")) {
       return resolver.pick(edit);

@@ -11,7 +11,7 @@ export function useDraft(drafts: Drafts, task: Task, current: Values) {
   const key = task.userTaskKey;
   const [restored] = useState(() => drafts.of(task));
   /** The variables that the edits are measured against. */
-  const [opened] = useState(() => withBase(current, restored));
+  const opened = useRef(withBase(current, restored));
   const [exists, setExists] = useState(restored !== undefined);
   const [failure, setFailure] = useState<string>();
   const isDiscarded = useRef(false);
@@ -33,15 +33,19 @@ export function useDraft(drafts: Drafts, task: Task, current: Values) {
   }, [hasEnded]);
   return {
     restored,
-    opened,
+    opened: opened.current,
+    /** The form shows newer values now. */
+    rebase: (values: Values) => {
+      opened.current = values;
+    },
     current,
     exists,
     failure,
     discard,
     saveForm: (form: FormEdits | undefined) =>
-      save(form && { form, base: baseOf(opened, new Map(form.values).keys()) }),
+      save(form && { form, base: baseOf(opened.current, new Map(form.values).keys()) }),
     saveText: (text: string) =>
-      save(text.trim() === "" ? undefined : { text, base: baseOf(opened, namesIn(text)) }),
+      save(text.trim() === "" ? undefined : { text, base: baseOf(opened.current, namesIn(text)) }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** One user's unsent input for each task. */
 import type { Values } from "../conflicts/resolver.ts";
+import { taskDraftPrefix } from "../draft-keys.ts";
 import { DraftStore } from "../draft-store.ts";
 import { isSameJson } from "../json.ts";
 import type { Task } from "./ask.ts";
@@ -30,7 +31,7 @@ const ADVICE = {
 /** The id of a draft is its task's key. */
 export class Drafts extends DraftStore<Draft> {
   constructor(userPrefix: string) {
-    super(`${userPrefix}draft.`, (it) => Array.isArray(it.base));
+    super(taskDraftPrefix(userPrefix), (it) => Array.isArray(it.base));
   }
 
   of(task: Identity): Draft | undefined {

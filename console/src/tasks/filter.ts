@@ -53,6 +53,8 @@ interface Period {
 export interface Viewer {
   me: string;
   myGroups: readonly string[];
+  /** Of all processes. */
+  readsInstances: boolean;
 }
 
 export interface TaskFilter extends Viewer {
@@ -148,7 +150,8 @@ export function taskSearch(filter: TaskFilter) {
       candidateGroup: list === "groups" ? { $in: myGroups, $eq: group } : group,
       candidateUser: filter.user,
       completedBy: filter.completedBy,
-      keywords: filter.keywords,
+      // A worker may not read the values that an instance has after its task.
+      [list === "done" && !filter.readsInstances ? "keywords" : "fullText"]: filter.keywords,
       processInstanceVariables: filter.variable && [filter.variable],
       priority: filter.priority,
       ...filter.dates,

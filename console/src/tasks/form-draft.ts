@@ -3,8 +3,8 @@ import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
 import { isInexact } from "../json.ts";
 import type { Baseline } from "./baseline.ts";
 import { isFileKey } from "./document-fields.tsx";
-import { afterPaint, type FieldInstances } from "./read-form.ts";
-import type { Path } from "./submission.ts";
+import { type Path, type Tree, valueAt } from "./paths.ts";
+import { afterPaint, domIdOf, keyedInstances } from "./read-form.ts";
 
 export interface FormEdits {
   /** The form's data for each edited variable. */
@@ -18,19 +18,16 @@ export interface FormEdits {
   hasFiles: boolean;
 }
 
-type Tree = { [name: string]: unknown };
-
 function instancesOf(form: Form, type: string) {
   const fields = form.get("formFieldRegistry") as FormFieldRegistry;
-  const all = (form.get("formFieldInstanceRegistry") as FieldInstances).getAllKeyed();
-  return all.filter(({ id }) => fields.get(id).type === type);
+  return keyedInstances(form).filter(({ id }) => fields.get(id).type === type);
 }
 
-/** The number inputs by value path. The viewer builds their DOM IDs from the same parts. */
+/** The number inputs by value path. */
 function numberInputs(form: Form): Map<string, HTMLInputElement> {
-  const inputs = instancesOf(form, "number").flatMap(({ id, indexes = {}, valuePath }) => {
-    const domId = [`fjs-form-${form._id}-${id}`, ...Object.values(indexes)].join("_");
-    const input = document.getElementById(domId);
+  const inputs = instancesOf(form, "number").flatMap((instance) => {
+    const { valuePath } = instance;
+    const input = document.getElementById(domIdOf(form, instance));
     return input instanceof HTMLInputElement ? [[JSON.stringify(valuePath), input] as const] : [];
   });
   return new Map(inputs);
@@ -43,10 +40,7 @@ function readEdits(form: Form, baseline: Baseline): FormEdits | undefined {
   const withoutFiles = (value: unknown, path: Path): unknown => {
     if (isFileKey(value)) {
       hasFiles = true;
-      const opened = baseline.original(path);
-      return (
-        opened.reduce<unknown>((it, step) => (it as Tree | undefined)?.[step], initial) ?? null
-      );
+      return valueAt(initial, baseline.original(path)) ?? null;
     }
     if (Array.isArray(value)) return value.map((it, at) => withoutFiles(it, [...path, at]));
     if (typeof value !== "object" || value === null) return value;

@@ -3,9 +3,11 @@ export { Form } from "@bpmn-io/form-js-viewer";
 export { Uploads } from "../documents/upload.ts";
 export { Baseline } from "./baseline.ts";
 export { registerDatetimeField } from "./datetime-field.ts";
+export { Displayed } from "./displayed.ts";
 export { registerDocumentFields } from "./document-fields.tsx";
 export { addDropdownRoles } from "./dropdown-roles.ts";
 export { trackEdits } from "./form-draft.ts";
-export { readForm } from "./read-form.ts";
+export { afterPaint, readForm } from "./read-form.ts";
+export { Typing } from "./typing.ts";
 
 import "@bpmn-io/form-js-viewer/dist/assets/form-js.css";

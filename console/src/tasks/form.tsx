@@ -1,15 +1,16 @@
 /** A form of bpmn.io, drawn by its viewer, which is loaded with the first form. */
 import type { Form } from "@bpmn-io/form-js-viewer";
 import { createPortal, Fragment, type RefObject } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Change } from "../conflicts/resolver.ts";
 import { bytes } from "../format.ts";
-import { children, inexactNumbers } from "../json.ts";
 import { Loading } from "../parts/small.tsx";
 import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
 import type { Filled } from "./changes.ts";
 import type { Portal } from "./document-fields.tsx";
 import type { FormEdits } from "./form-draft.ts";
+import { BlockedContent, RoundedNumbers, UnshownValues } from "./form-notices.tsx";
 import "./form.css";
 
 export interface FormSchema {
@@ -25,6 +26,10 @@ export interface FormHandle {
    * the form shows. Fails if an upload fails, or if the form is closed during one.
    */
   submit: () => Promise<Filled | undefined>;
+  /** The names of the variables that it displays. */
+  displayed: readonly string[];
+  /** Shows the current variables, one JSON object, where the user has not edited them. Returns what changed. */
+  refresh: (current: string) => { stored: string; changes: Change[] };
 }
 
 interface Props {
@@ -63,7 +68,8 @@ export function FormView({
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
-  const [stored] = useState(variables);
+  const stored = useRef(variables);
+  const [unshown, setUnshown] = useState<readonly [string, string][]>([]);
   // A change of rights creates the form again.
   const edits = useRef(restored);
   const report = useRef(onEdit);
@@ -71,14 +77,6 @@ export function FormView({
   const [portals, setPortals] = useState<readonly Portal[]>([]);
   const [uploading, setUploading] = useState<File>();
   const zone = useZone();
-  const rounded = useMemo(
-    () =>
-      [...children(stored)].flatMap(([name, json]) => {
-        const [number] = inexactNumbers(json);
-        return number === undefined ? [] : [`${name} (${number})`];
-      }),
-    [stored],
-  );
   useEffect(() => {
     let form: Form | undefined;
     const mounted = new AbortController();
@@ -107,14 +105,30 @@ export function FormView({
           report.current?.(now);
         },
       });
-      await form.importSchema(JSON.parse(schema), JSON.parse(stored));
+      const { container } = options;
+      const typing = new viewer.Typing(container, mounted.signal);
+      const parts = { form, baseline, container, uploads, typing };
+      const displayed = new viewer.Displayed(form, baseline, schema);
+      form.on("changed", () => {
+        // Fields clear their values in effects, and the date picker in a later one.
+        viewer
+          .afterPaint()
+          .then(viewer.afterPaint)
+          .then(() => {
+            const now = mounted.signal.aborted ? [] : displayed.unshown(stored.current);
+            setUnshown((before) => (String(before) === String(now) ? before : now));
+          });
+      });
+      await form.importSchema(JSON.parse(schema), JSON.parse(stored.current));
       if (isReadOnly) form.setProperty("readOnly", true);
       handle.current = {
-        submit: async () =>
-          form &&
-          viewer
-            .readForm(form, stored, baseline, options.container, uploads)
-            .finally(() => setUploading(undefined)),
+        submit: () => viewer.readForm(parts, stored.current).finally(() => setUploading(undefined)),
+        displayed: displayed.variables,
+        refresh: (current) => {
+          const refreshed = displayed.refresh(stored.current, current);
+          stored.current = refreshed.stored;
+          return refreshed;
+        },
       };
       setState("ready");
     };
@@ -124,7 +138,7 @@ export function FormView({
       handle.current = undefined;
       form?.destroy();
     };
-  }, [schema, stored, isReadOnly, tenant, handle]);
+  }, [schema, isReadOnly, tenant, handle]);
   const wantsFocus = useRef(takesFocus);
   wantsFocus.current = takesFocus;
   useEffect(() => {
@@ -137,12 +151,9 @@ export function FormView({
       {state === "loading" && <Loading />}
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
       {zone !== LOCAL && TIME_FIELD.test(schema) && <p class="quiet">Times are in {zone}.</p>}
-      {rounded.length > 0 && (
-        <p class="told warned">
-          The form rounds long numbers for display. They keep every digit unless you edit them:{" "}
-          {rounded.join(", ")}
-        </p>
-      )}
+      <RoundedNumbers stored={stored.current} />
+      <UnshownValues values={unshown} isReadOnly={isReadOnly} />
+      <BlockedContent />
       {/* An edit during an upload would not be submitted. */}
       <div
         class="form"

@@ -5,6 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address, changed, go, here, usePlace } from "../address.ts";
 import { useLive } from "../api/live.ts";
+import { inboxPrefix } from "../draft-keys.ts";
 import { Saved } from "../instances/saving.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Nothing } from "../parts/small.tsx";
@@ -18,7 +19,7 @@ import { canWorkOn, nextTask } from "./next.ts";
 import { removeEndedDrafts } from "./prune.ts";
 import { StartProcess } from "./start-process.tsx";
 import { OneTask } from "./task.tsx";
-import { storagePrefix, useChosenName } from "./user.ts";
+import { useChosenName } from "./user.ts";
 import "./tasks.css";
 
 /** The address of a task, or of the list alone, with the current filter. */
@@ -41,14 +42,14 @@ export function Inbox({ task }: { task: string | undefined }) {
   const { user } = access.session;
   const [chosenName, setChosenName] = useChosenName();
   const me = user?.id ?? chosenName;
-  const prefix = storagePrefix(user, chosenName);
+  const prefix = inboxPrefix(user, chosenName);
   const drafts = useMemo(() => new Drafts(prefix), [prefix]);
-  const filter = readFilter(query, { me, myGroups: access.groups });
+  const readsInstances = access.can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
+  const filter = readFilter(query, { me, myGroups: access.groups, readsInstances });
   const list = useTaskList(filter);
   const refresh = () => client.invalidateQueries({ queryKey: ["changing"] });
   // The stream reports only the processes whose instances the user may read.
-  const isPolled = !access.can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
-  useLive({ pauseMs: 3_000, isPolled }, refresh);
+  useLive({ pauseMs: 3_000, isPolled: !readsInstances }, refresh);
   // A failure keeps the drafts until the next visit; the list reports its cause.
   useEffect(() => void removeEndedDrafts(drafts, access).catch(() => undefined), [drafts]);
 
@@ -117,7 +118,7 @@ export function Inbox({ task }: { task: string | undefined }) {
               placeholder="your name"
               onChange={(event) => {
                 const name = event.currentTarget.value.trim();
-                if (me === "") drafts.moveTo(new Drafts(storagePrefix(null, name)));
+                if (me === "") drafts.moveTo(new Drafts(inboxPrefix(null, name)));
                 setChosenName(name);
               }}
             />

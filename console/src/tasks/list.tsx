@@ -23,6 +23,7 @@ import {
 import { FILTER_PARAMETERS } from "./filters.tsx";
 import { taskOf } from "./jobs.ts";
 import { focusRow, onRowKey } from "./keyboard.ts";
+import { TaskSummary } from "./summary.tsx";
 
 /** More native tasks than this push the job-based ones out of view. */
 const ROWS_IN_VIEW = 8;
@@ -221,12 +222,13 @@ function TaskLine({ it, sort, hasDraft }: { it: Task; sort: string; hasDraft: bo
     <>
       <b>{names.name}</b>
       <span>{names.instance}</span>
+      <TaskSummary task={it} />
       <span class="quiet task-facts">
         {hasDraft && isOpen && <span class="warned">Draft</span>}
         {person && <span>{person}</span>}
         {it.priority !== DEFAULT_PRIORITY && <span>priority {it.priority}</span>}
         {tenant && <span>tenant {tenant}</span>}
-        {sort.endsWith("creationDate") && date("created", it.creationDate)}
+        {(isOpen || sort.endsWith("creationDate")) && date("created", it.creationDate)}
         {date(isLate ? "overdue:" : "due", it.dueDate, isLate ? "bad" : "")}
         {date("follow-up", it.followUpDate)}
         {date("completed", it.completionDate)}

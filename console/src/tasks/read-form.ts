@@ -1,19 +1,33 @@
 /** Validates a form, uploads its files and reads its values. */
-import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
+import { type Form, type FormFieldRegistry, runUnaryTestEvaluation } from "@bpmn-io/form-js-viewer";
 import type { Uploads } from "../documents/upload.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Filled } from "./changes.ts";
-import { NO_FILES, type Path, submission } from "./submission.ts";
+import { type Path, setValue, valueAt } from "./paths.ts";
+import { NO_FILES, submission } from "./submission.ts";
+import type { Typing } from "./typing.ts";
 
-type Tree = { [name: string]: unknown };
-
-export interface FieldInstances {
-  getAllKeyed(): { id: string; valuePath: Path; indexes?: Record<string, number> }[];
+interface FieldInstance {
+  id: string;
+  instanceId: string;
+  valuePath: Path;
+  indexes?: Record<string, number>;
+  expressionContextInfo: Parameters<typeof runUnaryTestEvaluation>[2];
 }
 
-function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
-  if (rest.length > 0) markIfEmpty(data?.[name] as Tree | undefined, rest);
-  else if (data?.[name] === null) data[name] = NO_FILES;
+/** The visible fields that have a value, once for each row of a list. */
+export const keyedInstances = (form: Form): FieldInstance[] =>
+  (form.get("formFieldInstanceRegistry") as { getAllKeyed(): FieldInstance[] }).getAllKeyed();
+
+/** The viewer builds it from the same parts. */
+export const domIdOf = (form: Form, { id, indexes = {} }: FieldInstance): string =>
+  [`fjs-form-${form._id}-${id}`, ...Object.values(indexes)].join("_");
+
+function isReadOnly(form: Form, { id, expressionContextInfo }: FieldInstance): boolean {
+  const { readonly } = (form.get("formFieldRegistry") as FormFieldRegistry).get(id);
+  if (typeof readonly !== "string" || !readonly.startsWith("=")) return Boolean(readonly);
+  const language = form.get("expressionLanguage") as Parameters<typeof runUnaryTestEvaluation>[0];
+  return runUnaryTestEvaluation(language, readonly, expressionContextInfo) === true;
 }
 
 /** The viewer commits a date or time in an effect, which runs after the frame in which its input lost the focus. */
@@ -30,14 +44,24 @@ function focusInvalidField(container: HTMLElement): void {
   }
 }
 
-export async function readForm(
-  form: Form,
-  stored: string,
-  baseline: Baseline,
-  container: HTMLElement,
-  uploads: Uploads,
-): Promise<Filled | undefined> {
+export interface Parts {
+  form: Form;
+  baseline: Baseline;
+  container: HTMLElement;
+  uploads: Uploads;
+  typing: Typing;
+}
+
+/** Nothing if the form shows an error at a field. Throws if typed text is not its field's value. */
+export async function readForm(parts: Parts, stored: string): Promise<Filled | undefined> {
+  const { form, baseline, container, uploads, typing } = parts;
+  const focused = document.activeElement;
+  // A date or time is committed when its input loses the focus.
+  if (focused instanceof HTMLInputElement && container.contains(focused)) focused.blur();
   await afterPaint();
+  await afterPaint();
+  const faults = typing.faults();
+  if (faults.length > 0) throw new Error(faults.map((it) => it.message).join("\n"));
   const { data: entered, errors, files } = form.submit();
   if (Object.keys(errors).length > 0) {
     await afterPaint();
@@ -46,21 +70,31 @@ export async function readForm(
   }
   // The viewer still owns the values, and needs them unchanged for a retry.
   const data = JSON.parse(JSON.stringify(entered));
-  const instances = (form.get("formFieldInstanceRegistry") as FieldInstances).getAllKeyed();
+  const instances = keyedInstances(form);
   const fields = form.get("formFieldRegistry") as FormFieldRegistry;
   for (const { id, valuePath } of instances) {
-    if (fields.get(id).type === "filepicker") markIfEmpty(data, valuePath);
+    const isEmpty = fields.get(id).type === "filepicker" && valueAt(data, valuePath) === null;
+    if (isEmpty) setValue(data, valuePath, NO_FILES);
   }
   await uploads.resolve(data, files);
   const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
   const initial = baseline.initial();
   const paths = instances.map((it) => it.valuePath);
+  const readOnly = instances.filter((it) => isReadOnly(form, it));
+  // A checkbox has no empty state: leaving it unchecked is an answer.
+  const answered = instances.filter(
+    (it) =>
+      !readOnly.includes(it) &&
+      (fields.get(it.id).type === "checkbox" || baseline.isTouched(it.valuePath)),
+  );
   const variables = submission({
     stored,
     initial,
     submitted: data,
     removed: baseline.removed,
     fields: paths,
+    readOnly: readOnly.map((it) => it.valuePath),
+    answered: answered.map((it) => it.valuePath),
     typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
   });
   return { stored, initial: JSON.stringify(initial), variables, fields: paths };

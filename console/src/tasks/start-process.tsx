@@ -69,7 +69,7 @@ function Picker({ onChoose, onClose }: PickerProps) {
     .filter((it) => `${it.name} ${it.processDefinitionId}`.toLowerCase().includes(wanted))
     .sort((one, other) => nameOf(one).localeCompare(nameOf(other)));
   return (
-    <Dialog title="Start a process" onClose={onClose}>
+    <Dialog title="Start a process" hasInput={false} onClose={onClose}>
       <form
         class="stack"
         onSubmit={(event) => {

@@ -1,10 +1,10 @@
 /**
  * Builds the variables of a filled form. The viewer works on JavaScript values, so it rounds long numbers,
- * coerces types and drops members that have no field. Whatever the user did not edit keeps its stored JSON text.
+ * coerces types and drops members that have no field. A value that the user did not edit keeps its stored JSON text.
+ * Null is no value: the engine creates variables with it.
  */
 import { children, inexactNumbers, isInexact, object } from "../json.ts";
-
-export type Path = readonly (string | number)[];
+import type { Path } from "./paths.ts";
 
 export interface Submission {
   /** The stored variables, as one JSON object. */
@@ -14,6 +14,10 @@ export interface Submission {
   submitted: Record<string, unknown>;
   /** The value path of each field. */
   fields: readonly Path[];
+  /** Those that the user cannot edit. They are written only as part of a new variable or row. */
+  readOnly?: readonly Path[];
+  /** Those that are written even if their value is the initial one. */
+  answered?: readonly Path[];
   /** The text in each number input. */
   typed: readonly string[];
   /** The path that each row of a dynamic list had when it was removed, in the order of removal. */
@@ -48,10 +52,20 @@ export function submission({
   initial,
   submitted,
   fields,
+  readOnly = [],
+  answered = [],
   typed,
   removed,
 }: Submission): string {
   const fieldPaths = new Set(fields.map((path) => JSON.stringify(path)));
+  const answers = new Set(answered.map((path) => JSON.stringify(path)));
+  const fixed = new Set(readOnly.map((path) => JSON.stringify(path)));
+  /** The paths of the editable fields, and of all that contains one. */
+  const editable = new Set(
+    fields
+      .filter((path) => !fixed.has(JSON.stringify(path)))
+      .flatMap((path) => path.map((_, last) => JSON.stringify(path.slice(0, last + 1)))),
+  );
   const retyped = new Set(typed.filter(isInexact).map(Number));
   const storedNumbers = inexactNumbers(stored);
   // A list without rows has no field left, but has to be sent.
@@ -75,6 +89,7 @@ export function submission({
 
   /** A group's submitted value lacks its hidden and disabled fields. */
   const isUnedited = (path: Path, before: unknown, value: unknown): boolean => {
+    if (answers.has(JSON.stringify(path))) return false;
     if (fieldPaths.has(JSON.stringify(path))) return isSame(before, value);
     if (isObject(value) && isObject(before)) {
       return Object.entries(value).every(([name, it]) =>
@@ -88,14 +103,17 @@ export function submission({
   };
 
   const merge = (path: Path, text: string | undefined, before: unknown, value: unknown): string => {
-    if (text === undefined || (typeof value === "number" && retyped.has(value)))
-      return write(value);
+    const isEditable = editable.has(JSON.stringify(path));
+    const isRetyped = isEditable && typeof value === "number" && retyped.has(value);
+    if (text === undefined || (text === "null" && isEditable) || isRetyped) return write(value);
     const isGroup = !fieldPaths.has(JSON.stringify(path));
     if (isGroup && isObject(value) && isObject(before) && text.startsWith("{")) {
       const old = children(text);
       // Variables without a field are not sent; members of a variable would be lost if they were not.
       const members = new Map([...old].filter(([name]) => path.length > 0 || shortened.has(name)));
       for (const [name, it] of Object.entries(value)) {
+        const isMissing = path.length > 0 && !old.has(name);
+        if (isMissing && !editable.has(JSON.stringify([...path, name]))) continue;
         members.set(name, merge([...path, name], old.get(name), before[name], it));
       }
       return object(members);

@@ -4,8 +4,8 @@ import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { SaveError } from "../conflicts/notice.tsx";
-import { type Resolution, replacements, type Values } from "../conflicts/resolver.ts";
-import { children, object, objectFault, pretty } from "../json.ts";
+import { ChangedError, type Resolution, replacements, type Values } from "../conflicts/resolver.ts";
+import { children, isSameJson, object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
 import {
@@ -17,13 +17,14 @@ import {
   type TaskPage,
   unassign,
 } from "./ask.ts";
-import { AssignDialog } from "./assign.tsx";
+import { Assignment } from "./assignment.tsx";
 import { changedVariables } from "./changes.ts";
+import { type Completion, completeUnchanged } from "./completion.ts";
 import { DraftNotice, DraftStatus, useDraft } from "./draft.tsx";
 import type { Drafts } from "./drafts.ts";
 import { type FormHandle, FormView } from "./form.tsx";
+import { Instructions } from "./instructions.tsx";
 import { readJobVariables } from "./jobs.ts";
-import { useInboxKeys } from "./keyboard.ts";
 import { canComplete } from "./next.ts";
 
 interface Props {
@@ -38,6 +39,8 @@ interface Props {
   onAction: (notice: string) => void;
   onRestart: () => void;
 }
+
+type Edits = Pick<Completion, "displayed" | "prepare">;
 
 const valuesOf = (variables: TaskPage["variables"]): Values =>
   new Map(variables.map((it) => [it.name, it.value]));
@@ -74,31 +77,51 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
   const readCurrent = async () =>
     valuesOf(await (task.isJob ? readJobVariables(task) : readVariables(key)));
   /** Nothing if the form has an invalid field. */
-  const edits = async (resolution: Resolution | undefined) => {
-    if (form) {
-      const filled = await handle.current?.submit();
-      return filled && changedVariables(filled, await readCurrent(), resolution);
-    }
-    const mine = children(text);
-    return mine.size > 0
-      ? replacements({ opened: draft.opened, mine, current: await readCurrent() }, resolution)
-      : mine;
+  const ofForm = async (resolution: Resolution | undefined): Promise<Edits | undefined> => {
+    const view = handle.current;
+    const filled = await view?.submit();
+    if (!view || !filled) return undefined;
+    const prepare = (current: Values) => {
+      const { stored, changes } = view.refresh(object(current));
+      if (changes.length === 0) return changedVariables(filled, current, resolution);
+      draft.rebase(children(stored));
+      throw new ChangedError(changes);
+    };
+    return { displayed: view.displayed, prepare };
+  };
+  const ofText = (resolution: Resolution | undefined): Edits => {
+    const [shown, mine] = [valuesOf(variables), children(text)];
+    const prepare = (current: Values) => {
+      const changes = [...shown]
+        .map(([name, opened]) => ({ name, opened, current: current.get(name) }))
+        .filter((it) => !mine.has(it.name) && !isSameJson(it.opened, it.current));
+      if (changes.length > 0) throw new ChangedError(changes);
+      return replacements({ opened: draft.opened, mine, current }, resolution);
+    };
+    return { displayed: [...shown.keys()], prepare };
   };
   const mutationKey = ["complete", key];
   const finish = useMutation({
     mutationKey,
     mutationFn: async (resolution: Resolution | undefined) => {
-      const edited = await edits(resolution);
-      if (edited === undefined) return;
-      // Without a login the server knows no user, so only a claim can record the name.
-      const claims = !access.session.user && me !== "" && !task.isJob && task.assignee === null;
-      if (claims) await claim(key, me);
-      await complete(claims ? { ...task, assignee: me } : task, object(edited));
+      const edits = form ? await ofForm(resolution) : ofText(resolution);
+      if (edits === undefined) return;
+      let { assignee } = task;
+      const send = async (written: string, expected: string | undefined) => {
+        // Without a login the server knows no user, so only a claim can record the name.
+        if (!access.session.user && me !== "" && !task.isJob && assignee === null) {
+          await claim(key, me);
+          assignee = me;
+        }
+        await complete({ ...task, assignee }, written, expected);
+      };
+      await completeUnchanged({ ...edits, read: readCurrent, send });
       draft.discard();
       await onLeave(`Completed "${name}".`);
     },
     onMutate: (): void => own.reset(),
-    onError: () => void onChange(),
+    // The page shows the current variables before another attempt compares them.
+    onError: onChange,
   });
   const isBlocked = wrong !== undefined || isOthers;
   const submit = (resolution?: Resolution) => {
@@ -113,13 +136,13 @@ export function Work({ page, me, drafts, onLeave, onChange, onAction, onRestart 
   useEffect(() => errors.current?.focus(), [error]);
   const button = useRef<HTMLButtonElement>(null);
   useSubmitKey(() => {
-    // A date or time is committed when its input loses the focus.
     button.current?.focus();
     submit();
   });
 
   return (
     <div class="padded stack">
+      <Instructions task={task} />
       {isEditable && <DraftNotice draft={draft} />}
       {task.completionDate !== null && !task.hasVariableSnapshot ? (
         <Unrecorded variables={variables} />
@@ -222,63 +245,6 @@ function useSubmitKey(submit: () => void): void {
     addEventListener("keydown", pressed, true);
     return () => removeEventListener("keydown", pressed, true);
   }, []);
-}
-
-interface AssignmentProps {
-  task: Task;
-  me: string;
-  /** Claims the task, or unassigns it. */
-  onToggle: () => void;
-  onAssigned: (assignee: string) => void;
-  onFailed: () => void;
-}
-
-function Assignment({ task, me, onToggle, onAssigned, onFailed }: AssignmentProps) {
-  const access = useAccess();
-  const [isAssigning, setIsAssigning] = useState(false);
-  const isFree = task.assignee === null;
-  const canAssign = !task.isJob && access.canTask("UPDATE", task);
-  const canToggle = isFree ? !task.isJob && access.canTask("CLAIM", task) : canAssign;
-  useInboxKeys({
-    ...(canToggle && isFree && me !== "" && { c: onToggle }),
-    ...(canAssign && { a: () => setIsAssigning(true) }),
-  });
-  return (
-    <>
-      {canToggle && (
-        <button
-          type="button"
-          disabled={isFree && me === ""}
-          aria-keyshortcuts={isFree ? "c" : undefined}
-          title={isFree && me === "" ? 'Enter your name under "I am"' : undefined}
-          onClick={onToggle}
-        >
-          {isFree ? "Claim" : "Unassign"}
-        </button>
-      )}
-      {canAssign && (
-        <button type="button" aria-keyshortcuts="a" onClick={() => setIsAssigning(true)}>
-          {isFree ? "Assign to…" : "Reassign to…"}
-        </button>
-      )}
-      <span class="quiet">
-        {isFree ? "Unassigned" : `Assigned to ${task.assignee}`}
-        {task.isJob && ". A job-based user task cannot be claimed or reassigned."}
-        {canAssign && !isFree && task.assignee !== me && ". Unassign it to work on it."}
-      </span>
-      {isAssigning && (
-        <AssignDialog
-          task={task}
-          onAssigned={(assignee) => {
-            setIsAssigning(false);
-            onAssigned(assignee);
-          }}
-          onFailed={onFailed}
-          onClose={() => setIsAssigning(false)}
-        />
-      )}
-    </>
-  );
 }
 
 function Unrecorded({ variables }: Pick<TaskPage, "variables">) {

@@ -1,0 +1,63 @@
+/** The buttons that claim, unassign and reassign a task. */
+import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import type { Task } from "./ask.ts";
+import { AssignDialog } from "./assign.tsx";
+import { useInboxKeys } from "./keyboard.ts";
+
+interface AssignmentProps {
+  task: Task;
+  me: string;
+  /** Claims the task, or unassigns it. */
+  onToggle: () => void;
+  onAssigned: (assignee: string) => void;
+  onFailed: () => void;
+}
+
+export function Assignment({ task, me, onToggle, onAssigned, onFailed }: AssignmentProps) {
+  const access = useAccess();
+  const [isAssigning, setIsAssigning] = useState(false);
+  const isFree = task.assignee === null;
+  const canAssign = !task.isJob && access.canTask("UPDATE", task);
+  const canToggle = isFree ? !task.isJob && access.canTask("CLAIM", task) : canAssign;
+  useInboxKeys({
+    ...(canToggle && isFree && me !== "" && { c: onToggle }),
+    ...(canAssign && { a: () => setIsAssigning(true) }),
+  });
+  return (
+    <>
+      {canToggle && (
+        <button
+          type="button"
+          disabled={isFree && me === ""}
+          aria-keyshortcuts={isFree ? "c" : undefined}
+          title={isFree && me === "" ? 'Enter your name under "I am"' : undefined}
+          onClick={onToggle}
+        >
+          {isFree ? "Claim" : "Unassign"}
+        </button>
+      )}
+      {canAssign && (
+        <button type="button" aria-keyshortcuts="a" onClick={() => setIsAssigning(true)}>
+          {isFree ? "Assign to…" : "Reassign to…"}
+        </button>
+      )}
+      <span class="quiet">
+        {isFree ? "Unassigned" : `Assigned to ${task.assignee}`}
+        {task.isJob && ". A job-based user task cannot be claimed or reassigned."}
+        {canAssign && !isFree && task.assignee !== me && ". Unassign it to work on it."}
+      </span>
+      {isAssigning && (
+        <AssignDialog
+          task={task}
+          onAssigned={(assignee) => {
+            setIsAssigning(false);
+            onAssigned(assignee);
+          }}
+          onFailed={onFailed}
+          onClose={() => setIsAssigning(false)}
+        />
+      )}
+    </>
+  );
+}

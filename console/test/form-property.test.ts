@@ -1,0 +1,203 @@
+/**
+ * Random forms, values, edits and concurrent changes: a completed task has stored what the screen showed.
+ * `SKEP_FORM_SEEDS=200` runs more seeds, and `SKEP_FORM_SEED` sets the first.
+ */
+import type { Locator } from "playwright-core";
+import { expect, it } from "vitest";
+import { startFormTask } from "./forms.ts";
+import type { Person } from "./person.ts";
+import {
+  componentsOf,
+  type Field,
+  labelOf,
+  randomFields,
+  randomValue,
+  randomVariables,
+  type Tree,
+} from "./random-form/form.ts";
+import { Random } from "./random-form/random.ts";
+import { setVariables, variablesOf } from "./server.ts";
+import { session } from "./session.ts";
+
+const at = session("fp-");
+const FIRST = Number(process.env.SKEP_FORM_SEED ?? 1);
+const SEEDS = Array.from(
+  { length: Number(process.env.SKEP_FORM_SEEDS ?? 15) },
+  (_, it) => FIRST + it,
+);
+const ATTEMPTS_MAX = 8;
+
+/** One field on the screen; in a list, that of one row. */
+interface Place {
+  field: Field;
+  locator: Locator;
+  path: (string | number)[];
+}
+
+async function placesOf(me: Person, fields: readonly Field[]): Promise<Place[]> {
+  const places: Place[] = [];
+  for (const field of fields) {
+    const { container, key } = field;
+    const selector = ".fjs-form-field:not(:has(.fjs-form-field))";
+    const all = await me.page.locator(selector, { hasText: labelOf(field) }).all();
+    for (const [row, locator] of all.entries()) {
+      const path = { "": [key], group: [container, key], rows: [container, row, key] }[container];
+      places.push({ field, locator, path });
+    }
+  }
+  return places;
+}
+
+const valueAt = (tree: unknown, path: Place["path"]): unknown =>
+  path.reduce((it, step) => (it as Tree | undefined)?.[step], tree);
+
+const storedIn = async (instance: string): Promise<Tree> =>
+  Object.fromEntries(
+    Object.entries(await variablesOf(instance)).map(([name, it]) => [name, JSON.parse(it)]),
+  );
+
+const orEmpty = (value: unknown) =>
+  value === "" || JSON.stringify(value) === "[]" ? null : (value ?? null);
+
+async function edit(me: Person, fields: readonly Field[], random: Random): Promise<void> {
+  const buttons = await me.page.locator(".fjs-repeat-render-add, .fjs-repeat-row-remove").all();
+  const editable = (await placesOf(me, fields)).filter((it) => it.field.mode === "editable");
+  if (buttons.length > 0 && random.oneIn(4)) await random.pick(buttons).click();
+  else if (editable.length > 0) {
+    const { field, locator } = random.pick(editable);
+    await field.kind.edit(locator, random);
+  }
+  await me.rendered();
+}
+
+/** Somebody else changes one variable. */
+async function change(instance: string, fields: readonly Field[], random: Random): Promise<void> {
+  const [stored, field] = [await storedIn(instance), random.pick(fields)];
+  const own = { [field.key]: randomValue(field, random) ?? null };
+  const rows = Array.isArray(stored.rows) ? stored.rows : [];
+  const ofField = {
+    "": own,
+    group: { group: { ...(stored.group as Tree), ...own } },
+    rows: { rows: random.oneIn(2) ? [...rows, { id: 9, ...own }] : rows.slice(1) },
+  }[field.container];
+  const number = random.below(1_000);
+  const others = [{ amount: number }, { lines: [{ sku: `sku-${number}` }] }, { other: number }];
+  await setVariables(instance, random.oneIn(3) ? random.pick(others) : ofField);
+}
+
+async function readScreen(me: Person, fields: readonly Field[]) {
+  const places = await placesOf(me, fields);
+  const text = await me.page.locator(".form").innerText();
+  return {
+    values: await Promise.all(
+      places.map(async (it) => ({ ...it, value: await it.field.kind.read(it.locator) })),
+    ),
+    amount: Number(/Amount: (\d+)/.exec(text)?.[1]),
+    sku: /sku-\d+/.exec(text)?.[0],
+    rows: await me.page.locator(".fjs-repeat-row-remove").count(),
+    unshown: await me.page
+      .getByLabel("Values that the form cannot show")
+      .locator("li")
+      .allInnerTexts(),
+  };
+}
+
+/** The current value of each conflict, by its name. */
+async function readConflicts(me: Person): Promise<Map<string, unknown>> {
+  const conflicts = new Map<string, unknown>();
+  for (const section of await me.page.getByLabel(/^Conflict in /).all()) {
+    const json = await section.locator("dd").nth(1).innerText();
+    conflicts.set(
+      await section.locator("b").innerText(),
+      json === "not set" ? undefined : JSON.parse(json),
+    );
+  }
+  return conflicts;
+}
+
+/** Whether the task was completed. */
+async function submit(me: Person, button: string): Promise<boolean> {
+  await me.page.getByRole("button", { name: button }).dispatchEvent("click");
+  await me.rendered();
+  const idle = me.page.locator(".task-actions .main[aria-disabled=false]");
+  const done = me.page.getByText(/^Completed "/);
+  await idle.or(done).first().waitFor();
+  await me.settled();
+  return done.isVisible();
+}
+
+it.each(SEEDS)("stores what the screen showed, with seed %d", async (seed) => {
+  const random = new Random(seed);
+  const fields = randomFields(random);
+  const initial = JSON.stringify(randomVariables(fields, random));
+  const { key, path } = await startFormTask(`fp-${seed}`, componentsOf(fields), initial);
+  const me = await at(path, { timezoneId: "UTC", locale: "en-US" });
+  await me.page.locator(".fjs-form").waitFor();
+  await me.settled();
+
+  // A change between the console's last read and its request is left to the server.
+  let races = random.below(3);
+  let before: Tree = {};
+  await me.page.route("**/completion", async (route) => {
+    if (races-- > 0) await change(key, fields, random);
+    before = await storedIn(key);
+    await route.continue();
+  });
+  for (let steps = random.below(8); steps > 0; steps -= 1) {
+    await (random.oneIn(4) ? change(key, fields, random) : edit(me, fields, random));
+  }
+
+  for (let attempt = 1; ; attempt += 1) {
+    expect(attempt, await me.page.locator(".work").innerText()).toBeLessThan(ATTEMPTS_MAX);
+    await me.rendered();
+    const screen = await readScreen(me, fields);
+    const conflicts = await readConflicts(me);
+    const keepsCurrent = conflicts.size > 0 && random.oneIn(2);
+    const choice = keepsCurrent ? "with the current values" : "with my values";
+    if (!(await submit(me, `Complete ${conflicts.size > 0 ? choice : "and next"}`))) continue;
+
+    const stored = await storedIn(key);
+    const context = JSON.stringify({ initial, before, stored, unshown: screen.unshown });
+    const chosen = keepsCurrent ? [...conflicts] : [];
+    for (const [name, value] of chosen)
+      expect(valueAt(stored, name.split(".")), context).toEqual(value);
+    const isChosen = (name: string) => chosen.some(([it]) => `${name}.`.startsWith(`${it}.`));
+    for (const { field, path, value } of screen.values) {
+      const [name, actual] = [path.join("."), valueAt(stored, path)];
+      const isEditable = field.mode === "editable";
+      const isListed = screen.unshown.includes(`${name}: ${JSON.stringify(actual)}`);
+      if (isChosen(name) || (isListed && !(isEditable && typeof value === "boolean"))) continue;
+      // A field that cannot be edited gives no answer: it shows its default for a missing value.
+      if (
+        !isEditable &&
+        (actual ?? null) === null &&
+        [false, true, "default"].includes(value as never)
+      )
+        continue;
+      const shown = actual && field.kind.shown ? field.kind.shown(actual) : actual;
+      expect(orEmpty(shown), `${name} in ${context}`).toEqual(orEmpty(value));
+    }
+    const { amount, sku, rows } = screen;
+    expect(stored, context).toMatchObject({
+      amount,
+      double: 2 * amount,
+      lines: [{ sku }],
+      other: before.other,
+    });
+    if (
+      Array.isArray(stored.rows) &&
+      fields.some((it) => it.container === "rows") &&
+      !isChosen("rows")
+    )
+      expect(stored.rows, context).toHaveLength(rows);
+    const fixed = fields.filter((it) => it.mode !== "editable" && it.container !== "rows");
+    for (const path of [
+      ["group", "note"],
+      ...fixed.map((it) => [it.container, it.key].filter(Boolean)),
+    ]) {
+      const old = valueAt(before, path);
+      if (old !== undefined) expect(valueAt(stored, path), `${path} in ${context}`).toEqual(old);
+    }
+    return;
+  }
+});
