@@ -13,12 +13,13 @@ import behaviors from "camunda-bpmn-js-behaviors/lib/camunda-cloud";
 import zeebe from "zeebe-bpmn-moddle/resources/zeebe.json";
 import { CopyExtensionsModule } from "./copy-extensions.ts";
 import { frame, markDiagram, onResize, revealInDiagram } from "./diagram-services.ts";
+import { addTemplates, templateModules, templateStyles } from "./element-templates.ts";
 import { withDiagram } from "./layout.ts";
 import type { Modeler, Options } from "./modeler.ts";
 import { PanelSelectionModule } from "./panel-selection.ts";
 import { type Package, RoundTrip } from "./round-trip.ts";
 
-export const styles = diagramStyles + bpmnStyles + fontStyles + panelStyles;
+export const styles = diagramStyles + bpmnStyles + fontStyles + panelStyles + templateStyles;
 
 export async function open({ canvas, panel, text, onChange }: Options): Promise<Modeler> {
   const trip = new RoundTrip(text, zeebe);
@@ -33,12 +34,14 @@ export async function open({ canvas, panel, text, onChange }: Options): Promise<
       BpmnPropertiesProviderModule,
       ZeebePropertiesProviderModule,
       behaviors,
+      ...templateModules,
       CopyExtensionsModule,
       PanelSelectionModule,
     ],
   });
   const serialize = async () => trip.output((await modeler.saveXML({ format: true })).xml ?? "");
   try {
+    addTemplates(modeler);
     await modeler.importXML(xml);
     const packages = modeler.get<{ getPackages(): Package[] }>("moddle").getPackages();
     const losses = trip.losses(await serialize(), packages);

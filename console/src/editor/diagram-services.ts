@@ -43,8 +43,8 @@ export function revealInDiagram(diagram: Injector, ids: readonly string[]): void
 /** The width of the palette with its margins. */
 const PALETTE_PX = 120;
 
-/** Smaller labels cannot be read. */
-const SCALE_MIN = 0.7;
+/** Below this scale, a diagram shows no more than its outline. */
+const SCALE_MIN = 0.4;
 
 /** Fits the diagram beside the palette. A large one is shown from its left edge. */
 export function frame(diagram: Injector): void {

@@ -1,4 +1,5 @@
 /** The file that is being edited. */
+import type { Subject } from "../correction/subject.ts";
 
 export const KINDS = { bpmn: "process", dmn: "decision", form: "form" } as const;
 
@@ -21,6 +22,8 @@ export interface Draft {
   base?: Base | undefined;
   /** Content of the original file that the visual editor has removed. */
   removed: readonly string[];
+  /** The element whose wrong results this edit corrects. */
+  subject?: Subject | undefined;
   /** Epoch milliseconds; absent until the first edit, and after a deployment. */
   editedAt?: number | undefined;
 }

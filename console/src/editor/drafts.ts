@@ -1,11 +1,12 @@
 /** One user's drafts of files. */
+import { editorDraftPrefix } from "../draft-keys.ts";
 import { DraftStore } from "../draft-store.ts";
 import { type Draft, KINDS } from "./draft.ts";
 
 export class Drafts extends DraftStore<Draft> {
   constructor(owner: readonly string[]) {
     super(
-      `editor-draft ${JSON.stringify(owner)} `,
+      editorDraftPrefix(owner),
       (it) => typeof it.text === "string" && String(it.kind) in KINDS,
     );
   }

@@ -1,4 +1,4 @@
-/** The differences between a draft of a form and the version that it started from. */
+/** The differences between a draft of a form and a deployed version. */
 import { useQuery } from "@tanstack/preact-query";
 import { get } from "../api/client.ts";
 import type { Form } from "../api/schema.ts";
@@ -16,7 +16,7 @@ function indented(json: string): string {
   }
 }
 
-export function FormChanges({ base, text }: { base: Base; text: string }) {
+export function FormChanges({ base, text }: { base: Pick<Base, "key" | "version">; text: string }) {
   const { data, error } = useQuery({
     queryKey: ["deployed-form", base.key],
     queryFn: ({ signal }) => get<Form>(`/v2/forms/${encodeURIComponent(base.key)}`, signal),

@@ -1,11 +1,10 @@
 /** Links into the editor, for users who may deploy. */
-import { useQuery } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
 import { address, type Query, usePlace } from "../address.ts";
-import { post } from "../api/client.ts";
-import type { Definition, Found, ProcessInstance, UserTask } from "../api/types.ts";
+import type { Definition, ProcessInstance } from "../api/types.ts";
+import { elementsIn } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 
 interface Props {
@@ -24,46 +23,31 @@ export function EditLink({ of, class: style = "button", children = "Edit" }: Pro
   );
 }
 
-/** Opens the model of an instance at the selected element. */
+/** Opens the latest version of an instance's model, at the selected element. */
 export function EditModelLink({ instance }: { instance: ProcessInstance }) {
   const element = usePlace().query.get("element") ?? undefined;
-  if (!useAccess().canProcess("READ_PROCESS_DEFINITION", instance.processDefinitionId)) return null;
-  return <EditLink of={{ process: instance.processDefinitionKey, element }}>Edit model</EditLink>;
+  const tenant = useAccess().tenantOf(instance);
+  return (
+    <EditLink of={{ processId: instance.processDefinitionId, tenant, element }}>
+      Edit model
+    </EditLink>
+  );
 }
 
-/** The forms of a process. The API cannot search forms, so each is found through the newest task that has it. */
+/** The latest versions of a process's forms. */
 export function EditFormLinks({ definition, model }: { definition: Definition; model: Model }) {
   const access = useAccess();
-  const { processDefinitionId, processDefinitionKey, hasStartForm } = definition;
-  const linked = [...model.elements.values()].filter((it) => it.kind === "userTask" && it.calls);
-  const { data: tasks = [] } = useQuery({
-    queryKey: ["form-tasks", processDefinitionKey],
-    queryFn: ({ signal }) =>
-      Promise.all(
-        [...Map.groupBy(linked, (it) => it.calls)].map(async ([form, [element]]) => {
-          const search = {
-            filter: { processDefinitionKey, elementId: element?.id },
-            sort: [{ field: "creationDate", order: "DESC" }],
-            page: { limit: 1 },
-          };
-          const [task] = (await post<Found<UserTask>>("/v2/user-tasks/search", search, signal))
-            .items;
-          return task?.formKey ? [{ form, task: task.userTaskKey }] : [];
-        }),
-      ),
-    enabled: canOpen(access, "editor") && access.canProcess("READ_USER_TASK", processDefinitionId),
-  });
-  const forms = tasks.flat();
-  if (!canOpen(access, "editor") || (!hasStartForm && forms.length === 0)) return null;
+  const linked = elementsIn(model, definition.processDefinitionId).flatMap(({ kind, calls }) =>
+    ["userTask", "startEvent"].includes(kind) && calls && !calls.startsWith("=") ? [calls] : [],
+  );
+  const forms = [...new Set(linked)].filter((id) => access.can("RESOURCE:READ", id));
+  if (!canOpen(access, "editor") || forms.length === 0) return null;
   return (
     <nav class="row padded" aria-label="Edit a form">
       <span class="quiet">Edit a form:</span>
-      {hasStartForm && (
-        <a href={address(["editor"], { start: processDefinitionKey })}>start form</a>
-      )}
-      {forms.map(({ form, task }) => (
-        <a key={task} href={address(["editor"], { task })}>
-          {form}
+      {forms.map((formId) => (
+        <a key={formId} href={address(["editor"], { formId, tenant: access.tenantOf(definition) })}>
+          {formId}
         </a>
       ))}
     </nav>

@@ -3,12 +3,11 @@ import { useQuery } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
-import { post } from "../api/client.ts";
-import type { DecisionDefinition, Definition, Found } from "../api/types.ts";
 import { count } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Time } from "../parts/small.tsx";
-import { type Draft, KINDS } from "./draft.ts";
+import { latestDecision, latestForm, latestProcess } from "../processes/latest.ts";
+import { type Draft, KINDS, type Kind } from "./draft.ts";
 import { useDraftStore } from "./use-draft.ts";
 
 export function Warning({ children }: { children: ComponentChildren }) {
@@ -21,26 +20,34 @@ export function Warning({ children }: { children: ComponentChildren }) {
 
 const POLL_MS = 10_000;
 
-/** The latest version, if it is newer than the draft's base. The API cannot search forms. */
+const READ = {
+  bpmn: "PROCESS_DEFINITION:READ_PROCESS_DEFINITION",
+  dmn: "DECISION_DEFINITION:READ_DECISION_DEFINITION",
+  form: "RESOURCE:READ",
+} as const;
+
+async function latestOf(kind: Kind, id: string, tenant: string | undefined) {
+  if (kind === "form") {
+    const it = await latestForm(id, tenant);
+    return it && { key: it.formKey, version: it.version };
+  }
+  const it = await (kind === "bpmn" ? latestProcess : latestDecision)(id, tenant);
+  if (!it) return undefined;
+  const key = "processDefinitionKey" in it ? it.processDefinitionKey : it.decisionDefinitionKey;
+  return { key, version: it.version };
+}
+
+/** The latest version, if it is newer than the draft's base. */
 export function useNewerVersion({ kind, base }: Draft) {
   const access = useAccess();
-  const type = KINDS[kind];
-  const canRead =
-    kind === "bpmn"
-      ? access.canProcess("READ_PROCESS_DEFINITION", base?.id)
-      : access.can("DECISION_DEFINITION:READ_DECISION_DEFINITION", base?.id);
-  const enabled = base !== undefined && kind !== "form" && canRead;
+  const enabled = base !== undefined;
   const query = useQuery({
     queryKey: ["newer-version", kind, base],
-    queryFn: async ({ signal }) => {
-      const tenantId = base && access.tenantOf(base);
-      const filter = { [`${type}DefinitionId`]: base?.id, tenantId, isLatestVersion: true };
-      const path = `/v2/${type}-definitions/search`;
-      const [it] = (await post<Found<Definition | DecisionDefinition>>(path, { filter }, signal))
-        .items;
-      if (!it || !base || it.version <= base.version) return null;
-      const key = "processDefinitionKey" in it ? it.processDefinitionKey : it.decisionDefinitionKey;
-      return { key, version: it.version };
+    queryFn: async () => {
+      if (!base) return null;
+      if (!access.can(READ[kind], base.id)) throw new Error("you may not read its versions.");
+      const it = await latestOf(kind, base.id, access.tenantOf(base));
+      return it && it.version > base.version ? it : null;
     },
     enabled,
     refetchInterval: POLL_MS,
@@ -58,7 +65,7 @@ export function NewerVersion(props: { draft: Draft; found: ReturnType<typeof use
   return (
     <Warning>
       Version {newer.version} of {base.id} is deployed, but you are editing version {base.version}.
-      Your deployment would lack its changes.{" "}
+      Your deployment would revert its changes.{" "}
       <a href={address(["editor"], { [KINDS[kind]]: newer.key })}>Open version {newer.version}</a>
     </Warning>
   );

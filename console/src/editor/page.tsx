@@ -1,6 +1,7 @@
 /** `/editor`: opens the file that the URL names. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address, go, here, usePlace } from "../address.ts";
+import { subjectIn } from "../correction/subject.ts";
 import { Failed, Loading } from "../parts/small.tsx";
 import type { Draft } from "./draft.ts";
 import { load, type Source, sourceOf } from "./source.ts";
@@ -35,7 +36,11 @@ function Opened({ source, onMove }: { source: Source; onMove: (to: Source) => vo
   const [draft, setDraft] = useState<Draft>();
   const [error, setError] = useState<unknown>();
   useEffect(() => {
-    load(first, store).then(setDraft, setError);
+    const { query } = here();
+    load(first, store, query.get("tenant") ?? undefined).then(
+      (it) => setDraft({ ...it, subject: subjectIn(query) ?? it.subject }),
+      setError,
+    );
   }, [first, store]);
   if (draft) return <Workspace initial={draft} onMove={onMove} />;
   if (!error) return <Loading />;

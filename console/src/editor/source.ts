@@ -2,13 +2,25 @@
 import { callForText, get } from "../api/client.ts";
 import type { Form } from "../api/schema.ts";
 import type { DecisionDefinition, Definition } from "../api/types.ts";
-import { textOf } from "../processes/deploy.ts";
+import { latestDecision, latestForm, latestProcess } from "../processes/latest.ts";
+import { textOf } from "../processes/text.ts";
 import { type Base, type Draft, declaringUtf8, type Kind, kindOf, randomId } from "./draft.ts";
 import type { Drafts } from "./drafts.ts";
 import { template } from "./templates.ts";
 
-/** The query parameters that name a source. `start` is the start form of a process definition. */
-const PARAMETERS = ["draft", "new", "process", "decision", "form", "task", "start"] as const;
+/** The query parameters that name a source. An id opens the latest version, as do a `task` and the `start` form of a process. */
+const PARAMETERS = [
+  "draft",
+  "new",
+  "process",
+  "decision",
+  "form",
+  "processId",
+  "decisionId",
+  "formId",
+  "task",
+  "start",
+] as const;
 
 export interface Source {
   parameter: (typeof PARAMETERS)[number];
@@ -29,7 +41,12 @@ const opened = (kind: Kind, name: string, text: string, base?: Base): Draft => (
   removed: [],
 });
 
-export async function load({ parameter, value }: Source, store: Drafts): Promise<Draft> {
+export async function load(
+  { parameter, value }: Source,
+  store: Drafts,
+  tenant?: string,
+): Promise<Draft> {
+  const missing = () => fail(`${value} is not deployed, or you may not read it.`);
   const key = encodeURIComponent(value);
   switch (parameter) {
     case "draft":
@@ -53,10 +70,20 @@ export async function load({ parameter, value }: Source, store: Drafts): Promise
     }
     case "form":
       return loadForm(`/v2/forms/${key}`);
+    case "processId": {
+      const it = (await latestProcess(value, tenant)) ?? missing();
+      return load({ parameter: "process", value: it.processDefinitionKey }, store);
+    }
+    case "decisionId": {
+      const it = (await latestDecision(value, tenant)) ?? missing();
+      return load({ parameter: "decision", value: it.decisionDefinitionKey }, store);
+    }
+    case "formId":
+      return draftOf((await latestForm(value, tenant)) ?? missing());
     case "task":
-      return loadForm(`/v2/user-tasks/${key}/form`);
+      return withLatest(await loadForm(`/v2/user-tasks/${key}/form`));
     case "start":
-      return loadForm(`/v2/process-definitions/${key}/form`);
+      return withLatest(await loadForm(`/v2/process-definitions/${key}/form`));
   }
 }
 
@@ -69,9 +96,17 @@ export const baseOf = (key: string, id: string, it: Pick<Base, "version" | "tena
   tenantId: it.tenantId,
 });
 
-async function loadForm(path: string): Promise<Draft> {
-  const it = (await get<Form | undefined>(path)) ?? fail("There is no deployed form to edit.");
-  return opened("form", `${it.formId}.form`, it.schema, baseOf(it.formKey, it.formId, it));
+const draftOf = (it: Form): Draft =>
+  opened("form", `${it.formId}.form`, it.schema, baseOf(it.formKey, it.formId, it));
+
+const loadForm = async (path: string): Promise<Draft> =>
+  draftOf((await get<Form | undefined>(path)) ?? fail("There is no deployed form to edit."));
+
+/** If the latest version cannot be read, the workspace says so. */
+async function withLatest(draft: Draft): Promise<Draft> {
+  const { base } = draft;
+  const latest = base && (await latestForm(base.id, base.tenantId).catch(() => undefined));
+  return latest ? draftOf(latest) : draft;
 }
 
 /** A deployment's limit. */

@@ -1,14 +1,14 @@
 /** The open draft, and its copy in the browser's storage. */
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { PREFIX } from "../base-path.ts";
+import { editorOwner } from "../draft-keys.ts";
 import { debounce, flush } from "./debounce.ts";
 import type { Base, Draft } from "./draft.ts";
 import { Drafts } from "./drafts.ts";
 
 export function useDraftStore(): Drafts {
-  const user = useAccess().session.user?.id ?? "";
-  return useMemo(() => new Drafts([PREFIX, user]), [user]);
+  const { user } = useAccess().session;
+  return useMemo(() => new Drafts(editorOwner(user)), [user?.id]);
 }
 
 export function useDraft(initial: Draft) {

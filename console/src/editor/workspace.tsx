@@ -4,6 +4,7 @@ import { useAccess } from "../access/context.ts";
 import { TenantLabel } from "../access/tenants.tsx";
 import { address, go, usePlace } from "../address.ts";
 import type { Deployment } from "../api/schema.ts";
+import { CorrectionButton } from "../correction/button.tsx";
 import { DeployDialog } from "../processes/deploy-dialog.tsx";
 import { DiscardButton } from "./discard.tsx";
 import { type Base, type Draft, fileOf, KINDS } from "./draft.ts";
@@ -11,6 +12,7 @@ import { Findings, useFindings } from "./findings.tsx";
 import { FormChanges } from "./form-changes.tsx";
 import type { Finding, Modeler } from "./modeler.ts";
 import { Losses, NewerVersion, OtherDrafts, useNewerVersion, Warning } from "./notices.tsx";
+import { RelatedLinks, Reverts } from "./related.tsx";
 import { baseOf, type Source } from "./source.ts";
 import { useDraft } from "./use-draft.ts";
 import { Workbench } from "./workbench.tsx";
@@ -23,7 +25,7 @@ interface Props {
 
 export function Workspace({ initial, onMove }: Props) {
   const { draft, storageFault, theirs, ...store } = useDraft(initial);
-  const { kind, base } = draft;
+  const { kind, base, subject } = draft;
   const [modeler, setModeler] = useState<Modeler>();
   const [showsSource, setShowsSource] = useState(false);
   const [failure, setFailure] = useState<Error>();
@@ -120,6 +122,12 @@ export function Workspace({ initial, onMove }: Props) {
           </button>
         </Warning>
       )}
+      <RelatedLinks draft={draft} />
+      {subject && (
+        <p class="quiet">
+          After the deployment, you can correct the instances that passed "{subject.name}".
+        </p>
+      )}
       <OtherDrafts draft={draft} />
       <NewerVersion draft={draft} found={newer} />
       {overwritten}
@@ -162,12 +170,24 @@ export function Workspace({ initial, onMove }: Props) {
         <Deploy
           draft={draft}
           tenant={tenant || undefined}
+          latest={newer.newer ?? base}
+          next={
+            subject && (
+              <CorrectionButton subject={subject} class="main">
+                Correct the instances that passed "{subject.name}"…
+              </CorrectionButton>
+            )
+          }
           onDeployed={onDeployed}
           onClose={() => setIsDeploying(false)}
         >
           <NewerVersion draft={draft} found={newer} />
+          <Reverts draft={draft} />
           {overwritten}
           {removed}
+          <Losses of={lint.report?.findings.map(findingText) ?? []}>
+            The validation has found:
+          </Losses>
         </Deploy>
       )}
     </div>
@@ -176,17 +196,17 @@ export function Workspace({ initial, onMove }: Props) {
 
 type DeployProps = Omit<Parameters<typeof DeployDialog>[0], "files" | "onDeployed"> & {
   draft: Draft;
+  /** The latest deployed version. */
+  latest: Pick<Base, "key" | "version"> | undefined;
   onDeployed: (deployment: Deployment, sent: Draft) => void;
 };
 
 /** Deploys the draft as it is when the dialog opens. */
-function Deploy({ draft, onDeployed, children, ...rest }: DeployProps) {
+function Deploy({ draft, latest, onDeployed, children, ...rest }: DeployProps) {
   const [sent] = useState(draft);
   const [files] = useState(() => [fileOf(sent)]);
   const preview =
-    sent.kind === "form" && sent.base ? (
-      <FormChanges base={sent.base} text={sent.text} />
-    ) : undefined;
+    sent.kind === "form" && latest ? <FormChanges base={latest} text={sent.text} /> : undefined;
   return (
     <DeployDialog
       files={files}
@@ -210,6 +230,9 @@ function statusOf({ base, editedAt }: Draft, storageFault: string | undefined): 
   const from = base ? ` of version ${base.version}` : "";
   return `Draft${from}, ${storageFault ? "not saved" : "saved in this browser"}`;
 }
+
+const findingText = ({ elementName, elementId, message }: Finding): string =>
+  `${elementName ?? elementId ?? "The file"}: ${message}`;
 
 const skippedText = ({ id, version }: Base): string =>
   `Version ${version - 1} of ${id} was deployed meanwhile. Version ${version} lacks its changes.`;

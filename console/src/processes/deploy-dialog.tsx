@@ -13,6 +13,8 @@ import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
 import { Deployed } from "./deployed.tsx";
+import { type Related, relatedFiles } from "./related.ts";
+import { RelatedList } from "./related-list.tsx";
 
 const DecisionImpact = lazy(
   async () => (await import("../versions/decision-impact.tsx")).DecisionImpact,
@@ -27,15 +29,19 @@ interface Props {
   children?: ComponentChildren;
   /** Replaces the comparison of the first file. */
   preview?: ComponentChildren;
+  /** The most likely step after the deployment. */
+  next?: ComponentChildren;
   onDeployed?: (deployment: Deployment) => void;
   onClose: () => void;
 }
 
-export function DeployDialog({ onDeployed, onClose, children, preview, ...given }: Props) {
+export function DeployDialog({ onDeployed, onClose, children, preview, next, ...given }: Props) {
   const [added, setAdded] = useState<File[]>([]);
   const files = useMemo(() => [...given.files, ...added], [given.files, added]);
   const client = useQueryClient();
   const [looked, setLooked] = useState<Dropped[]>();
+  const [related, setRelated] = useState<Related>();
+  const [omitted, setOmitted] = useState<ReadonlySet<string>>(new Set());
   const [failure, setFailure] = useState<unknown>();
   const access = useAccess();
   const filter = useTenantFilter();
@@ -46,6 +52,7 @@ export function DeployDialog({ onDeployed, onClose, children, preview, ...given 
   const needsTenant = multiTenancy && tenant === undefined;
   useEffect(() => {
     setLooked(needsTenant ? files.map((file) => ({ file, changes: [] })) : undefined);
+    setRelated(undefined);
     setFailure(undefined);
     if (needsTenant) return;
     let isCurrent = true;
@@ -53,12 +60,22 @@ export function DeployDialog({ onDeployed, onClose, children, preview, ...given 
       (it) => isCurrent && setLooked(it),
       (error) => isCurrent && setFailure(error),
     );
+    relatedFiles(files, tenant, access).then(
+      (it) => isCurrent && setRelated(it),
+      ({ message }: Error) => {
+        const warnings = [`It is unknown which files belong to this deployment: ${message}`];
+        if (isCurrent) setRelated({ files: [], warnings });
+      },
+    );
     return () => {
       isCurrent = false;
     };
   }, [files, tenant, needsTenant, access]);
   const sent = useMutation({
-    mutationFn: () => deploy(files, tenant),
+    mutationFn: () => {
+      const others = related?.files.map((it) => it.file).filter((it) => !omitted.has(it.name));
+      return deploy([...files, ...(others ?? [])], tenant);
+    },
     onSuccess: (deployment) => {
       onDeployed?.(deployment);
       return client.invalidateQueries();
@@ -69,7 +86,7 @@ export function DeployDialog({ onDeployed, onClose, children, preview, ...given 
       <div class="stack">
         {children}
         {!sent.data && <TenantSelect value={tenant} empty="choose…" onChange={setChosen} />}
-        {!looked && !failure && <Loading />}
+        {((!looked && !failure) || (!related && !needsTenant)) && <Loading />}
         <Failed error={failure} />
         {looked?.map((it) => (
           <section key={it.file.name}>
@@ -83,9 +100,12 @@ export function DeployDialog({ onDeployed, onClose, children, preview, ...given 
             )}
           </section>
         ))}
+        {!sent.data && related && (
+          <RelatedList related={related} omitted={omitted} onChange={setOmitted} />
+        )}
         {!sent.data && (
           <label class="field">
-            Deploy together with, such as forms that are bound to this deployment
+            Deploy together with other files
             <input
               type="file"
               multiple
@@ -96,13 +116,13 @@ export function DeployDialog({ onDeployed, onClose, children, preview, ...given 
         )}
         <Failed error={sent.error} />
         {sent.data ? (
-          <Deployed deployment={sent.data} onClose={onClose} />
+          <Deployed deployment={sent.data} next={next} onClose={onClose} />
         ) : (
           <DialogFooter onCancel={onClose}>
             <button
               type="button"
               class="main"
-              disabled={sent.isPending || needsTenant}
+              disabled={sent.isPending || !related}
               onClick={() => sent.mutate()}
             >
               Deploy

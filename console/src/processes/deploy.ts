@@ -5,6 +5,9 @@ import { call, callForText, post } from "../api/client.ts";
 import type { Deployment } from "../api/schema.ts";
 import type { Definition, Found } from "../api/types.ts";
 import { type Model, readModel } from "../model/model.ts";
+import { contentOf } from "./bindings.ts";
+import { latestForm } from "./latest.ts";
+import { textOf } from "./text.ts";
 
 /** Files that a deployment takes. */
 export const KINDS = ".bpmn,.dmn,.form,.xml,.json,.rpa";
@@ -27,8 +30,7 @@ export async function look(
   access: Access,
 ): Promise<Dropped> {
   if (/\.dmn$/i.test(file.name)) return { file, changes: [], dmn: await textOf(file) };
-  if (/\.form$/i.test(file.name))
-    return { file, changes: ["Not compared with a deployed version: the API cannot search forms"] };
+  if (/\.form$/i.test(file.name)) return { file, changes: await formChanges(file, tenant, access) };
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
   const processes = [...model.elements.values()].filter(
@@ -39,17 +41,19 @@ export async function look(
   return { file, model, deployedXml, changes: [...new Set(found.flatMap((it) => it.changes))] };
 }
 
-/** Decodes UTF-16, the encoding of the XML declaration, or UTF-8. */
-export async function textOf(file: File, options?: TextDecoderOptions): Promise<string> {
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const isWide = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[1] === 0 && bytes[0] !== 0);
-  const isWideBig = (bytes[0] === 0xfe && bytes[1] === 0xff) || (bytes[0] === 0 && bytes[1] !== 0);
-  const head = new TextDecoder().decode(bytes.subarray(0, 200));
-  const declared = /^<\?xml[^>]*\sencoding\s*=\s*["'](iso-8859-\d+|windows-125\d|latin1)["']/i.exec(
-    head,
-  )?.[1];
-  const encoding = isWide ? "utf-16le" : isWideBig ? "utf-16be" : (declared ?? "utf-8");
-  return new TextDecoder(encoding, options).decode(bytes);
+async function formChanges(
+  file: File,
+  tenant: string | undefined,
+  access: Access,
+): Promise<string[]> {
+  const text = await textOf(file);
+  const [form] = contentOf(file.name, text).defines;
+  if (!form || !access.can("RESOURCE:READ", form.id)) return [];
+  const latest = await latestForm(form.id, tenant);
+  if (!latest) return [`${form.id} is new`];
+  return [
+    `The file ${latest.schema === text ? "is identical to" : "differs from"} version ${latest.version} of ${form.id}`,
+  ];
 }
 
 async function changesOf(

@@ -1,5 +1,6 @@
 /** The result of a deployment, and the next steps: start an instance, or migrate those of older versions. */
 import { useMutation } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
@@ -17,7 +18,14 @@ import { Icon } from "../parts/icon.tsx";
 import { Failed } from "../parts/small.tsx";
 import { StartDialog } from "./start.tsx";
 
-export function Deployed({ deployment, onClose }: { deployment: Deployment; onClose: () => void }) {
+interface Props {
+  deployment: Deployment;
+  /** The main button; by default the one that closes. */
+  next?: ComponentChildren;
+  onClose: () => void;
+}
+
+export function Deployed({ deployment, next, onClose }: Props) {
   return (
     <>
       <ul class="plain">
@@ -38,9 +46,10 @@ export function Deployed({ deployment, onClose }: { deployment: Deployment; onCl
       ))}
       <footer class="row">
         <span class="end" />
-        <button type="button" class="main" onClick={onClose}>
+        <button type="button" class={next ? "" : "main"} onClick={onClose}>
           Close
         </button>
+        {next}
       </footer>
     </>
   );

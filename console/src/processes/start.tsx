@@ -40,6 +40,7 @@ export function StartDialog({
   const handle = useRef<FormHandle>(undefined);
   const [business, setBusiness] = useState("");
   const [text, setText] = useState("{}");
+  const [isFilled, setIsFilled] = useState(false);
   const wrong = objectFault(text);
   const client = useQueryClient();
   const mutationKey = ["start", key];
@@ -67,6 +68,7 @@ export function StartDialog({
   return (
     <Dialog
       title={`Start ${definition.name ?? definition.processDefinitionId}, version ${definition.version}${tenant ? `, in tenant ${tenant}` : ""}`}
+      hasInput={!start.data && (isFilled || business !== "" || text !== "{}")}
       onClose={onClose}
     >
       <form
@@ -100,6 +102,7 @@ export function StartDialog({
             variables="{}"
             takesFocus={business === ""}
             handle={handle}
+            onEdit={(edits) => setIsFilled(edits !== undefined)}
             onSubmit={submit}
           />
         ) : (

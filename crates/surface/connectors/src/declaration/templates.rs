@@ -93,7 +93,9 @@ impl Template {
     }
 
     fn finish(&self, id: &str, name: &str, applies_to: &[&str], element: Value) -> Value {
-        let groups = Vec::from_iter(self.groups.iter().map(|it| json!({"id": it, "label": it})));
+        let groups = Vec::from_iter(
+            self.groups.iter().map(|it| json!({"id": it, "label": it, "openByDefault": true})),
+        );
         json!({
             "$schema": "https://unpkg.com/@camunda/zeebe-element-templates-json-schema/resources/schema.json",
             "id": format!("skep.connectors.{id}"), "name": name, "version": 1, "appliesTo": applies_to,
