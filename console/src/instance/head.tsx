@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
+import { canOpen } from "../access/pages.ts";
 import { TenantLabel } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import type { InstancePage as Page } from "../api/types.ts";
@@ -9,6 +10,7 @@ import { EditModelLink } from "../editor/link.tsx";
 import { duration } from "../format.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
+import { Menu } from "../parts/menu.tsx";
 import { Copy, Key, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 
@@ -24,7 +26,28 @@ export function Head({ page, children }: Props) {
   const offers = (it: Action) => isOffered(access, it, instance.processDefinitionId);
   const [action, setAction] = useState<Action>();
   const isRunning = instance.endDate === null;
-  const others = [ACTIONS.migrate, ACTIONS.suspend, ACTIONS.resume, ACTIONS.cancel, ACTIONS.delete];
+  const offered = [
+    ACTIONS.migrate,
+    ACTIONS.suspend,
+    ACTIONS.resume,
+    ACTIONS.cancel,
+    ACTIONS.delete,
+  ].filter((it) => offers(it) && it.refusal(instance) === undefined);
+  const others = offered.filter((it) => it !== ACTIONS.migrate);
+  const canEdit =
+    canOpen(access, "editor") &&
+    access.canProcess("READ_PROCESS_DEFINITION", instance.processDefinitionId);
+  const button = (it: Action) => (
+    <button
+      type="button"
+      key={it.id}
+      class={it.danger ? "danger" : ""}
+      onClick={() => setAction(it)}
+    >
+      {it.title}
+      {it.danger && " instance"}
+    </button>
+  );
   const lasted =
     Date.parse(instance.endDate ?? new Date().toISOString()) - Date.parse(instance.startDate);
   return (
@@ -52,22 +75,15 @@ export function Head({ page, children }: Props) {
         ) : (
           <Copy text={instance.processInstanceKey} what="the key" />
         )}
-        <span class="end row">
-          {children}
-          <EditModelLink instance={instance} />
-          {others
-            .filter((one) => offers(one) && one.refusal(instance) === undefined)
-            .map((one) => (
-              <button
-                type="button"
-                key={one.id}
-                class={one.danger ? "danger" : ""}
-                onClick={() => setAction(one)}
-              >
-                {one.title}
-                {one.danger && " instance"}
-              </button>
-            ))}
+        <span class="end row instance-actions">
+          <span class="segmented">{children}</span>
+          {offered.includes(ACTIONS.migrate) && button(ACTIONS.migrate)}
+          {(others.length > 0 || canEdit) && (
+            <Menu title="More" class="button">
+              {canEdit && <EditModelLink instance={instance} />}
+              {others.map(button)}
+            </Menu>
+          )}
         </span>
       </header>
       {action && (

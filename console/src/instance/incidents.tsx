@@ -1,6 +1,7 @@
 /** The open incidents of an instance and of the instances that it called. */
 
 import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { address, changed } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { isPartial } from "../api/paging.ts";
@@ -28,6 +29,7 @@ export function Incidents({
   onRepair: ((it: Incident) => void) | undefined;
   onMore: () => void;
 }) {
+  const readsAll = useAccess().can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
   const [shown, setShown] = useState(INCIDENTS_SHOWN);
   // Open incidents are sorted first, so more of them can only follow an open one.
   const hasMore = incidents.length === page.incidents.items.length && isPartial(page.incidents);
@@ -48,6 +50,12 @@ export function Incidents({
     (names.get(it.elementId) ?? it.elementId);
   return (
     <>
+      {page.instance.hasIncident && incidents.length === 0 && !readsAll && (
+        <p class="told warned">
+          <Icon name="incident" /> A called instance has an incident, but you may not read its
+          process.
+        </p>
+      )}
       {incidents.slice(0, shown).map((it) => (
         <div class="failed incident-line" key={it.incidentKey}>
           <Icon name="incident" />

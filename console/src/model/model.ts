@@ -12,6 +12,7 @@ export interface Element {
   kind: string;
   /** Id of the sub-process or process around it. */
   parent: string;
+  documentation?: string;
   jobType?: string;
   /** Process, decision or form that it calls. */
   calls?: string;
@@ -26,6 +27,9 @@ export interface Element {
   /** The activity of a boundary event. */
   attachedTo?: string;
   isForCompensation?: boolean;
+  isEventSubProcess?: boolean;
+  /** The name of its link event. */
+  link?: string;
   /** Has a `zeebe:agentDefinition`. */
   isAgent?: boolean;
   /** The variable that holds the item of each multi-instance iteration. */
@@ -122,6 +126,9 @@ function addElement(
     isMultiInstance: loop !== undefined,
   };
   const facts: Partial<Element> = {
+    documentation: children(it, "documentation")
+      .map((one) => one.textContent)
+      .join("\n\n"),
     jobType: attribute(extensions, "taskDefinition", "type"),
     calls:
       attribute(extensions, "calledElement", "processId") ??
@@ -133,6 +140,8 @@ function addElement(
     isErrorEvent: children(it, "errorEventDefinition").length > 0,
     attachedTo: it.getAttribute("attachedToRef"),
     isForCompensation: it.getAttribute("isForCompensation") === "true",
+    isEventSubProcess: it.getAttribute("triggeredByEvent") === "true",
+    link: attribute(it, "linkEventDefinition", "name"),
     isAgent: children(extensions, "agentDefinition").length > 0,
     inputElement: attribute(
       children(loop, "extensionElements")[0],

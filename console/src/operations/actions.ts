@@ -6,6 +6,7 @@ import { call, post, Raw } from "../api/client.ts";
 import type { CreatedBatchOperation } from "../api/schema.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { object } from "../json.ts";
+import type { Effect } from "./effects.tsx";
 
 export type ActionId = "repair" | "cancel" | "suspend" | "resume" | "move" | "migrate" | "delete";
 
@@ -122,6 +123,8 @@ export interface Mapped {
 export interface Details {
   target?: string;
   mapping?: readonly Mapped[];
+  /** What a migration changes; its outcome repeats that. */
+  effects?: readonly Effect[];
   /** A retry covers only the incidents with this `causeHashCode`. */
   cause?: string | undefined;
   /** A retry sets these first. */

@@ -149,14 +149,46 @@ const FACTS: readonly [fact: keyof Element, name: string, note: string][] = [
   ["message", "message name", "they would wait for the old one"],
   ["correlationKey", "correlation key", "they keep the old one"],
   ["timer", "timer", "they keep the old one"],
-  ["calls", "called process", ""],
+  ["signal", "signal", "they keep the old one"],
+  ["calls", "called process", "active ones keep the old one"],
 ];
 
 const CALLED: Record<string, string> = { userTask: "form", businessRuleTask: "called decision" };
 
-export function differences(source: Element, target: Element): string[] {
-  return FACTS.filter(([fact]) => (source[fact] ?? "") !== (target[fact] ?? "")).map(
-    ([fact, name, note]) =>
-      `${(fact === "calls" && CALLED[source.kind]) || name} differs: ${source[fact] ?? "none"} → ${target[fact] ?? "none"}${note && `; ${note}`}`,
-  );
+/** A job that becomes a native user task takes these from the target. */
+const OF_NEW_TASK = ["assignee", "priority", "form key"];
+
+const differs = (name: string, before: unknown, after: unknown, note: string): string[] =>
+  (before || "") === (after || "")
+    ? []
+    : [`${name} differs: ${before || "none"} → ${after || "none"}; ${note}`];
+
+/** What an active element or an open subscription does not take from the target. */
+export function differences(
+  source: Element & Partial<Node>,
+  target: Element & Partial<Node>,
+): string[] {
+  const becomesNative = source.type !== target.type;
+  const kept = "active ones keep the old one";
+  const isSame = (field: "inputs" | "headers") =>
+    JSON.stringify(source[field]) === JSON.stringify(target[field]);
+  return [
+    ...FACTS.flatMap(([fact, name, note]) =>
+      fact === "calls" && becomesNative && !source.calls
+        ? []
+        : differs(
+            (fact === "calls" && CALLED[source.kind]) || name,
+            source[fact],
+            target[fact],
+            note,
+          ),
+    ),
+    ...Object.entries(source.settings ?? {}).flatMap(([name, value]) =>
+      becomesNative && OF_NEW_TASK.includes(name)
+        ? []
+        : differs(name, value, target.settings?.[name], kept),
+    ),
+    ...(isSame("inputs") ? [] : ["input mappings differ; active ones keep their inputs"]),
+    ...(isSame("headers") ? [] : ["headers differ; active ones keep the old ones"]),
+  ];
 }

@@ -13,6 +13,10 @@ export interface Node extends Element {
   incoming: string[];
   /** For a sequence flow, the joining gateway that it leads to. */
   gateway?: string;
+  /** The settings that it evaluates when it is activated, by their names in words. */
+  settings: Record<string, string>;
+  /** Equal for elements that do the same. */
+  behavior: string;
 }
 
 export type Nodes = ReadonlyMap<string, Node>;
@@ -31,6 +35,7 @@ export function nodesOf({ xml, elements, flows }: Model, process: string): Nodes
   const document = new DOMParser().parseFromString(xml, "text/xml");
   const tags = new Map([...document.querySelectorAll("[id]")].map((it) => [it.id, it]));
   const incoming = Map.groupBy(flows.values(), (it) => it.to);
+  const outgoing = Map.groupBy(flows.values(), (it) => it.from);
   const scopeOf = (id: string) => {
     const parent = elements.get(id)?.parent ?? "";
     return parent === process ? "" : parent;
@@ -53,11 +58,25 @@ export function nodesOf({ xml, elements, flows }: Model, process: string): Nodes
         : (tag.getAttribute("attachedToRef") ??
           into.find((it) => elements.get(it.from)?.kind === "eventBasedGateway")?.from),
       incoming: into.map((it) => it.id),
+      settings: settingsOf(tag),
+      behavior: JSON.stringify([
+        behaviorOf(tag),
+        outgoing
+          .get(id)
+          ?.flatMap((it) => it.condition ?? [])
+          .sort() ?? [],
+      ]),
     };
     nodes.set(id, node);
     for (const flow of isJoin(node) ? into : []) {
       const name = `${elements.get(flow.from)?.name ?? flow.from} → ${element.name}`;
-      const traits = { kind: "sequenceFlow", type: "sequence flow", incoming: [], gateway: id };
+      const traits = {
+        kind: "sequenceFlow",
+        type: "sequence flow",
+        incoming: [],
+        gateway: id,
+        behavior: "",
+      };
       nodes.set(flow.id, { ...node, ...traits, id: flow.id, name });
     }
   }
@@ -65,6 +84,52 @@ export function nodesOf({ xml, elements, flows }: Model, process: string): Nodes
 }
 
 type Tag = globalThis.Element;
+
+const SETTINGS: [name: string, selector: string, attribute: string][] = [
+  ["assignee", "assignmentDefinition", "assignee"],
+  ["candidate groups", "assignmentDefinition", "candidateGroups"],
+  ["candidate users", "assignmentDefinition", "candidateUsers"],
+  ["due date", "taskSchedule", "dueDate"],
+  ["follow-up date", "taskSchedule", "followUpDate"],
+  ["priority", ":is(priorityDefinition, jobPriorityDefinition)", "priority"],
+  ["retries", "taskDefinition", "retries"],
+  ["external form", "formDefinition", "externalReference"],
+  ["form key", "formDefinition", "formKey"],
+  ["binding", ":is(formDefinition, calledElement)", "bindingType"],
+  ["version tag", ":is(formDefinition, calledElement)", "versionTag"],
+];
+
+function settingsOf(tag: Tag): Record<string, string> {
+  const read = (path: string, attribute: string) =>
+    tag.querySelector(`:scope > ${path}`)?.getAttribute(attribute) ?? "";
+  const loop = "multiInstanceLoopCharacteristics > extensionElements > loopCharacteristics";
+  return {
+    ...Object.fromEntries(
+      SETTINGS.map(([name, selector, attribute]) => [
+        name,
+        read(`extensionElements > ${selector}`, attribute),
+      ]),
+    ),
+    "input collection": read(loop, "inputCollection"),
+  };
+}
+
+/** Its extensions, event definitions and loop, without ids and the order of attributes. */
+function behaviorOf(tag: Tag): unknown {
+  const describe = (it: Tag): unknown => [
+    it.localName,
+    [...it.attributes]
+      .filter(({ name }) => !/^(id$|xmlns|xsi:)|Ref$/.test(name))
+      .map(({ name, value }) => `${name}=${value}`)
+      .sort(),
+    it.children.length > 0 ? [...it.children].map(describe) : it.textContent?.trim(),
+  ];
+  const isSetting = ({ localName }: Tag) =>
+    /^extensionElements$|EventDefinition$|LoopCharacteristics$|^completionCondition$/.test(
+      localName,
+    );
+  return [tag.getAttribute("default") !== null, [...tag.children].filter(isSetting).map(describe)];
+}
 
 const isEventSubProcess = (tag: Tag | null): boolean =>
   tag?.getAttribute("triggeredByEvent") === "true";

@@ -13,12 +13,13 @@ import { Icon } from "../parts/icon.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { ACTIONS, type Details, missingPermission } from "./actions.ts";
+import { Effects, effectsOf } from "./effects.tsx";
 import { automaticPairs, mappingRows, type Pairs, type Row } from "./mapping.ts";
 import { MappingDiagrams, type Side } from "./mapping-diagrams.tsx";
 import { MappingTable } from "./mapping-table.tsx";
 import { isJoin, labelOf, nodesOf } from "./migration-nodes.ts";
 import { definitionOf } from "./source-version.tsx";
-import { JOINS_CHECKED_MAX, useStanding, useWaitingJoins } from "./standing.ts";
+import { JOINS_CHECKED_MAX, useStanding, useStatistics, useWaitingJoins } from "./standing.ts";
 import "./migration.css";
 
 interface Props {
@@ -115,6 +116,7 @@ function Migration({ first, instances, proposed, onChange }: Props & { first: Pr
           from={from.side}
           to={to.side}
           active={active}
+          instances={instances}
           onChange={onChange}
         />
       )}
@@ -175,30 +177,36 @@ interface MapperProps {
   from: Side;
   to: Side;
   active: ReadonlyMap<string, number>;
+  instances: Props["instances"];
   onChange: Props["onChange"];
 }
 
-function Mapper({ from, to, active, onChange }: MapperProps) {
+function Mapper({ from, to, active, instances, onChange }: MapperProps) {
   const automatic = useMemo(() => automaticPairs(from.nodes, to.nodes), [from, to]);
   const [pairs, setPairs] = useState<Pairs>(automatic);
   const rows = useMemo(
     () => mappingRows(from.nodes, to.nodes, active, pairs),
     [from, to, active, pairs],
   );
+  const counts = useStatistics(instances).data;
+  const effects = useMemo(() => effectsOf(rows, counts ?? []), [rows, counts]);
   const [selected, setSelected] = useState(rows.find((it) => it.errors.length > 0)?.source.id);
   // A layout effect, so that a click on Migrate never sends the plan of an earlier render.
   useLayoutEffect(() => {
     const mapping = rows.flatMap(({ source, target }) =>
       target ? [{ sourceElementId: source.id, targetElementId: target.id }] : [],
     );
-    onChange(rows.some((it) => it.errors.length > 0) ? undefined : { target: to.key, mapping });
-  }, [rows, to.key, onChange]);
+    onChange(
+      rows.some((it) => it.errors.length > 0) ? undefined : { target: to.key, mapping, effects },
+    );
+  }, [rows, effects, to.key, onChange]);
   const map = (source: string, target: string) => setPairs(new Map(pairs).set(source, target));
   const shared = { rows, selected, onSelect: setSelected, onMap: map };
   return (
     <>
       <MappingDiagrams from={from} to={to} {...shared} />
       <Errors rows={rows} onSelect={setSelected} />
+      <Effects effects={effects} instances={instances} />
       <div class="row">
         <h3>Mapping</h3>
         <span class="quiet">

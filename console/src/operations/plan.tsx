@@ -16,12 +16,15 @@ import { valuesIn } from "../repair/current-values.ts";
 import { Fixes } from "../repair/fixes.tsx";
 import { useFixes } from "../repair/use-fixes.ts";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
-import { MigrationOutcome } from "./migration-outcome.tsx";
 import { MoveFields } from "./move.tsx";
 import { blockers, CHECKED_MAX, type Preview, preview } from "./preview.ts";
 import { Progress } from "./progress.tsx";
 import { OneVersion } from "./source-version.tsx";
 
+const Effects = lazy(async () => (await import("./effects.tsx")).Effects);
+const MigrationOutcome = lazy(
+  async () => (await import("./migration-outcome.tsx")).MigrationOutcome,
+);
 const MigrationFields = lazy(async () => (await import("./migration.tsx")).MigrationFields);
 
 interface Props {
@@ -97,8 +100,14 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
       return beginForMany(action.id, chosen, planned, Number(perSecond) || 0);
     },
   });
+  const effects = details?.effects && <Effects effects={details.effects} instances={able} />;
   if (run.data && details?.target) {
-    return <MigrationOutcome instances={rest} target={details.target} operation={run.data} />;
+    return (
+      <>
+        <MigrationOutcome instances={rest} target={details.target} operation={run.data} />
+        {effects}
+      </>
+    );
   }
   if (run.data) return <Progress operation={run.data} />;
   const isBusy = one.isPending || run.isPending || check.isPending;
@@ -147,6 +156,7 @@ function Plan({ action, found: { able, refused }, cause, target, onClose }: Plan
       {one.data?.migratedTo && (
         <MigrationOutcome instances={[one.data.instance]} target={one.data.migratedTo} />
       )}
+      {isOver && effects}
       {one.data && !one.data.operation && !one.data.migratedTo && (
         <Tried instance={one.data.instance} action={action} />
       )}

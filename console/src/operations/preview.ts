@@ -2,8 +2,9 @@
 import type { Access } from "../access/access.ts";
 import { permissionText } from "../access/denial.ts";
 import { post, Refusal } from "../api/client.ts";
-import type { Found, ProcessInstance } from "../api/types.ts";
+import type { Found, Incident, ProcessInstance } from "../api/types.ts";
 import { type Action, type Details, doWithOne, missingPermission } from "./actions.ts";
+import { openIncidents } from "./incidents.ts";
 
 const CHUNK = 1000;
 /** Instances that the server is asked about one by one; what is refused in one is refused in most. */
@@ -29,13 +30,14 @@ export async function preview(
       filter,
       page: { limit: CHUNK },
     });
+    const mayRetry = action.id === "repair" ? await retriable(found.items, access) : undefined;
     for (const instance of found.items) {
       missing.delete(instance.processInstanceKey);
       const process = instance.processDefinitionId;
       const lacks = missingPermission(access, action, process);
       const reason = lacks
         ? `needs the permission ${permissionText(`PROCESS_DEFINITION:${lacks}`, process)}`
-        : action.refusal(instance);
+        : (action.refusal(instance) ?? (mayRetry?.(instance) === false ? FOREIGN : undefined));
       if (reason === undefined) result.able.push(instance);
       else refuse(result, reason, instance);
     }
@@ -43,6 +45,22 @@ export async function preview(
   for (const key of missing)
     refuse(result, "is gone", { processInstanceKey: key } as ProcessInstance);
   return result;
+}
+
+const FOREIGN = "has its incident in a called process that you may not read or update";
+
+/** Whether a retry would reach an incident of an instance. Nothing for a user to whom every process is open. */
+async function retriable(instances: readonly ProcessInstance[], access: Access) {
+  const types = ["READ_PROCESS_INSTANCE", "UPDATE_PROCESS_INSTANCE"] as const;
+  if (types.every((it) => access.can(`PROCESS_DEFINITION:${it}`))) return undefined;
+  const incidents = await openIncidents(instances.map((it) => it.processInstanceKey));
+  const rootOf = (it: Incident | ProcessInstance) =>
+    it.rootProcessInstanceKey ?? it.processInstanceKey;
+  const permitted = incidents.filter((it) =>
+    access.canProcess("UPDATE_PROCESS_INSTANCE", it.processDefinitionId),
+  );
+  const roots = new Set(permitted.map(rootOf));
+  return (instance: ProcessInstance) => roots.has(rootOf(instance));
 }
 
 function refuse({ refused }: Preview, reason: string, instance: ProcessInstance): void {

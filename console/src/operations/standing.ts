@@ -1,14 +1,14 @@
 /** The active elements of the instances that an operation is planned for. */
-import { useQuery } from "@tanstack/preact-query";
+import { queryOptions, useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
 import type { ElementCount, ProcessInstance, WaitState } from "../api/types.ts";
 
-/** Tokens by element, the most frequent first. The instances must be of one definition. */
-export function useStanding(instances: readonly ProcessInstance[]) {
+/** The statistics of the instances, which must be of one definition. */
+function statisticsOf(instances: readonly ProcessInstance[]) {
   const keys = instances.map((it) => it.processInstanceKey);
   const [first] = instances;
-  return useQuery({
+  return queryOptions({
     queryKey: ["standing", keys],
     queryFn: async ({ signal }) => {
       const { items } = await post<{ items: ElementCount[] }>(
@@ -16,14 +16,23 @@ export function useStanding(instances: readonly ProcessInstance[]) {
         { filter: { processInstanceKey: { $in: keys } } },
         signal,
       );
-      const counts = items
-        .filter((it) => it.elementId !== first?.processDefinitionId && it.active + it.incidents > 0)
-        .map((it) => [it.elementId, it.active + it.incidents] as const);
-      return new Map(counts.sort(([, one], [, other]) => other - one));
+      return items.filter((it) => it.elementId !== first?.processDefinitionId);
     },
     gcTime: 0,
   });
 }
+
+function tokensIn(items: readonly ElementCount[]): Map<string, number> {
+  const counts = items.map((it) => [it.elementId, it.active + it.incidents] as const);
+  return new Map(counts.filter(([, it]) => it > 0).sort(([, one], [, other]) => other - one));
+}
+
+export const useStatistics = (instances: readonly ProcessInstance[]) =>
+  useQuery(statisticsOf(instances));
+
+/** Tokens by element, the most frequent first. */
+export const useStanding = (instances: readonly ProcessInstance[]) =>
+  useQuery({ ...statisticsOf(instances), select: tokensIn });
 
 /** Wait states are read from the engine's state, instance by instance: a search for thousands can time out. */
 export const JOINS_CHECKED_MAX = 200;

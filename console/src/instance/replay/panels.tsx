@@ -2,13 +2,14 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { PageLink } from "../../access/link.tsx";
+import { StepActions } from "../../correction/step-actions.tsx";
 import { count } from "../../format.ts";
 import { nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { More } from "../../parts/more.tsx";
 import { Key, Nothing, Time } from "../../parts/small.tsx";
 import { causeOf, titleOf } from "./describe.ts";
-import type { Change, Frame, State } from "./frames.ts";
+import { type Change, elementOf, type Frame, type State } from "./frames.ts";
 import type { Step } from "./steps.ts";
 import { Value } from "./value.tsx";
 
@@ -116,8 +117,9 @@ const Pair = ({ name, children }: { name: string; children: ComponentChildren })
     </div>
   ) : null;
 
-export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
-  const { frame, state, model } = props;
+export function FramePanel(props: PanelProps & { frame: Frame; state: State; process: string }) {
+  const { frame, state, model, process } = props;
+  const element = model?.elements.get(elementOf(frame) ?? "");
   const { first, subject, submission, changes } = frame;
   const tokens = [...state.badges]
     .filter(([id]) => !id.includes("#"))
@@ -160,6 +162,9 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
             <Value key="after" step={it.after} before={it.before} />,
           ]}
         />
+      )}
+      {element && (
+        <StepActions process={process} definition={first.processDefinitionKey} element={element} />
       )}
     </section>
   );

@@ -186,7 +186,7 @@ function Player({ steps, process, hasVariables }: PlayerProps) {
         <Slider at={at} length={frames.length} title={titleOf(frame, model)} onMove={move} />
       </div>
       <div class="columns">
-        <FramePanel {...shared} frame={frame} state={state} />
+        <FramePanel {...shared} frame={frame} state={state} process={process} />
         {hasVariables && <VariablesPanel {...shared} state={state} />}
       </div>
       {hasVariables && <ChangesPanel {...shared} text={text} />}

@@ -1,0 +1,56 @@
+/** What came of a correction, with the incidents that its instances have now. */
+import { useQuery } from "@tanstack/preact-query";
+import { post } from "../api/client.ts";
+import type { Found } from "../api/types.ts";
+import { many } from "../format.ts";
+import { Failed } from "../parts/small.tsx";
+import type { Correction } from "./candidates.ts";
+import { InstanceLink, Reasons } from "./preview.tsx";
+import type { Results } from "./run.ts";
+
+const POLL_MS = 2_000;
+
+interface Props {
+  corrections: readonly Correction[];
+  results: Results;
+  /** The name of the element that was activated. */
+  start: string;
+}
+
+export function Outcome({ corrections, results, start }: Props) {
+  const instances = corrections.map((it) => it.instance);
+  const groups = Map.groupBy(instances, (it) => results.get(it.processInstanceKey));
+  const done = groups.get(null) ?? [];
+  const failed = [...groups].flatMap(([reason, them]) => (reason ? [[reason, them] as const] : []));
+  const filter = {
+    processInstanceKey: { $in: done.map((it) => it.processInstanceKey) },
+    hasIncident: true,
+  };
+  const { data, error } = useQuery({
+    queryKey: ["correction-outcome", filter],
+    queryFn: ({ signal }) =>
+      post<Found<unknown>>("/v2/process-instances/search", { filter, page: { limit: 1 } }, signal),
+    enabled: done.length > 0,
+    refetchInterval: POLL_MS,
+    gcTime: 0,
+  });
+  const failing = data?.page.totalItems ?? 0;
+  const isGood = failed.length === 0 && failing === 0;
+  return (
+    <>
+      <p class={isGood ? "told" : "told warned"} role="status">
+        <span>
+          {done.length === 1 && done[0] ? (
+            <InstanceLink of={done[0]} />
+          ) : (
+            many(done.length, "instance")
+          )}{" "}
+          started again at "{start}".
+          {failing > 0 && ` ${many(failing, "has", "have")} an incident now.`}
+        </span>
+      </p>
+      <Failed error={error} />
+      <Reasons of={new Map(failed)} />
+    </>
+  );
+}

@@ -1,0 +1,89 @@
+/** What follows an element in a model, and whether a process can run again from there. */
+import { activationObstacle, ancestorsOf, nameOf } from "../model/elements.ts";
+import type { Element, Flow, Model } from "../model/model.ts";
+
+export interface Reach {
+  /** The element, and all that can follow it without a loop leading back. */
+  elements: Set<string>;
+  /** The sub-processes around it. */
+  scopes: string[];
+  /** The parallel and inclusive joins among them. `own` are their flows from these elements. */
+  joins: { id: string; isParallel: boolean; own: string[]; hasOthers: boolean }[];
+}
+
+/** The targets of flows and links, and boundary events, by element. */
+function successors({ elements, flows }: Model): Map<string, string[]> {
+  const all = [...elements.values()];
+  const catches = all.filter((it) => it.link && it.kind === "intermediateCatchEvent");
+  const edges = [
+    ...flows.values(),
+    ...all.flatMap((it) => (it.attachedTo ? [{ from: it.attachedTo, to: it.id }] : [])),
+    ...all.flatMap((it) =>
+      catches
+        .filter((to) => to !== it && to.link === it.link && to.parent === it.parent)
+        .map((to) => ({ from: it.id, to: to.id })),
+    ),
+  ];
+  const targets = new Map<string, string[]>();
+  for (const { from, to } of edges) targets.set(from, [...(targets.get(from) ?? []), to]);
+  return targets;
+}
+
+/** The same without the edges that close a loop. */
+function forwardSuccessors(model: Model): Map<string, string[]> {
+  const all = successors(model);
+  const targets = new Set([...all.values()].flat());
+  const forward = new Map<string, string[]>();
+  const path = new Set<string>();
+  const visit = (id: string) => {
+    if (forward.has(id)) return;
+    path.add(id);
+    const next = all.get(id)?.filter((it) => !path.has(it)) ?? [];
+    forward.set(id, next);
+    for (const it of next) visit(it);
+    path.delete(id);
+  };
+  for (const id of model.elements.keys()) if (!targets.has(id)) visit(id);
+  return forward;
+}
+
+export function reachOf(model: Model, start: string): Reach {
+  const next = forwardSuccessors(model);
+  const scopes = ancestorsOf(model, start).slice(0, -1);
+  const elements = new Set([start, ...scopes.flatMap((it) => next.get(it) ?? [])]);
+  for (const id of elements) for (const it of next.get(id) ?? []) elements.add(it);
+  const isOwn = ({ from }: Flow) => elements.has(from) || scopes.includes(from);
+  const joins = [...elements].flatMap((id) => {
+    const kind = model.elements.get(id)?.kind;
+    const isParallel = kind === "parallelGateway";
+    if (!isParallel && kind !== "inclusiveGateway") return [];
+    const flows = [...model.flows.values()].filter((it) => it.to === id);
+    if (flows.length < 2) return [];
+    const own = flows.filter(isOwn).map((it) => it.id);
+    return [{ id, isParallel, own, hasOthers: own.length < flows.length }];
+  });
+  return { elements, scopes, joins };
+}
+
+/** Its children have no single place in which to start. */
+const isClosed = ({ isMultiInstance, kind, isEventSubProcess }: Element): boolean =>
+  isMultiInstance || kind === "adHocSubProcess" || isEventSubProcess === true;
+
+/** Why no instance can run again from this element. */
+export function startObstacle(model: Model, element: Element): string | undefined {
+  const around = ancestorsOf(model, element.id).flatMap((it) => model.elements.get(it) ?? []);
+  const closed = around.findLast(isClosed);
+  if (closed) return `It is inside "${closed.name}", which can only run again as a whole.`;
+  if (element.isEventSubProcess) return "An event sub-process runs only for its event.";
+  const isJoin = reachOf(model, element.id).joins.some((it) => it.id === element.id);
+  return isJoin
+    ? `"${nameOf(model, element.id)}" joins branches. Choose an element before or after it.`
+    : activationObstacle(model, element);
+}
+
+/** The element itself, or the sub-process that has to run again for it. */
+export const defaultStart = (model: Model, id: string): string =>
+  ancestorsOf(model, id).findLast((it) => {
+    const scope = model.elements.get(it);
+    return scope && isClosed(scope);
+  }) ?? id;

@@ -1,0 +1,232 @@
+/** From a wrong value in a replay to corrected instances, and the files that a deployment needs. Beside 10 000 instances. */
+import { beforeAll, expect, it } from "vitest";
+import { field, form } from "./forms.ts";
+import { loadedServer } from "./loaded-server.ts";
+import { constant, decision, line, script, task, userTask } from "./models.ts";
+import type { Person } from "./person.ts";
+
+const loaded = loadedServer(["--variable-history", "invoice,rated"]);
+const WIDE = { viewport: { width: 1280, height: 900 } };
+const POLL = { timeout: 20_000 };
+const BOUND = (id: string) => `<zeebe:formDefinition formId="${id}" bindingType="deployment"/>`;
+
+beforeAll(async () => {
+  const { server } = loaded;
+  await server.createUser("olga", "readonly-admin");
+  const access = { resourceType: "COMPONENT", resourceId: "operate", permissionTypes: ["ACCESS"] };
+  await server.api("POST", "/v2/authorizations", { ownerType: "USER", ownerId: "olga", ...access });
+  await server.granted("olga", "COMPONENT:ACCESS");
+});
+
+const client = () => loaded.server.client();
+const start = async (process: string, variables: object) =>
+  (await client().start(process, variables, { tenantId: "<default>" })).processInstanceKey;
+const valuesOf = async (name: string, keys: string[]) => {
+  const all = await client().search("variables", { name, processInstanceKey: { $in: keys } });
+  return keys.map((key) => all.find((it) => it.processInstanceKey === key)?.value);
+};
+const versionsOf = async (processDefinitionId: string) =>
+  (await client().search("process-definitions", { processDefinitionId })).length;
+
+async function replace(me: Person, before: string, after: string): Promise<void> {
+  await me.press("Source");
+  const source = me.page.getByLabel("Source of the file");
+  await source.fill((await source.inputValue()).replace(before, after));
+}
+
+async function deploy(me: Person): Promise<void> {
+  await me.press("Deploy…");
+  await me.press("Deploy");
+}
+
+it("leads from a replayed step through the editor to correct totals", async () => {
+  const steps = [
+    script("total", "Add tax", "net * 1.9"),
+    task("book", "Book", "inv-book"),
+    userTask("approve", "Approve", BOUND("sign")),
+  ];
+  await loaded.server.deploy({
+    "invoice.bpmn": line("invoice", "Invoice", steps),
+    "sign.form": form("sign", [field("number", "total")]),
+  });
+  const nets = Array.from({ length: 39 }, (_, at) => 100 * (at + 1));
+  const keys: string[] = [];
+  for (const net of nets) keys.push(await start("invoice", { net }));
+  const ended = await start("invoice", { net: 100 });
+  await client().request("POST", `/v2/process-instances/${ended}/cancellation`, {});
+  for (const job of (await client().activate("inv-book")).slice(0, 30))
+    await client().complete(job);
+
+  const me = await loaded.as("admin", `/instances/${keys[0]}`, WIDE);
+  await me.press("Replay");
+  await me.page.locator('.diagram [data-element-id="total"]').click();
+  await me.page.getByLabel("Changes of this step").getByText("190").waitFor();
+  await me.press("Edit this element");
+  await me.page.locator('.modeler .selected[data-element-id="total"]').waitFor();
+  await replace(me, "net * 1.9", "net * 1.19");
+  // The draft remembers what it corrects.
+  await me.page.reload();
+  await deploy(me);
+  await me.press('Correct the instances that passed "Add tax"…');
+  await me.sees("39 instances can run again");
+  await me.sees("Book in 30 instances: the worker of inv-book gets a new job");
+  await me.sees("Approve in 30 instances: the open task ends");
+  await me.sees("1 instance has ended");
+  expect(await me.barriers()).toEqual([]);
+
+  await me.press("Try with one");
+  await me.sees("38 instances can run again");
+  // This one moves on behind the preview's back.
+  const [late] = await client().search("user-tasks", {
+    processInstanceKey: keys[5],
+    state: "CREATED",
+  });
+  await client().request("POST", `/v2/process-instances/${keys[5]}/modification`, {
+    terminateInstructions: [{ elementInstanceKey: late?.elementInstanceKey }],
+    activateInstructions: [{ elementId: "approve" }],
+  });
+  await me.press("Migrate and run 38 again");
+  await me.sees('38 instances started again at "Add tax".');
+  await me.sees("1 instance: migrated, but not run again");
+  await me.press("Close");
+  await me.press('Correct the instances that passed "Add tax"…');
+  await me.press("Run 1 again");
+  await me.sees('started again at "Add tax".');
+
+  expect(await valuesOf("total", keys)).toEqual(nets.map((it) => String((it * 119) / 100)));
+  const jobs = await client().search("jobs", { type: "inv-book", state: "CREATED" });
+  expect(jobs.map((it) => it.processInstanceKey).sort()).toEqual(keys.toSorted());
+  // The bound form went along.
+  for (const job of await client().activate("inv-book")) await client().complete(job);
+  expect(
+    await client().count("user-tasks", { processDefinitionId: "invoice", state: "CREATED" }),
+  ).toBe(39);
+});
+
+it("corrects a decision without a migration, and offers nothing to a reader", async () => {
+  const steps = [decision("rate", "Rate", "fee"), task("rated-pay", "Pay")];
+  await loaded.server.deploy({
+    "rated.bpmn": line("rated", "Rated", steps),
+    "fee.dmn": constant("fee", "70"),
+  });
+  const keys = [await start("rated", { total: 1 }), await start("rated", { total: 2 })];
+  for (const user of ["olga", "admin"]) {
+    const me = await loaded.as(user, `/instances/${keys[0]}?replay=last`, WIDE);
+    await me.page.locator('.diagram [data-element-id="rate"]').click();
+    await me.settled();
+    if (user === "olga") {
+      expect(await me.page.getByText(/Edit this element|Run again/).count()).toBe(0);
+      continue;
+    }
+    await me.press("Edit its decision");
+    await replace(me, "<text>70<", "<text>7<");
+    await deploy(me);
+    await me.press(/^Correct the instances/);
+    await me.page.getByLabel(`Correct ${keys[1]}`).uncheck();
+    await me.press("Run 1 again");
+    await me.sees('started again at "Rate".');
+  }
+  expect(await valuesOf("result", keys)).toEqual(["7", "70"]);
+});
+
+it("says what a migration does not change, before and after, and can run that again", async () => {
+  const version = (tax: string, group: string) =>
+    line("queue", "Queue", [
+      script("tax", "Tax", tax),
+      userTask("check", "Check", `<zeebe:assignmentDefinition candidateGroups="${group}"/>`),
+      script("late", "Late", tax),
+    ]);
+  await loaded.server.deploy({ "a.bpmn": version("1", "clekrs") });
+  const key = await start("queue", {});
+  await loaded.server.deploy({ "a.bpmn": version("2", "clerks") });
+  const me = await loaded.as("admin", `/instances/${key}`, WIDE);
+  await me.press("Migrate");
+  await me.sees("Applies when a token next enters it: Check, Tax, Late.");
+  await me.press("Migrate");
+  await me.sees("Migrated:");
+  await me.sees("candidate groups differs: clekrs → clerks; active ones keep the old one");
+  await me.sees("It was completed 1 time; those results stay.");
+  await me.press('Run again from "Check"…');
+  await me.press("Run 1 again");
+  await me.sees('started again at "Check".');
+  const tasks = await client().search("user-tasks", { processInstanceKey: key, state: "CREATED" });
+  expect(tasks.map((it) => it.candidateGroups)).toEqual([["clerks"]]);
+});
+
+it("edits the latest version of a form, and deploys the processes that are bound to it", async () => {
+  const fields = ["one", "two"].map((it) => field("textfield", it));
+  const model = (id: string, binding: string) => line(id, id, [userTask("fill", "Fill", binding)]);
+  await loaded.server.deploy({
+    "bound.bpmn": model("bound", BOUND("sheet")),
+    "free.bpmn": model("free", '<zeebe:formDefinition formId="sheet"/>'),
+    "sheet.form": form("sheet", fields.slice(0, 1)),
+  });
+  await loaded.server.deploy({ "sheet.form": form("sheet", fields) });
+  const me = await loaded.as("admin", "/processes?process=bound", WIDE);
+  await me.press("sheet");
+  await me.sees("Version 2, as deployed");
+  await replace(me, '"label":"two"', '"label":"second"');
+  await me.press("Deploy…");
+  await me.sees("bound.bpmn, version 1 (bound to the form sheet)");
+  await me.press("Deploy");
+  await me.sees("bound version 2");
+  expect(await versionsOf("free")).toBe(1);
+  const [open] = await client().search("user-tasks", {
+    processInstanceKey: await start("bound", {}),
+  });
+  const used = await client().request<{ schema: string }>(
+    "GET",
+    `/v2/user-tasks/${open?.userTaskKey}/form`,
+  );
+  expect(used.schema).toContain("second");
+});
+
+it("warns of a missing bound file, and of a process that the file would revert", async () => {
+  const other = (name: string) =>
+    `<bpmn:process id="twin" name="${name}" isExecutable="true"><bpmn:startEvent id="twin-start"/></bpmn:process>`;
+  const pair = line("pair", "Pair", [task("pair-work", "Work")]).replace(
+    "<bpmndi:BPMNDiagram",
+    `${other("Old")}$&`,
+  );
+  await loaded.server.deploy({ "pair.bpmn": pair });
+  await loaded.server.deploy({ "twin.bpmn": line("twin", "New", []) });
+  const me = await loaded.as("admin", "/editor?processId=pair", WIDE);
+  await replace(
+    me,
+    /<bpmn:serviceTask.*?<\/bpmn:serviceTask>/.exec(pair)?.[0] ?? "",
+    userTask("pair-work", "Work", BOUND("nowhere")).xml,
+  );
+  await me.press("Deploy…");
+  await me.sees("older version of the process twin. Deploying it reverts version 2.");
+  await me.sees("A model needs the form nowhere in the same deployment.");
+});
+
+it("configures a connector with its template, and shows the mappings of a foreign one", async () => {
+  const foreign = task("foreign", "Foreign").xml.replace(
+    "name=",
+    'zeebe:modelerTemplate="io.camunda.connectors.HttpJson.v2" name=',
+  );
+  await loaded.server.deploy({
+    "a.bpmn": line("call", "Call", [
+      task("send", "Send"),
+      { id: "foreign", name: "", xml: foreign },
+    ]),
+  });
+  const me = await loaded.as("admin", "/editor?processId=call&element=foreign", WIDE);
+  const panel = me.page.locator(".modeler-panel");
+  await panel.getByText("Task definition", { exact: true }).waitFor();
+  await me.page.locator('.modeler .djs-shape[data-element-id="send"]').click();
+  await panel.getByRole("button", { name: /Select/ }).click();
+  const entries = me.page.locator(".djs-popup .entry");
+  await expect.poll(() => entries.count(), POLL).toBe(7);
+  await entries.filter({ hasText: "Send message" }).click();
+  await me.type("Message name", "paid");
+  await me.sees("Draft of version 1");
+  await me.press("Source");
+  const xml = await me.page.getByLabel("Source of the file").inputValue();
+  expect(xml).toContain('type="io.camunda:sendMessage:1"');
+  expect(xml).toContain('source="paid" target="messageName"');
+  expect(xml).not.toContain('target="correlationKey"');
+  await deploy(me);
+  await me.sees("call version 2");
+});
