@@ -2,7 +2,6 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
-import type { Access } from "./access/access.ts";
 import { useAccess } from "./access/context.ts";
 import { lacking } from "./access/denial.ts";
 import { canOpen, isPageId, missingFor } from "./access/pages.ts";
@@ -14,9 +13,9 @@ import { ClockBanner } from "./cluster/clock.tsx";
 import { HealthBanner } from "./cluster/health.tsx";
 import { moment } from "./format.ts";
 import { HomePage } from "./home/page.tsx";
-import { IncidentsPage } from "./incidents/page.tsx";
 import { InstancesPage } from "./instances/page.tsx";
 import { KEYS, useKeys } from "./keys.ts";
+import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
 import { Nothing } from "./parts/small.tsx";
@@ -31,30 +30,13 @@ const DecisionPage = lazy(async () => (await import("./decisions/page.tsx")).Dec
 const DecisionsPage = lazy(async () => (await import("./decisions/list.tsx")).DecisionsPage);
 const EditorPage = lazy(async () => (await import("./editor/page.tsx")).EditorPage);
 const EventsPage = lazy(async () => (await import("./events/page.tsx")).EventsPage);
+const IncidentsPage = lazy(async () => (await import("./incidents/page.tsx")).IncidentsPage);
 const InstancePage = lazy(async () => (await import("./instance/page.tsx")).InstancePage);
 const JobLimitsPage = lazy(async () => (await import("./job-limits/page.tsx")).JobLimitsPage);
 const OperationList = lazy(async () => (await import("./operations/list.tsx")).OperationList);
 const OperationPage = lazy(async () => (await import("./operations/page.tsx")).OperationPage);
 const ProcessesPage = lazy(async () => (await import("./processes/page.tsx")).ProcessesPage);
 const TasksPage = lazy(async () => (await import("./tasks/page.tsx")).TasksPage);
-
-const PLACES = [
-  { path: "instances", title: "Instances", keys: "g i" },
-  { path: "incidents", title: "Incidents", keys: "g n" },
-  { path: "events", title: "Events", keys: "g e" },
-  { path: "tasks", title: "Tasks", keys: "g t" },
-  { path: "processes", title: "Processes", keys: "g p" },
-  { path: "decisions", title: "Decisions", keys: "g d" },
-  { path: "operations", title: "Operations", keys: "g o" },
-  { path: "job-limits", title: "Job limits", keys: "g l" },
-  { path: "analytics", title: "Analytics", keys: "g s" },
-  { path: "cluster", title: "Cluster", keys: "g c" },
-  { path: "admin", title: "Admin", keys: "g a" },
-] as const;
-
-/** The navigation entries of this user. Without authentication, Admin is reached only by its URL. */
-const placesOf = (access: Access) =>
-  PLACES.filter(({ path }) => canOpen(access, path) && (path !== "admin" || access.session.user));
 
 const VersionsPage = lazy(async () => (await import("./versions/versions.tsx")).VersionsPage);
 
@@ -200,19 +182,9 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       >
         <img src={`${BASE}/skep.svg`} alt="" width="22" height="22" /> Skep
       </a>
-      <nav aria-label="Main">
-        {placesOf(access).map(({ path, title }) => (
-          <a
-            key={path}
-            href={address([path])}
-            aria-current={place.path[0] === path ? "page" : undefined}
-          >
-            {title}
-          </a>
-        ))}
-      </nav>
+      <Navigation current={place.path[0]} />
       {canOpen(access, "instances") && <SearchField />}
-      {!isLive && (
+      {!isLive && canOpen(access, "instances") && (
         <span class="quiet" title="Live updates are unavailable. The page polls every 5 s.">
           ○ Polling
         </span>
@@ -220,7 +192,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       <ZoneSwitch />
       <button
         type="button"
-        class="bare"
+        class="bare shortcuts"
         aria-label="Keyboard shortcuts"
         title="Keyboard shortcuts (?)"
         onClick={onKeys}

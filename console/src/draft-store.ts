@@ -7,6 +7,9 @@ export const draftChanges = new EventTarget();
 /** The drafts that the storage refused, by storage key. */
 const unstored = new Map<string, unknown>();
 
+/** The prefixes of a user who has logged out. An editor would otherwise save its draft when the page unloads. */
+const closed = new Set<string>();
+
 globalThis.addEventListener?.(
   "beforeunload",
   (event) => unstored.size > 0 && event.preventDefault(),
@@ -36,6 +39,7 @@ export class DraftStore<T> {
 
   /** Returns the cause if the draft would not survive a reload. */
   put(id: string, draft: T): StorageFault | undefined {
+    if (closed.has(this.prefix)) return undefined;
     const fault = browserStorage.set(this.keyOf(id), JSON.stringify(draft));
     if (fault) unstored.set(this.keyOf(id), draft);
     else unstored.delete(this.keyOf(id));
@@ -45,6 +49,12 @@ export class DraftStore<T> {
 
   isUnstored(id: string): boolean {
     return unstored.has(this.keyOf(id));
+  }
+
+  /** Removes all drafts, and stores no more. */
+  close(): void {
+    closed.add(this.prefix);
+    for (const id of this.ids()) this.remove(id);
   }
 
   remove(id: string): void {

@@ -9,6 +9,7 @@ import "./styles/pages.ts";
 import "./styles/colours.css";
 import "./styles/base.css";
 import "./styles/parts.css";
+import "./styles/theme.css";
 
 /** What a page asked stays true until the stream says that it changed, or this long. */
 const FRESH_MS = 10_000;

@@ -44,7 +44,7 @@ const button = (me: Person, name: string | RegExp) =>
   me.page.getByRole("button", { name, exact: true });
 
 const places = (me: Person) =>
-  me.page.getByRole("navigation", { name: "Main" }).getByRole("link").allTextContents();
+  me.page.getByRole("navigation", { name: "Main" }).locator("a").allTextContents();
 
 it("logs in, returns to the requested page, and logs out", async () => {
   const me = await at("/instances?state=all");
@@ -58,13 +58,13 @@ it("logs in, returns to the requested page, and logs out", async () => {
   expect(await places(me)).toEqual([
     "Instances",
     "Incidents",
-    "Events",
     "Tasks",
     "Processes",
     "Decisions",
+    "Analytics",
+    "Events",
     "Operations",
     "Job limits",
-    "Analytics",
     "Cluster",
     "Admin",
   ]);

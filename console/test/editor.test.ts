@@ -486,8 +486,7 @@ it("keeps drafts per user and across tabs, and needs the deployment permission",
   expect(await downloaded(me)).toBe(constant("theirs", "1"));
 
   const become = async (username: string) => {
-    await me.logOut();
-    await me.logIn(username, PASSWORD);
+    await me.switchUser(username, PASSWORD);
     await me.page.goto("/console/editor");
   };
   await become("second");

@@ -29,8 +29,7 @@ describe("a draft", () => {
       ["ben", ""],
       ["ada", "first"],
     ] as const) {
-      await me.logOut();
-      await me.logIn(user, PASSWORD);
+      await me.switchUser(user, PASSWORD);
       await me.page.goto(`/console${one.path}`);
       await has(me, "note", note);
       await me.settled();

@@ -45,29 +45,36 @@ async function startAt(processDefinitionId: string, tasks: string[]): Promise<St
   });
 }
 
-it.each(files)("opens %s on its failed element, at a readable size", async (file) => {
-  // The prefix lets the session cancel the instance.
-  const original = readFileSync(new URL(file, FOLDER), "utf8");
-  const id = /<bpmn:process id="(.+?)"/.exec(original)?.[1];
-  const xml = original.replace(
-    new RegExp(`( (?:id|bpmnElement|processRef)=")${id}"`, "g"),
-    `$1real-${id}"`,
-  );
-  await deploy({ [file]: xml });
-  const { processInstanceKey } = await startAt(`real-${id}`, serviceTasks(xml));
-  // Without a job, the task has already failed for want of a variable.
-  const [job] = await search("jobs", { processInstanceKey });
-  if (job) await api(`/v2/jobs/${job.jobKey}/failure`, { retries: 0, errorMessage: "Unavailable" });
-  const incidents = await search("incidents", { processInstanceKey, state: "ACTIVE" });
-  expect(incidents).toHaveLength(1);
-  const failed = incidents[0]?.elementId ?? "";
+it.each(files)(
+  "opens %s with its failed element in view, and locates it at a readable size",
+  async (file) => {
+    // The prefix lets the session cancel the instance.
+    const original = readFileSync(new URL(file, FOLDER), "utf8");
+    const id = /<bpmn:process id="(.+?)"/.exec(original)?.[1];
+    const xml = original.replace(
+      new RegExp(`( (?:id|bpmnElement|processRef)=")${id}"`, "g"),
+      `$1real-${id}"`,
+    );
+    await deploy({ [file]: xml });
+    const { processInstanceKey } = await startAt(`real-${id}`, serviceTasks(xml));
+    // Without a job, the task has already failed for want of a variable.
+    const [job] = await search("jobs", { processInstanceKey });
+    if (job)
+      await api(`/v2/jobs/${job.jobKey}/failure`, { retries: 0, errorMessage: "Unavailable" });
+    const incidents = await search("incidents", { processInstanceKey, state: "ACTIVE" });
+    expect(incidents).toHaveLength(1);
+    const failed = incidents[0]?.elementId ?? "";
 
-  const me = await at(`/instances/${processInstanceKey}`);
-  await expect
-    .poll(() => shapeOf(me, failed).getAttribute("class"), SOON)
-    .toContain("has-incident");
-  await me.settled();
-  const { isInView, fontPx } = await appearance(me, failed);
-  expect(isInView).toBe(true);
-  expect(fontPx).toBeGreaterThanOrEqual(READABLE_PX);
-});
+    const me = await at(`/instances/${processInstanceKey}`);
+    await expect
+      .poll(() => shapeOf(me, failed).getAttribute("class"), SOON)
+      .toContain("has-incident");
+    await me.settled();
+    expect((await appearance(me, failed)).isInView).toBe(true);
+    await me.press(/^Locate/);
+    await me.settled();
+    const { isInView, fontPx } = await appearance(me, failed);
+    expect(isInView).toBe(true);
+    expect(fontPx).toBeGreaterThanOrEqual(READABLE_PX);
+  },
+);

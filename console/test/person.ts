@@ -23,7 +23,7 @@ const STREAM = "/console/api/changes";
 const MODAL = "dialog[not(contains(@class, 'drawer'))]";
 
 /** Excludes what a modal dialog makes inert. The page behind it often has controls with the same names. */
-const REACHABLE = `xpath=self::*[not(//${MODAL}) or ancestor::${MODAL}[not(.//${MODAL})]]`;
+const REACHABLE = `xpath=self::*[not(//${MODAL}) or ancestor::${MODAL}[not(following::${MODAL})]]`;
 
 /** Buttons and regions have labels too. */
 const FIELD = "xpath=self::*[self::input or self::textarea or @contenteditable]";
@@ -64,13 +64,18 @@ export class Person {
     return person;
   }
 
-  /** Presses a button or a link: a step. */
+  /** Presses a button or a link, also in a menu: a step. */
   async press(name: string | RegExp): Promise<void> {
     this.steps += 1;
     const exact = typeof name === "string";
     const wanted = this.page
       .getByRole("button", { name, exact })
       .or(this.page.getByRole("link", { name, exact }));
+    const menu = this.page
+      .locator(".choices:not([open])")
+      .filter({ has: this.page.locator(":is(a, button)").getByText(name, { exact }) });
+    await wanted.or(menu).locator(REACHABLE).first().waitFor();
+    if ((await wanted.locator(REACHABLE).count()) === 0) await menu.locator("summary").click();
     await wanted.locator(REACHABLE).first().click();
   }
 
@@ -111,9 +116,19 @@ export class Person {
     await this.page.locator(".login").waitFor({ state: "detached" });
   }
 
+  /** As after an expired session: without a logout, the drafts stay in the browser. */
+  async switchUser(username: string, password: string): Promise<void> {
+    await this.page.context().clearCookies();
+    await this.page.reload();
+    await this.logIn(username, password);
+  }
+
   /** Waits for the page load too: until then, the old page may show its login dialog. */
   async logOut(): Promise<void> {
     await this.press("Log out");
+    const confirmation = this.page.getByRole("button", { name: "Remove drafts and log out" });
+    await confirmation.or(this.page.getByText("Log in to Skep")).first().waitFor();
+    if (await confirmation.isVisible()) await confirmation.click();
     await this.sees("Log in to Skep");
   }
 

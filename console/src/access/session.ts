@@ -34,10 +34,11 @@ export async function logIn(username: string, password: string): Promise<void> {
 }
 
 /** Ends with a page load, which discards everything that the user has loaded. */
-export async function logOut(): Promise<void> {
+export async function logOut(removeDrafts: () => void): Promise<void> {
   const provider = await call<Logout | undefined>("POST", "/logout", {
     isSessionRequest: true,
   });
+  removeDrafts();
   tabStorage.clear();
   otherTabs.postMessage("logout");
   location.assign(provider && /^https?:\/\//i.test(provider.url) ? provider.url : BASE);

@@ -1,21 +1,20 @@
 /** The current user in the header, and the warning about a server without authentication. */
-import { useMutation } from "@tanstack/preact-query";
+import { useState } from "preact/hooks";
 import { Icon } from "../parts/icon.tsx";
-import { Failed } from "../parts/small.tsx";
 import { useAccess } from "./context.ts";
-import { logOut } from "./session.ts";
+import { Logout } from "./logout.tsx";
 
 export function CurrentUser() {
   const { user } = useAccess().session;
-  const leave = useMutation({ mutationFn: logOut });
+  const [isLeaving, setIsLeaving] = useState(false);
   if (!user) return null;
   return (
     <div class="row user">
       <b title={`Logged in as ${user.id}`}>{user.id}</b>
-      <button type="button" disabled={leave.isPending} onClick={() => leave.mutate()}>
+      <button type="button" onClick={() => setIsLeaving(true)}>
         Log out
       </button>
-      <Failed error={leave.error} />
+      {isLeaving && <Logout onCancel={() => setIsLeaving(false)} />}
     </div>
   );
 }

@@ -67,7 +67,7 @@ export function Heatmaps({ sides }: { sides: readonly Side[] }) {
 }
 
 const Swatch = ({ color }: { color: string }) => (
-  <span class="swatch" style={{ background: color }} />
+  <span class="swatch inverted" style={{ background: color }} />
 );
 
 interface Props {

@@ -20,8 +20,11 @@ const PARTS = [
   { field: "added", style: "added", prefix: "+", title: "to be added" },
 ] as const;
 
+/** A badge stays readable in an overview. */
+const SCALE_MIN = 0.85;
+
 interface Overlays {
-  add(element: string, overlay: { position: object; html: HTMLElement }): string;
+  add(element: string, overlay: { position: object; scale: object; html: HTMLElement }): string;
 }
 
 export class Badges {
@@ -52,7 +55,11 @@ export class Badges {
     box.className = "badge";
     for (const { style } of PARTS)
       box.appendChild(document.createElement("span")).className = style;
-    this.overlays.add(element, { position: { bottom: 12, left: -8 }, html: box });
+    this.overlays.add(element, {
+      position: { bottom: 12, left: -8 },
+      scale: { min: SCALE_MIN },
+      html: box,
+    });
     this.#made.set(element, box);
   }
 }

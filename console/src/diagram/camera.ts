@@ -1,11 +1,13 @@
 /** Pan and zoom of a diagram. The camera follows its focus until the user takes over. */
 import type { Canvas, Registry, Shape } from "./draw.ts";
-import { type Box, centered, contains, readableView, union } from "./viewport.ts";
+import { type Box, centered, contains, openingView, readableView, union } from "./viewport.ts";
 
 export class Camera {
   #focus: readonly Shape[] = [];
   #isManual = false;
   #isMoving = false;
+  /** Chooses the view of the focus. */
+  #viewOf = openingView;
   /** The last view; the canvas forgets it when its size changes. */
   #view: (Box & { scale: number }) | undefined;
 
@@ -37,6 +39,7 @@ export class Camera {
   /** Returns to the focus, and follows it again. */
   locate(): void {
     this.#isManual = false;
+    this.#viewOf = readableView;
     this.#frame(this.#focus);
   }
 
@@ -87,7 +90,7 @@ export class Camera {
     if (all.length === 0) return;
     const starts = all.filter((it) => it.type === "bpmn:StartEvent").sort((a, b) => a.x - b.x);
     const targets = shapes.length > 0 ? shapes.filter(onPlane) : starts.slice(0, 1);
-    this.#show(readableView(union(all.map(boxOf)), targets.map(boxOf), this.canvas.getSize()));
+    this.#show(this.#viewOf(union(all.map(boxOf)), targets.map(boxOf), this.canvas.getSize()));
   }
 
   /** A sub-process is active or failed because of what it contains, which is the thing to see. */

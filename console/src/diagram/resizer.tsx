@@ -8,7 +8,7 @@ const HEIGHT_MIN = 160;
 const HEIGHT_MAX = 1_600;
 const KEY_STEP = 40;
 /** Leaves the top of what follows the diagram on the screen. */
-const SCREEN_SHARE = 0.38;
+const SCREEN_SHARE = 0.52;
 
 const limited = (height: number) => Math.round(Math.min(HEIGHT_MAX, Math.max(HEIGHT_MIN, height)));
 

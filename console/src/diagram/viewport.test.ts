@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { contains, readableView } from "./viewport.ts";
+import { contains, openingView, readableView } from "./viewport.ts";
 
 const pixels = { width: 1_200, height: 400 };
 const large = { x: 0, y: 0, width: 5_000, height: 2_000 };
@@ -21,4 +21,13 @@ it("shows the first target and those that fit beside it, at natural size", () =>
 it("shows the top of a target that is higher than the view", () => {
   const view = readableView(large, [{ x: 2_000, y: 500, width: 600, height: 1_000 }], pixels);
   expect(contains(view, taskAt(2_250, 500))).toBe(true);
+});
+
+it("opens a diagram whole, on a phone too, unless only its outline would show", () => {
+  const wide = { x: 0, y: 0, width: 2_000, height: 500 };
+  const target = taskAt(1_800, 100);
+  for (const screen of [pixels, { width: 360, height: 300 }]) {
+    expect(contains(openingView(wide, [target], screen), wide)).toBe(true);
+    expect(openingView(large, [target], screen)).toEqual(readableView(large, [target], screen));
+  }
 });

@@ -33,7 +33,8 @@ export const contains = (outer: Box, inner: Box): boolean =>
 const scaleToFit = (box: Size, pixels: Size): number =>
   Math.min(
     1,
-    Math.max(pixels.width / 2, pixels.width - 2 * PADDING_PX) / box.width,
+    Math.max(pixels.width / 2, pixels.width - 2 * Math.min(PADDING_PX, pixels.width / 24)) /
+      box.width,
     Math.max(pixels.height / 2, pixels.height - 2 * PADDING_PX) / box.height,
   );
 
@@ -66,6 +67,20 @@ export function readableView(diagram: Box, targets: readonly Box[], pixels: Size
     x: within(view.x, view.width, diagram.x, diagram.width),
     y: within(top, view.height, diagram.y, diagram.height),
   };
+}
+
+/** Below this scale on a desktop screen, a whole diagram shows no more than its outline. */
+const OVERVIEW_SCALE = 0.45;
+const DESKTOP = { width: 1_200, height: 400 };
+
+/** The whole diagram, unless it is too large even for a desktop screen. */
+export function openingView(diagram: Box, targets: readonly Box[], pixels: Size): Box {
+  const screen = {
+    width: Math.max(pixels.width, DESKTOP.width),
+    height: Math.max(pixels.height, DESKTOP.height),
+  };
+  if (scaleToFit(diagram, screen) < OVERVIEW_SCALE) return readableView(diagram, targets, pixels);
+  return centered(diagram, pixels);
 }
 
 /** Shifts a range so that it wastes no space beyond the diagram's edges. */

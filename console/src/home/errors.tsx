@@ -9,11 +9,14 @@ import { allKeys } from "../instances/list.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
 import { type Cause, useCauses } from "./causes.ts";
 
-export function Errors() {
+/** `failing` counts the instances with an incident, also in a called instance. */
+export function Errors({ failing }: { failing: number | undefined }) {
+  const readsAll = useAccess().can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
   const causes = useCauses();
+  const isEmpty = causes.data?.items.length === 0 && !causes.error;
   // The dialog outlives the row of its cause, which goes when the retry succeeds.
   const retry = useMutation({
     mutationFn: (hash: number) => allKeys({ filter: { incidentCauseHashCode: hash } }),
@@ -33,7 +36,12 @@ export function Errors() {
           />
         ))}
       </ul>
-      {causes.data?.items.length === 0 && !causes.error && <Empty what="open incidents" />}
+      {isEmpty && failing === 0 && <Empty what="open incidents" />}
+      {isEmpty && Boolean(failing) && !readsAll && (
+        <Nothing>
+          The incidents are in called processes that you may not read. Ask somebody who may.
+        </Nothing>
+      )}
       <MorePages list={causes} what="errors" />
       {retry.data && (
         <PlanDialog

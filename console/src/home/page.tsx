@@ -70,7 +70,7 @@ export function HomePage() {
         </div>
       )}
       <div class="columns">
-        <Errors />
+        <Errors failing={counts.data && failing} />
         <section class="sheet">
           <h2>Processes</h2>
           {processes.length > 0 && (

@@ -59,7 +59,7 @@ function ZoneDialog({ zone, onClose }: { zone: string; onClose: () => void }) {
         }}
       >
         <p class="quiet">Applies to all times that this browser shows and to those you enter.</p>
-        <div class="row">
+        <div class="row zones">
           <button type="button" aria-pressed={zone === LOCAL} onClick={() => choose(LOCAL)}>
             Local ({Intl.DateTimeFormat().resolvedOptions().timeZone})
           </button>

@@ -17,6 +17,7 @@ export const shots = (demo: Demo): Shot[] => [
   { name: "repair", path: `/instances/${demo.checkout}`, inDocs: true, steps: fixCurrency },
   { name: "home", path: "/", inDocs: true },
   { name: "task", path: `/tasks/${demo.task}`, inDocs: true },
+  { name: "replay", path: `/instances/${demo.order}?replay=3` },
   { name: "instances-of-process", path: "/instances?process=order" },
   { name: "process", path: "/processes?process=order" },
   { name: "decision", path: `/decisions/${demo.decision}` },
