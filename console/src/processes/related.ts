@@ -72,7 +72,7 @@ export async function relatedFiles(
       if (isIncluded(needed)) continue;
       const isComputed = needed.id.startsWith("=");
       const found = isComputed ? undefined : await latestFile(needed, tenant).catch(ifForbidden);
-      if (found) await add(found, `has ${nameOf(needed)}, which is needed in the same deployment`);
+      if (found) await add(found, `a model needs ${nameOf(needed)} in the same deployment`);
       else {
         const cause = isComputed
           ? "An expression names it"

@@ -6,7 +6,8 @@ use skep_engine::try_deployment;
 use skep_gateway::console::{LintFinding, LintRequest};
 use skep_protocol::ResourceRecord;
 
-/// Unlike `skep lint`, it does not warn that a connector needs a runtime: this cluster may have one.
+/// Unlike `skep lint`, it does not warn that a connector needs a runtime: this cluster may have one. Nor does it
+/// miss a file with the binding `deployment`: the deploy dialog adds that, or warns.
 pub(crate) fn lint(file: LintRequest, now_ms: i64) -> Vec<LintFinding> {
     let connectors = usages(&file.content);
     let resource = ResourceRecord { name: file.name, content: file.content.into() };
@@ -17,12 +18,6 @@ pub(crate) fn lint(file: LintRequest, now_ms: i64) -> Vec<LintFinding> {
             Some(Violation { reason, ..usage.place.clone() })
         }));
     }
-    trial.warnings.extend(trial.missing.iter().map(|id| {
-        Violation::of_file(
-            0,
-            format!("'{id}' has the binding 'deployment'; deploy its file with this one"),
-        )
-    }));
     let errors = trial.refusals.into_iter().map(|it| finding("error", it));
     errors.chain(trial.warnings.into_iter().map(|it| finding("warning", it))).collect()
 }
@@ -74,9 +69,9 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_must_be_in_the_same_deployment_is_named() {
+    fn a_binding_to_another_file_is_no_finding() {
         let call = r#"<callActivity id="t"><extensionElements>
             <z:calledElement processId="child" bindingType="deployment"/></extensionElements></callActivity>"#;
-        assert!(findings(call)[0].starts_with("warning None 'child' has the binding"));
+        assert_eq!(findings(call), [""; 0]);
     }
 }
