@@ -37,6 +37,8 @@ it.each(["light", "dark"] as const)(
     await open(me, "a.dmn", twoDecisions("price"));
     await select(me, "base");
     await check("graph");
+    await me.page.locator(".drill-down-overlay button").first().click();
+    await me.sees("View DRD");
     await open(me, "b.dmn", constant("fee", "1 +"));
     await check("table");
     await open(me, "a.form", form("a", [field("textfield", "note")]));
