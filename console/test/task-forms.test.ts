@@ -205,7 +205,8 @@ it("shows newer values of unedited fields, and creates the variables that are st
     customer: { name: "A", city: "Ulm", id: 7 },
   });
   await me.press("Complete and next");
-  await expect.poll(() => me.page.getByLabel("customer.city").inputValue()).toBe("Ulm");
+  await me.page.getByLabel("Change of customer.city").waitFor();
+  expect(await me.page.getByRole("textbox", { name: "customer.city" }).inputValue()).toBe("Ulm");
   await complete(me);
   expect(await variablesOf(key)).toEqual({
     total: "2",
@@ -215,6 +216,73 @@ it("shows newer values of unedited fields, and creates the variables that are st
     missing: '"default"',
     approved: "false",
   });
+});
+
+const expression = (key: string, text: string) =>
+  field("expression", key, { expression: text, computeOn: "change" });
+
+it("computes chained expressions to their end, also after a change by somebody else", async () => {
+  const { me, key } = await open(
+    "tf-chain",
+    [
+      field("number", "price", { readonly: true }),
+      field("number", "count"),
+      expression("gross", "=total + tax"),
+      expression("tax", "=total / 10"),
+      expression("total", "=price * count"),
+    ],
+    { price: 100, count: 1 },
+  );
+  await me.type("count", "2");
+  await setVariables(key, { price: 900 });
+  await me.key("Control+Enter");
+  await me.page.getByLabel("Change of price").waitFor();
+  const sent = await complete(me);
+  expect(sent).toMatchObject({ count: 2, total: 1_800, tax: 180, gross: 1_980 });
+});
+
+it("lets nobody change a read-only checkbox, or a field of a read-only list or group", async () => {
+  const members = [field("textfield", "note"), field("checkbox", "ok")];
+  const { me } = await open(
+    "tf-locked",
+    [
+      field("checkbox", "checked", { readonly: true }),
+      field("radio", "choice", { values, readonly: true }),
+      { ...list("rows", members), readonly: "=not(checked)" },
+      { type: "group", path: "group", components: members, disabled: true },
+    ],
+    { checked: false, choice: "a", rows: [{ note: "a" }], group: { note: "a" } },
+  );
+  const inputs = me.page.locator(".form input");
+  const read = () =>
+    inputs.evaluateAll((all: HTMLInputElement[]) => all.map((it) => [it.value, it.checked]));
+  const before = await read();
+  for (const input of await inputs.all())
+    for (const key of ["z", "Space", "ArrowDown"]) await input.press(key);
+  expect(await read()).toEqual(before);
+  expect(await complete(me)).toEqual({});
+});
+
+it("stops once for a number with a thousands separator or an ignored digit", async () => {
+  const { me } = await open(
+    "tf-numbers",
+    [
+      field("number", "grouped"),
+      field("number", "cents", { decimalDigits: 2 }),
+      field("number", "whole", { decimalDigits: 0 }),
+      field("number", "plain"),
+    ],
+    {},
+  );
+  for (const it of ["grouped", "cents", "whole"])
+    await me.page.getByLabel(it).pressSequentially("1,000");
+  await me.page.getByLabel("plain").pressSequentially("1.125");
+  await me.press("Complete and next");
+  await me.sees("grouped is the number 1. Type it without thousands separators");
+  await me.sees("cents did not take all that you typed, and is the number 1.");
+  expect(await me.page.getByRole("alert").innerText()).not.toMatch(/whole|plain/);
+  await me.type("grouped", "1000");
+  expect(await complete(me)).toEqual({ grouped: 1_000, cents: 1, whole: 1_000, plain: 1.125 });
 });
 
 it("gives an output mapping the value of an unedited field", async () => {

@@ -3,6 +3,7 @@ import { type Form, type FormFieldRegistry, getSchemaVariables } from "@bpmn-io/
 import type { Change } from "../conflicts/resolver.ts";
 import { children, isSameJson } from "../json.ts";
 import type { Baseline } from "./baseline.ts";
+import type { ExpressionPasses } from "./expression-passes.ts";
 import { jsonReader, type Path, setValue, startsWith, valueAt, withJson } from "./paths.ts";
 import { domIdOf, keyedInstances } from "./read-form.ts";
 
@@ -83,6 +84,7 @@ export class Displayed {
       }
     }
     this.baseline.replaced(paths);
+    (this.form.get("expressionLoopPreventer") as ExpressionPasses).reset();
     this.form._setState({ data, initialData });
     const changes = paths.map((it) => ({
       name: it.join("."),

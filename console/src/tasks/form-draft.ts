@@ -3,8 +3,9 @@ import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
 import { isInexact } from "../json.ts";
 import type { Baseline } from "./baseline.ts";
 import { isFileKey } from "./document-fields.tsx";
+import { afterPaint } from "./paint.ts";
 import { type Path, type Tree, valueAt } from "./paths.ts";
-import { afterPaint, domIdOf, keyedInstances } from "./read-form.ts";
+import { domIdOf, keyedInstances } from "./read-form.ts";
 
 export interface FormEdits {
   /** The form's data for each edited variable. */

@@ -6,8 +6,11 @@ export { registerDatetimeField } from "./datetime-field.ts";
 export { Displayed } from "./displayed.ts";
 export { registerDocumentFields } from "./document-fields.tsx";
 export { addDropdownRoles } from "./dropdown-roles.ts";
+export { EXPRESSION_MODULE } from "./expression-passes.ts";
 export { trackEdits } from "./form-draft.ts";
-export { afterPaint, readForm } from "./read-form.ts";
+export { afterPaint } from "./paint.ts";
+export { readForm } from "./read-form.ts";
+export { enforceReadOnly } from "./read-only.ts";
 export { Typing } from "./typing.ts";
 
 import "@bpmn-io/form-js-viewer/dist/assets/form-js.css";

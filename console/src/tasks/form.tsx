@@ -84,13 +84,18 @@ export function FormView({
       const viewer = await import("./form-viewer.ts");
       if (mounted.signal.aborted || !place.current) return;
       // What is typed counts at once: who presses the button a moment later must not lose the last word.
-      const options = { container: place.current, debounce: false };
+      const options = {
+        container: place.current,
+        debounce: false,
+        additionalModules: [viewer.EXPRESSION_MODULE],
+      };
       form = new viewer.Form(options);
       viewer.registerDocumentFields(form, (portal) => {
         setPortals((all) => [...all, portal]);
         return () => setPortals((all) => all.filter((it) => it !== portal));
       });
       viewer.registerDatetimeField(form, options.container, mounted.signal);
+      const locked = viewer.enforceReadOnly(form, options.container, mounted.signal);
       viewer.addDropdownRoles(options.container, mounted.signal);
       const uploads = new viewer.Uploads(setUploading, mounted.signal, tenant);
       const baseline = new viewer.Baseline(form, options.container, mounted.signal);
@@ -107,7 +112,7 @@ export function FormView({
       });
       const { container } = options;
       const typing = new viewer.Typing(container, mounted.signal);
-      const parts = { form, baseline, container, uploads, typing };
+      const parts = { form, baseline, container, uploads, typing, locked };
       const displayed = new viewer.Displayed(form, baseline, schema);
       form.on("changed", () => {
         // Fields clear their values in effects, and the date picker in a later one.

@@ -44,8 +44,12 @@ async function formOf(task: Task, signal: AbortSignal): Promise<string | undefin
     await callForText("GET", path, { signal }),
     "text/xml",
   );
-  const id = formKey.slice(EMBEDDED_FORM.length);
-  return [...xml.querySelectorAll("userTaskForm")].find((it) => it.id === id)?.textContent;
+  const forms = [...xml.querySelectorAll("userTaskForm")];
+  const find = (key: string | null | undefined) =>
+    forms.find((it) => EMBEDDED_FORM + it.id === key);
+  // A migration keeps the job's key of the form, which the new version may lack.
+  const current = xml.getElementById(task.elementId)?.querySelector("formDefinition");
+  return (find(formKey) ?? find(current?.getAttribute("formKey")))?.textContent;
 }
 
 /** The variables that the task sees: of each name, the one in the innermost scope. */

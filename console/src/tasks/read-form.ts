@@ -1,8 +1,10 @@
 /** Validates a form, uploads its files and reads its values. */
-import { type Form, type FormFieldRegistry, runUnaryTestEvaluation } from "@bpmn-io/form-js-viewer";
+import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
 import type { Uploads } from "../documents/upload.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Filled } from "./changes.ts";
+import { settled } from "./expression-passes.ts";
+import { afterPaint } from "./paint.ts";
 import { type Path, setValue, valueAt } from "./paths.ts";
 import { NO_FILES, submission } from "./submission.ts";
 import type { Typing } from "./typing.ts";
@@ -12,7 +14,6 @@ interface FieldInstance {
   instanceId: string;
   valuePath: Path;
   indexes?: Record<string, number>;
-  expressionContextInfo: Parameters<typeof runUnaryTestEvaluation>[2];
 }
 
 /** The visible fields that have a value, once for each row of a list. */
@@ -22,17 +23,6 @@ export const keyedInstances = (form: Form): FieldInstance[] =>
 /** The viewer builds it from the same parts. */
 export const domIdOf = (form: Form, { id, indexes = {} }: FieldInstance): string =>
   [`fjs-form-${form._id}-${id}`, ...Object.values(indexes)].join("_");
-
-function isReadOnly(form: Form, { id, expressionContextInfo }: FieldInstance): boolean {
-  const { readonly } = (form.get("formFieldRegistry") as FormFieldRegistry).get(id);
-  if (typeof readonly !== "string" || !readonly.startsWith("=")) return Boolean(readonly);
-  const language = form.get("expressionLanguage") as Parameters<typeof runUnaryTestEvaluation>[0];
-  return runUnaryTestEvaluation(language, readonly, expressionContextInfo) === true;
-}
-
-/** The viewer commits a date or time in an effect, which runs after the frame in which its input lost the focus. */
-export const afterPaint = (): Promise<void> =>
-  new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
 
 /** A group with an invalid field is marked too, and a field's first control may be hidden. */
 function focusInvalidField(container: HTMLElement): void {
@@ -50,16 +40,17 @@ export interface Parts {
   container: HTMLElement;
   uploads: Uploads;
   typing: Typing;
+  /** The ids of the read-only field instances. */
+  locked: ReadonlySet<string>;
 }
 
 /** Nothing if the form shows an error at a field. Throws if typed text is not its field's value. */
 export async function readForm(parts: Parts, stored: string): Promise<Filled | undefined> {
-  const { form, baseline, container, uploads, typing } = parts;
+  const { form, baseline, container, uploads, typing, locked } = parts;
   const focused = document.activeElement;
   // A date or time is committed when its input loses the focus.
   if (focused instanceof HTMLInputElement && container.contains(focused)) focused.blur();
-  await afterPaint();
-  await afterPaint();
+  await settled(form);
   const faults = typing.faults();
   if (faults.length > 0) throw new Error(faults.map((it) => it.message).join("\n"));
   const { data: entered, errors, files } = form.submit();
@@ -80,11 +71,11 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
   const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
   const initial = baseline.initial();
   const paths = instances.map((it) => it.valuePath);
-  const readOnly = instances.filter((it) => isReadOnly(form, it));
+  const readOnly = instances.filter((it) => locked.has(it.instanceId));
   // A checkbox has no empty state: leaving it unchecked is an answer.
   const answered = instances.filter(
     (it) =>
-      !readOnly.includes(it) &&
+      !locked.has(it.instanceId) &&
       (fields.get(it.id).type === "checkbox" || baseline.isTouched(it.valuePath)),
   );
   const variables = submission({

@@ -2,13 +2,17 @@
  * Finds typed text that is not the value of its field. When an input loses the focus, the viewer rounds a time, and drops
  * an invalid date or the search text of a dropdown. That happens too late to be seen by a user who submits the form.
  */
-import { afterPaint } from "./read-form.ts";
+import { afterPaint } from "./paint.ts";
 import { dateOrder, parseDate, parseTime } from "./typed-date.ts";
 
 const DATE = ".fjs-datepicker input";
 const TIME = ".fjs-timepicker input";
 const SEARCH = ":is(.fjs-form-field-select, .fjs-form-field-taglist) input";
+const NUMBER = ".fjs-form-field-number input";
 const OPTION = ".flatpickr-day, .fjs-dropdownlist-item";
+
+/** The viewer takes both a comma and a dot for the decimal separator. */
+const GROUP_SEPARATOR = (1_000_000).toLocaleString().charAt(1);
 
 interface Fault {
   input: HTMLInputElement;
@@ -36,6 +40,8 @@ export class Typing {
   private readonly replaced = new Map<HTMLInputElement, string>();
   /** The date-time fields in which the user has entered something. */
   private readonly datetimes = new Set<Element>();
+  /** The number inputs that got a thousands separator, or ignored a digit or a second separator. */
+  private readonly numbers = new Map<HTMLInputElement, "grouped" | "cut">();
 
   constructor(
     private readonly container: HTMLElement,
@@ -46,6 +52,8 @@ export class Typing {
     for (const type of ["mousedown", "click", "keydown"]) {
       container.addEventListener(type, (event) => this.onPick(event), options);
     }
+    container.addEventListener("input", (event) => this.onNumber(event), options);
+    container.addEventListener("keypress", (event) => this.onNumber(event), { signal });
     const onLeave = ({ target }: Event) => afterPaint().then(() => this.compare(target));
     container.addEventListener("focusout", onLeave, options);
   }
@@ -59,9 +67,17 @@ export class Typing {
       if (faults.every((it) => it.input !== input))
         faults.push({ input, message: `${labelOf(input)} ${problem}.` });
     };
-    for (const input of this.inputs(this.container, ".fjs-form-field-number input")) {
+    for (const input of this.inputs(this.container, NUMBER)) {
       if (!input.readOnly && Number.isNaN(Number(input.value))) add(input, "is not a number");
     }
+    for (const [input, doubt] of this.numbers) {
+      const is = `is the number ${Number(input.value)}`;
+      if (doubt === "cut")
+        add(input, `did not take all that you typed, and ${is}. Correct it, or submit again`);
+      else if (/\.\d{3}/.test(input.value))
+        add(input, `${is}. Type it without thousands separators, or submit again`);
+    }
+    this.numbers.clear();
     for (const field of this.datetimes) {
       const parts = this.inputs(field, `${DATE}, ${TIME}`);
       for (const input of parts.some((it) => it.value !== "") ? parts : []) {
@@ -83,6 +99,19 @@ export class Typing {
     if (picker) picker.config.parseDate = (text: string) => parseDate(text);
     this.entered(target);
     this.typed.set(target, target.value.trim());
+  }
+
+  private onNumber(event: Event): void {
+    const { target } = event;
+    if (!(target instanceof HTMLInputElement && target.matches(NUMBER)) || target.readOnly) return;
+    if (event instanceof KeyboardEvent) {
+      const isCut = /^[\d.,]$/.test(event.key) && event.key !== GROUP_SEPARATOR;
+      if (event.defaultPrevented && isCut) this.numbers.set(target, "cut");
+    } else if (event instanceof InputEvent) {
+      // Who deletes or replaces the text has looked at it.
+      if (event.data === null || event.data === target.value) this.numbers.delete(target);
+      if (event.data?.includes(GROUP_SEPARATOR)) this.numbers.set(target, "grouped");
+    }
   }
 
   private onPick(event: Event): void {
