@@ -30,6 +30,8 @@ export interface Correction {
   rerun: Rerun;
   /** Absent if it has the target version already. */
   mapping: Mapped[] | undefined;
+  /** The elements that can get a token while the canceled ones stay active. */
+  watched: string[];
 }
 
 export interface Candidates {
@@ -161,7 +163,11 @@ async function plannerOf(
   const start = sourceOf(target, pairs);
   if (!start) return () => `has a version without "${nameOf(target.model, target.start)}"`;
   const reach = reachOf(model, start);
-  const elementId = { $in: [...reach.elements, ...reach.scopes] };
+  const elementId = {
+    $in: [...reach.elements, ...reach.scopes, ...reach.merges.map((it) => it.from)],
+  };
+  const ahead = reachOf(target.model, target.start).elements;
+  const forksLater = [...reach.elements].some((it) => model.elements.get(it)?.isNonInterrupting);
   const gateways = { elementType: { $in: ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"] } };
   const withJoins = reach.joins.length > 0 ? instances : [];
   const [visits, active, waiting] = await Promise.all([
@@ -191,6 +197,11 @@ async function plannerOf(
     if (blocker) return `needs a mapping for "${blocker}": migrate it by hand first`;
     const rerun = planRerun(model, start, reach, of(visits), of(waiting));
     if (typeof rerun === "string") return rerun;
+    const skipped = rerun.canceled.find(({ elementId: id }) => !ahead.has(pairs.get(id) ?? id));
+    if (skipped) {
+      const name = nameOf(model, skipped.elementId);
+      return `waits at "${name}", which the new version would skip: start from there`;
+    }
     // After the migration, a join has its id in the target.
     const joins = rerun.joins.map((id) => pairs.get(id) ?? id);
     return {
@@ -198,6 +209,7 @@ async function plannerOf(
       model,
       rerun: { ...rerun, joins },
       mapping: isMigrated ? mapping : undefined,
+      watched: forksLater ? [...reach.elements] : [],
     };
   };
 }

@@ -48,6 +48,10 @@ export function CorrectionDialog({ subject, keys, onClose }: Props) {
     () => model && element && startObstacle(model, element),
     [model, element],
   );
+  const enclosed = useMemo(() => {
+    const own = model?.elements.get(subject.element);
+    return model && own && startObstacle(model, own);
+  }, [model, subject.element]);
   const labels = useMemo(() => (model ? [...labelsOf(model, process)] : []), [model, process]);
   const target =
     definition && model && element && !obstacle ? { definition, model, start } : undefined;
@@ -82,6 +86,11 @@ export function CorrectionDialog({ subject, keys, onClose }: Props) {
               ))}
             </select>
           </label>
+        )}
+        {enclosed && start !== subject.element && (
+          <p class="quiet">
+            "{subject.name}" cannot run again alone. {enclosed}
+          </p>
         )}
         {obstacle && <p class="told warned">{obstacle}</p>}
         {(latest.isLoading || found.isLoading || (definition && !model && !error)) && <Loading />}

@@ -118,3 +118,24 @@ it("starts inside a sub-process only while that has its variables", () => {
   expect(defaultStart(each, "sub.a")).toBe("sub");
   expect(startObstacle(each, each.elements.get("sub.a") as Element)).toMatch("as a whole");
 });
+
+it("refuses a token that another branch may have brought through a merge", () => {
+  const model = modelOf(["start fork a merge b", "fork other merge"]);
+  expect(plan(model, "a", "start fork a other* merge b*")).toMatchObject({ canceled: ["b"] });
+  expect(plan(model, "a", "start fork a other merge b* merge b*")).toMatch("another branch");
+  expect(plan(model, "a", "start fork other a* merge b*")).toMatch("another branch");
+});
+
+it("takes a bypass for no other branch", () => {
+  const choice = { kind: "exclusiveGateway" };
+  const model = modelOf(["start fork if a merge b", "if merge", "fork other"], { if: choice });
+  expect(plan(model, "a", "start fork other if a merge b*")).toMatchObject({ canceled: ["b"] });
+});
+
+it("leaves alone what a boundary event of the surrounding sub-process has started", () => {
+  const late = { attachedTo: "sub", isNonInterrupting: true };
+  const model = modelOf(["start sub after", "sub.a sub.b", "late remind"], { late });
+  expect(plan(model, "sub.a", "start sub* sub.a sub.b* late remind*")).toMatchObject({
+    canceled: ["sub.b"],
+  });
+});

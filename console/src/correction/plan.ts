@@ -10,7 +10,7 @@ export type Join = Pick<WaitState, "elementId"> & {
 };
 
 export interface Rerun {
-  /** The ids of the elements that were completed from the start on. */
+  /** The ids of the elements that were completed from the start on, wholly or in part. */
   repeated: string[];
   /** The active elements that are terminated. Their keys make a stale plan fail. */
   canceled: Visit[];
@@ -23,7 +23,7 @@ export const byKey = (one: Visit, other: Visit): number =>
   Number(BigInt(one.elementInstanceKey) - BigInt(other.elementInstanceKey));
 
 /**
- * `visits` are the element instances of `reach` and its scopes, and `waiting` the joins with tokens. A string is the reason
+ * `visits` are the element instances of `reach`, its scopes and the sources of its merges, and `waiting` the joins with tokens. A string is the reason
  * against it.
  */
 export function planRerun(
@@ -53,6 +53,14 @@ export function planRerun(
   if (isShared || canceled.some((it) => !since.includes(it))) {
     return `has tokens behind ${quoted(start)} that did not come from its last pass`;
   }
+  const passes = (id: string) =>
+    outer.filter((it) => it.elementId === id && it.state === "COMPLETED").length;
+  for (const { from, to, isAlternative } of reach.merges) {
+    const own = isAlternative ? outer.filter((it) => it.elementId === start).length : 0;
+    if (passes(from) > own && following.some((it) => it.elementId === to)) {
+      return `may have a token of another branch behind ${quoted(to)}: start before their fork`;
+    }
+  }
   for (const scope of reach.scopes) {
     const active = outer.filter((it) => it.elementId === scope && it.state === "ACTIVE");
     if (active.length > 1) return `runs ${quoted(scope)} several times at once`;
@@ -69,6 +77,9 @@ export function planRerun(
     if (missing && !hasOthers) joins.push(id);
   }
   if (canceled.length + joins.length === 0) return `has no token at or behind ${quoted(start)}`;
-  const completed = since.filter((it) => it.state === "COMPLETED");
+  // A scope that is still active has completed some of its children.
+  const completed = since.filter(
+    (it) => it.state === "COMPLETED" || (it.state === "ACTIVE" && /SUB_PROCESS|BODY/.test(it.type)),
+  );
   return { repeated: [...new Set(completed.map((it) => it.elementId))], canceled, joins };
 }

@@ -10,7 +10,7 @@ import type { Correction } from "./candidates.ts";
 const ROWS = 50;
 
 /** What the world outside notices when the element runs again. */
-function effectOf({ kind, jobType, message, signal, timer, calls }: Element): string {
+function effectOf({ kind, jobType, message, signal, timer, calls, link }: Element): string {
   if (kind === "userTask") return "somebody does the task again";
   if (jobType) return `the worker of ${jobType} gets a new job`;
   if (kind === "callActivity") return `a new instance of ${calls} starts`;
@@ -19,6 +19,7 @@ function effectOf({ kind, jobType, message, signal, timer, calls }: Element): st
   if (timer) return "the timer starts again";
   if (signal && /Throw|end/.test(kind)) return "the signal is broadcast again";
   if (message || signal) return `it waits for another "${message ?? signal}"`;
+  if (kind === "intermediateThrowEvent" && !link) return "its event is thrown again";
   return /subProcess/i.test(kind) ? "all that it contains runs again" : "";
 }
 
@@ -115,6 +116,7 @@ export function InstanceList({ corrections, excluded, onChange }: ListProps) {
               version {instance.processDefinitionVersion}, at{" "}
               {rerun.canceled.map((it) => model.elements.get(it.elementId)?.name).join(", ") ||
                 "a join"}
+              {instance.state === "SUSPENDED" && "; it runs when it is resumed"}
             </span>
           </li>
         ))}

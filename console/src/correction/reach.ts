@@ -3,12 +3,17 @@ import { activationObstacle, ancestorsOf, nameOf } from "../model/elements.ts";
 import type { Element, Flow, Model } from "../model/model.ts";
 
 export interface Reach {
-  /** The element, and all that can follow it without a loop leading back. */
+  /** The element, and all that can follow it in its scope without a loop leading back. */
   elements: Set<string>;
   /** The sub-processes around it. */
   scopes: string[];
   /** The parallel and inclusive joins among them. `own` are their flows from these elements. */
   joins: { id: string; isParallel: boolean; own: string[]; hasOthers: boolean }[];
+  /**
+   * The other flows by which a concurrent token can enter these elements. An alternative leaves an exclusive gateway that
+   * also leads to the element.
+   */
+  merges: { from: string; to: string; isAlternative: boolean }[];
 }
 
 /** The targets of flows and links, and boundary events, by element. */
@@ -47,12 +52,20 @@ function forwardSuccessors(model: Model): Map<string, string[]> {
   return forward;
 }
 
+function closure(next: ReadonlyMap<string, string[]>, start: string): Set<string> {
+  const all = new Set([start]);
+  for (const id of all) for (const it of next.get(id) ?? []) all.add(it);
+  return all;
+}
+
+const isChoice = (model: Model, id: string): boolean =>
+  ["exclusiveGateway", "eventBasedGateway"].includes(model.elements.get(id)?.kind ?? "");
+
 export function reachOf(model: Model, start: string): Reach {
   const next = forwardSuccessors(model);
   const scopes = ancestorsOf(model, start).slice(0, -1);
-  const elements = new Set([start, ...scopes.flatMap((it) => next.get(it) ?? [])]);
-  for (const id of elements) for (const it of next.get(id) ?? []) elements.add(it);
-  const isOwn = ({ from }: Flow) => elements.has(from) || scopes.includes(from);
+  const elements = closure(next, start);
+  const isOwn = ({ from }: Flow) => elements.has(from);
   const joins = [...elements].flatMap((id) => {
     const kind = model.elements.get(id)?.kind;
     const isParallel = kind === "parallelGateway";
@@ -62,7 +75,21 @@ export function reachOf(model: Model, start: string): Reach {
     const own = flows.filter(isOwn).map((it) => it.id);
     return [{ id, isParallel, own, hasOthers: own.length < flows.length }];
   });
-  return { elements, scopes, joins };
+  const forks = (id: string) =>
+    model.elements.get(id)?.isNonInterrupting ||
+    (!isChoice(model, id) && [...model.flows.values()].filter((it) => it.from === id).length > 1);
+  const isConcurrent = [...model.elements.keys()].some((it) => !elements.has(it) && forks(it));
+  const merges = (isConcurrent ? [...next] : []).flatMap(([from, targets]) =>
+    targets
+      .filter((to) => !elements.has(from) && elements.has(to) && to !== start)
+      .filter((to) => joins.every((it) => it.id !== to))
+      .map((to) => ({
+        from,
+        to,
+        isAlternative: isChoice(model, from) && closure(next, from).has(start),
+      })),
+  );
+  return { elements, scopes, joins, merges };
 }
 
 /** Its children have no single place in which to start. */

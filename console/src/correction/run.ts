@@ -1,5 +1,7 @@
 /** Migrates instances, and moves their tokens back. These are two commands for each. */
 import { post, Refusal } from "../api/client.ts";
+import { searchAll } from "../api/paging.ts";
+import type { ElementInstance } from "../api/types.ts";
 import { doWithOne } from "../operations/actions.ts";
 import type { Correction, Target } from "./candidates.ts";
 
@@ -9,7 +11,28 @@ const CONCURRENCY = 3;
 /** By instance key: why it failed, or null. Instances that were not reached are absent. */
 export type Results = ReadonlyMap<string, string | null>;
 
-async function correct({ instance, rerun, mapping }: Correction, target: Target): Promise<void> {
+const AGAIN = "Open this dialog again to see where it is now.";
+
+/** A modification fails if a token is gone, but not if there is a new one. */
+async function hasNewToken({ instance, rerun, watched }: Correction): Promise<boolean> {
+  if (watched.length === 0) return false;
+  const { processInstanceKey } = instance;
+  const filter = { processInstanceKey, state: "ACTIVE", elementId: { $in: watched } };
+  const { items } = await searchAll<ElementInstance>("/v2/element-instances/search", { filter });
+  return items.some(
+    (it) =>
+      !rerun.canceled.some(
+        (old) =>
+          old.elementInstanceKey === it.elementInstanceKey ||
+          (old.type === "MULTI_INSTANCE_BODY" && old.elementId === it.elementId),
+      ),
+  );
+}
+
+/** Returns why it left the instance alone, or null. */
+async function correct(correction: Correction, target: Target): Promise<string | null> {
+  if (await hasNewToken(correction)) return `not changed, because it has moved on. ${AGAIN}`;
+  const { instance, rerun, mapping } = correction;
   const key = instance.processInstanceKey;
   const details = { target: target.definition.processDefinitionKey, mapping: mapping ?? [] };
   if (mapping) await doWithOne("migrate", key, details);
@@ -21,11 +44,12 @@ async function correct({ instance, rerun, mapping }: Correction, target: Target)
         ...rerun.joins.map((elementId) => ({ elementId })),
       ],
     });
+    return null;
   } catch (error) {
     const isRejected = error instanceof Refusal && error.status < 500;
     const outcome = isRejected ? "not run again" : "it is unknown whether it ran again";
     const failure = error as Error;
-    failure.message = `${mapping ? "migrated, but " : ""}${outcome}: ${failure.message}`;
+    failure.message = `${mapping ? "migrated, but " : ""}${outcome}. ${AGAIN} The cause: ${failure.message}`;
     throw failure;
   }
 }
@@ -43,8 +67,7 @@ export async function correctAll(
     for (let it = queue.pop(); it && !stop.aborted; it = queue.pop()) {
       const key = it.instance.processInstanceKey;
       try {
-        await correct(it, target);
-        results.set(key, null);
+        results.set(key, await correct(it, target));
       } catch (error) {
         results.set(key, (error as Error).message.replace(/\b\d{16,}\b/g, "…"));
         if (!(error instanceof Refusal) || error.status === 401) queue.length = 0;

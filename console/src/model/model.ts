@@ -26,6 +26,7 @@ export interface Element {
   isErrorEvent?: boolean;
   /** The activity of a boundary event. */
   attachedTo?: string;
+  isNonInterrupting?: boolean;
   isForCompensation?: boolean;
   isEventSubProcess?: boolean;
   /** The name of its link event. */
@@ -139,6 +140,7 @@ function addElement(
     error: referred(it, "errorEventDefinition", "errorRef", named)?.getAttribute("errorCode"),
     isErrorEvent: children(it, "errorEventDefinition").length > 0,
     attachedTo: it.getAttribute("attachedToRef"),
+    isNonInterrupting: it.getAttribute("cancelActivity") === "false",
     isForCompensation: it.getAttribute("isForCompensation") === "true",
     isEventSubProcess: it.getAttribute("triggeredByEvent") === "true",
     link: attribute(it, "linkEventDefinition", "name"),

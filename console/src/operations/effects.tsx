@@ -4,6 +4,7 @@ import type { ElementCount, ProcessInstance } from "../api/types.ts";
 import { CorrectionButton } from "../correction/button.tsx";
 import { many } from "../format.ts";
 import { differences, type Row } from "./mapping.ts";
+import type { Node } from "./migration-nodes.ts";
 
 export interface Effect {
   id: string;
@@ -13,6 +14,8 @@ export interface Effect {
   active: number;
   /** What its active instances keep. */
   kept: string[];
+  /** What its active instances take from the target. */
+  taken: string[];
 }
 
 /** The mapped elements that behave differently in the target. */
@@ -20,10 +23,31 @@ export function effectsOf(rows: readonly Row[], counts: readonly ElementCount[])
   const passes = new Map(counts.map((it) => [it.elementId, it.completed]));
   return rows.flatMap(({ source, target, active, isInUse }) => {
     const changes = target ? differences(source, target) : [];
-    if (!target || (source.behavior === target.behavior && changes.length === 0)) return [];
+    if (!target) return [];
+    const isChanged = source.behavior !== target.behavior || changes.length > 0;
+    const kept = isInUse ? [...changes, ...boundFile(source, target)] : [];
+    if (!isChanged && kept.length === 0) return [];
     const { id, name } = source;
-    return [{ id, name, passed: passes.get(id) ?? 0, active, kept: isInUse ? changes : [] }];
+    const passed = isChanged ? (passes.get(id) ?? 0) : 0;
+    return [{ id, name, passed, active, kept, taken: active > 0 ? takenBy(source, target) : [] }];
   });
+}
+
+/** The target's deployment may have another version of it, although the element is the same. */
+function boundFile(source: Node, target: Node): string[] {
+  if (target.settings.binding !== "deployment" || source.calls !== target.calls) return [];
+  const file = target.kind === "userTask" ? "form" : "process";
+  return [`active ones keep their version of the ${file} ${target.calls}, also if it has changed`];
+}
+
+function takenBy(source: Node, target: Node): string[] {
+  const hasOtherOutputs = JSON.stringify(source.outputs) !== JSON.stringify(target.outputs);
+  return [
+    ...(source.type === target.type
+      ? []
+      : ["its job becomes a native user task, with the assignee, priority and form of the target"]),
+    ...(hasOtherOutputs ? ["it completes with the new output mappings"] : []),
+  ];
 }
 
 interface Props {
@@ -47,6 +71,13 @@ export function Effects({ effects, instances }: Props) {
       <p>
         <b>Applies</b> when a token next enters it: {effects.map((it) => it.name).join(", ")}.
       </p>
+      {effects
+        .filter((it) => it.taken.length > 0)
+        .map(({ id, name, taken }) => (
+          <p key={id}>
+            <b>Applies</b> also where "{name}" is active: {taken.join("; ")}.
+          </p>
+        ))}
       {missed.map(({ id, name, passed, active, kept }) => (
         <div key={id} class="told warned stack">
           <b>Does not apply to what "{name}" has done so far</b>
