@@ -181,6 +181,49 @@ it("edits the latest version of a form, and deploys the processes that are bound
   expect(used.schema).toContain("second");
 });
 
+it("stops a deployment that would revert what was deployed while its dialog was open", async () => {
+  const sheet = (key: string) => form("race", [field("textfield", key)]);
+  const model = (name: string) => line("raced", "Raced", [userTask("fill", name, BOUND("race"))]);
+  await loaded.server.deploy({ "raced.bpmn": model("Fill"), "race.form": sheet("old") });
+  const me = await loaded.as("admin", "/editor?processId=raced", WIDE);
+  await replace(me, 'name="Fill"', 'name="Mine"');
+  await me.press("Deploy…");
+  await me.sees("race.form, version 1");
+  await loaded.server.deploy({ "race.form": sheet("new") });
+  await me.press("Deploy");
+  await me.sees("have changed meanwhile");
+  await me.sees("race.form, version 2");
+  expect(await versionsOf("raced")).toBe(1);
+  await me.press("Deploy");
+  await me.sees("raced version 2");
+  const latest = await client().request<{ schema: string }>(
+    "GET",
+    `/v2/user-tasks/${(await client().search("user-tasks", { processInstanceKey: await start("raced", {}) }))[0]?.userTaskKey}/form`,
+  );
+  expect(latest.schema).toBe(sheet("new"));
+});
+
+it("runs a suspended instance again when it is resumed, and skips no task", async () => {
+  const [sum, sign] = [(text: string) => script("sum", "Sum", text), userTask("sign", "Sign")];
+  await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sum("1"), sign]) });
+  const key = await start("paused", {});
+  await client().request("POST", `/v2/process-instances/${key}/suspension`, {});
+  await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sign, sum("2")]) });
+  const me = await loaded.as("admin", `/instances/${key}?replay=last`, WIDE);
+  await me.page.locator('.diagram [data-element-id="sum"]').click();
+  await me.press("Run again from here…");
+  await me.sees('waits at "Sign", which the new version would skip');
+  await me.press("Close");
+  await loaded.server.deploy({ "a.bpmn": line("paused", "Paused", [sum("3"), sign]) });
+  await me.press("Run again from here…");
+  await me.sees("it runs when it is resumed");
+  await me.press("Migrate and run 1 again");
+  await me.sees('started again at "Sum".');
+  await client().request("POST", `/v2/process-instances/${key}/resumption`, {});
+  await expect.poll(() => valuesOf("sum", [key]), POLL).toEqual(["3"]);
+  expect(await client().count("user-tasks", { processInstanceKey: key, state: "CREATED" })).toBe(1);
+});
+
 it("warns of a missing bound file, and of a process that the file would revert", async () => {
   const other = (name: string) =>
     `<bpmn:process id="twin" name="${name}" isExecutable="true"><bpmn:startEvent id="twin-start"/></bpmn:process>`;

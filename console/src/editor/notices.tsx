@@ -52,7 +52,7 @@ export function useNewerVersion({ kind, base }: Draft) {
     enabled,
     refetchInterval: POLL_MS,
   });
-  const check = async () => enabled && (await query.refetch());
+  const check = async () => (enabled ? (await query.refetch()).data : null);
   return { newer: query.data ?? undefined, error: query.error, check };
 }
 

@@ -59,6 +59,14 @@ export function Workspace({ initial, onMove }: Props) {
     await newer.check();
     setIsDeploying(true);
   };
+  const verify = async () => {
+    const latest = await newer.check();
+    if (latest && latest.version !== newer.newer?.version) {
+      throw new Error(
+        `Version ${latest.version} was deployed meanwhile. To revert it, deploy again.`,
+      );
+    }
+  };
   const onDeployed = (deployment: Deployment, sent: Draft) => {
     const next = baseAfter(deployment, draft);
     const expected = (newer.newer ?? base)?.version;
@@ -178,6 +186,7 @@ export function Workspace({ initial, onMove }: Props) {
               </CorrectionButton>
             )
           }
+          verify={verify}
           onDeployed={onDeployed}
           onClose={() => setIsDeploying(false)}
         >

@@ -31,11 +31,30 @@ interface Props {
   preview?: ComponentChildren;
   /** The most likely step after the deployment. */
   next?: ComponentChildren;
+  /** Throws if the user has to look again before deploying. */
+  verify?: () => Promise<void>;
   onDeployed?: (deployment: Deployment) => void;
   onClose: () => void;
 }
 
-export function DeployDialog({ onDeployed, onClose, children, preview, next, ...given }: Props) {
+const findRelated: typeof relatedFiles = (...parameters) =>
+  relatedFiles(...parameters).catch(({ message }: Error) => ({
+    files: [],
+    warnings: [`It is unknown which files belong to this deployment: ${message}`],
+  }));
+
+const fingerprint = ({ files, warnings }: Related): string =>
+  JSON.stringify([files.map((it) => [it.file.name, it.version]), warnings]);
+
+export function DeployDialog({
+  verify,
+  onDeployed,
+  onClose,
+  children,
+  preview,
+  next,
+  ...given
+}: Props) {
   const [added, setAdded] = useState<File[]>([]);
   const files = useMemo(() => [...given.files, ...added], [given.files, added]);
   const client = useQueryClient();
@@ -60,19 +79,21 @@ export function DeployDialog({ onDeployed, onClose, children, preview, next, ...
       (it) => isCurrent && setLooked(it),
       (error) => isCurrent && setFailure(error),
     );
-    relatedFiles(files, tenant, access).then(
-      (it) => isCurrent && setRelated(it),
-      ({ message }: Error) => {
-        const warnings = [`It is unknown which files belong to this deployment: ${message}`];
-        if (isCurrent) setRelated({ files: [], warnings });
-      },
-    );
+    findRelated(files, tenant, access).then((it) => isCurrent && setRelated(it));
     return () => {
       isCurrent = false;
     };
   }, [files, tenant, needsTenant, access]);
   const sent = useMutation({
-    mutationFn: () => {
+    mutationFn: async () => {
+      await verify?.();
+      const now = await findRelated(files, tenant, access);
+      if (related && fingerprint(now) !== fingerprint(related)) {
+        setRelated(now);
+        throw new Error(
+          "The files that belong to this deployment have changed meanwhile. Check the list above, and deploy again.",
+        );
+      }
       const others = related?.files.map((it) => it.file).filter((it) => !omitted.has(it.name));
       return deploy([...files, ...(others ?? [])], tenant);
     },
