@@ -1,8 +1,7 @@
 /** What an instance waits for, in a line. */
 
 import type { ComponentChildren } from "preact";
-import { PageLink } from "../access/link.tsx";
-import type { Query } from "../address.ts";
+import { PageLink, UserTaskLink } from "../access/link.tsx";
 import type { InstancePage, WaitState } from "../api/types.ts";
 import { duration, many, moment } from "../format.ts";
 import { LimitNotice } from "../job-limits/notice.tsx";
@@ -57,7 +56,16 @@ export function awaited(
   switch (details.waitStateType) {
     case "JOB": {
       const type = details.jobType ?? "";
-      if (type === USER_TASK_JOB) return userTask(details.jobKey, name, { kind: "job" });
+      if (type === USER_TASK_JOB) {
+        return (
+          <>
+            the user task{" "}
+            <PageLink to={["tasks", details.jobKey ?? ""]} query={{ kind: "job" }}>
+              {name}
+            </PageLink>
+          </>
+        );
+      }
       const known = workers[type];
       return (
         <>
@@ -86,7 +94,14 @@ export function awaited(
         </>
       );
     case "USER_TASK":
-      return userTask(details.taskKey, name);
+      return (
+        <>
+          the user task{" "}
+          <UserTaskLink taskKey={details.taskKey ?? ""} process={instance.processDefinitionId}>
+            {name}
+          </UserTaskLink>
+        </>
+      );
     case "TIMER":
       return <>{until(details.dueDate)}</>;
     case "SIGNAL":
@@ -109,15 +124,6 @@ export function awaited(
       );
   }
 }
-
-const userTask = (key: string | undefined, name: string, query: Query = {}): ComponentChildren => (
-  <>
-    the user task{" "}
-    <PageLink to={["tasks", key ?? ""]} query={query}>
-      {name}
-    </PageLink>
-  </>
-);
 
 function until(due: string | number | null | undefined): string {
   if (due === null || due === undefined) return "its time";

@@ -1,7 +1,7 @@
 /** The text beside the diagram: the current frame, the variables as of it, and a search over all changes. */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { PageLink } from "../../access/link.tsx";
+import { UserTaskLink } from "../../access/link.tsx";
 import { StepActions } from "../../correction/step-actions.tsx";
 import { count } from "../../format.ts";
 import { nameOf } from "../../model/elements.ts";
@@ -135,9 +135,11 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State; pro
         <Pair name="Time">
           <Time at={first.timestamp} />
         </Pair>
-        <Pair name="Triggered by">{first.cause && <Cause step={first} />}</Pair>
+        <Pair name="Triggered by">{first.cause && <Cause step={first} process={process} />}</Pair>
         <Pair name="Task completion">
-          {submission && submission.causeKey !== first.causeKey && <Cause step={submission} />}
+          {submission && submission.causeKey !== first.causeKey && (
+            <Cause step={submission} process={process} />
+          )}
         </Pair>
         <Pair name="Submitted">
           {submission &&
@@ -170,14 +172,16 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State; pro
   );
 }
 
-function Cause({ step }: { step: Step }) {
+function Cause({ step, process }: { step: Step; process: string }) {
   const { cause, causeKey } = step;
   return (
     <>
       {causeOf(step)}{" "}
       {causeKey &&
         (cause === "USER_TASK_COMPLETION" ? (
-          <PageLink to={["tasks", causeKey]}>View task</PageLink>
+          <UserTaskLink taskKey={causeKey} process={process}>
+            View task
+          </UserTaskLink>
         ) : (
           <Key value={causeKey} />
         ))}
