@@ -1,14 +1,15 @@
 /** The text beside the diagram: the current frame, the variables as of it, and a search over all changes. */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { PageLink } from "../../access/link.tsx";
+import { UserTaskLink } from "../../access/link.tsx";
+import { StepActions } from "../../correction/step-actions.tsx";
 import { count } from "../../format.ts";
 import { nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
 import { More } from "../../parts/more.tsx";
 import { Key, Nothing, Time } from "../../parts/small.tsx";
 import { causeOf, titleOf } from "./describe.ts";
-import type { Change, Frame, State } from "./frames.ts";
+import { type Change, elementOf, type Frame, type State } from "./frames.ts";
 import type { Step } from "./steps.ts";
 import { Value } from "./value.tsx";
 
@@ -116,8 +117,9 @@ const Pair = ({ name, children }: { name: string; children: ComponentChildren })
     </div>
   ) : null;
 
-export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
-  const { frame, state, model } = props;
+export function FramePanel(props: PanelProps & { frame: Frame; state: State; process: string }) {
+  const { frame, state, model, process } = props;
+  const element = model?.elements.get(elementOf(frame) ?? "");
   const { first, subject, submission, changes } = frame;
   const tokens = [...state.badges]
     .filter(([id]) => !id.includes("#"))
@@ -133,9 +135,11 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
         <Pair name="Time">
           <Time at={first.timestamp} />
         </Pair>
-        <Pair name="Triggered by">{first.cause && <Cause step={first} />}</Pair>
+        <Pair name="Triggered by">{first.cause && <Cause step={first} process={process} />}</Pair>
         <Pair name="Task completion">
-          {submission && submission.causeKey !== first.causeKey && <Cause step={submission} />}
+          {submission && submission.causeKey !== first.causeKey && (
+            <Cause step={submission} process={process} />
+          )}
         </Pair>
         <Pair name="Submitted">
           {submission &&
@@ -161,18 +165,23 @@ export function FramePanel(props: PanelProps & { frame: Frame; state: State }) {
           ]}
         />
       )}
+      {element && (
+        <StepActions process={process} definition={first.processDefinitionKey} element={element} />
+      )}
     </section>
   );
 }
 
-function Cause({ step }: { step: Step }) {
+function Cause({ step, process }: { step: Step; process: string }) {
   const { cause, causeKey } = step;
   return (
     <>
       {causeOf(step)}{" "}
       {causeKey &&
         (cause === "USER_TASK_COMPLETION" ? (
-          <PageLink to={["tasks", causeKey]}>View task</PageLink>
+          <UserTaskLink taskKey={causeKey} process={process}>
+            View task
+          </UserTaskLink>
         ) : (
           <Key value={causeKey} />
         ))}
