@@ -1,7 +1,7 @@
 //! The two dialects of FEEL.
 
 /// Which rules apply where Camunda's FEEL and the DMN standard differ; chosen when an expression is
-/// parsed. `docs/feel-dialects.md` lists the differences case by case.
+/// parsed. `docs/reference/feel.md` lists the differences case by case.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Dialect {
     /// As Camunda 8 evaluates: names are Java-like identifiers or in backticks; null-friendly.

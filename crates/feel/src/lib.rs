@@ -5,7 +5,7 @@
 //! steps, bytes and depth. The clock, the time zone and the random seed are inputs, given by the
 //! [`Environment`].
 //!
-//! The dialect is fixed at parse time; `docs/feel-dialects.md` lists the differences. A [`Session`]
+//! The dialect is fixed at parse time; `docs/reference/feel.md` lists the differences. A [`Session`]
 //! shares one budget among many evaluations (ADR 8 in `docs/adr/`).
 //!
 //! # Modules

@@ -1,6 +1,6 @@
 //! Partition metrics.
 //!
-//! Each has a row in `docs/operating/metrics.md`. The gauges of the whole node are sampled by
+//! Each has a row in `docs/reference/metrics.md`. The gauges of the whole node are sampled by
 //! `RunningNode::publish_metrics`.
 
 use std::collections::{BTreeMap, HashMap};

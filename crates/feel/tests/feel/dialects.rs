@@ -6,7 +6,7 @@ use crate::tables::{evaluate, names, shown, variables};
 use skep_feel::{Dialect, Syntax};
 
 const TABLE: &str = include_str!("../dialects.txt");
-const DOCUMENT: &str = include_str!("../../../../docs/feel-dialects.md");
+const DOCUMENT: &str = include_str!("../../../../docs/reference/feel.md");
 
 struct Row<'a> {
     line: usize,
@@ -96,6 +96,6 @@ fn the_documentation_has_every_row_and_no_other() {
     assert_eq!(
         tables(dialects),
         tables(&wanted),
-        "docs/feel-dialects.md should have the tables:\n\n{wanted}"
+        "docs/reference/feel.md should have the tables:\n\n{wanted}"
     );
 }

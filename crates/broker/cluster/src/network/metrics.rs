@@ -1,4 +1,4 @@
-//! Link metrics; each has a row in `docs/operating/metrics.md`.
+//! Link metrics; each has a row in `docs/reference/metrics.md`.
 
 /// Open links.
 pub(crate) const LINKS: &str = "skep_links";

@@ -1,4 +1,4 @@
-//! The rules of `known-differences.txt`, each tied to a row of `docs/feel-dialects.md`.
+//! The rules of `known-differences.txt`, each tied to a row of `docs/reference/feel.md`.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -10,7 +10,7 @@ use crate::Result;
 use crate::case::{Case, Comparison};
 
 const RULES: &str = "tests/compat/feel-scala/known-differences.txt";
-const PAGE: &str = "docs/feel-dialects.md";
+const PAGE: &str = "docs/reference/feel.md";
 
 /// The page lists the known differences from this heading to its end.
 const HEADING: &str = "\n## Differences from feel-scala\n";

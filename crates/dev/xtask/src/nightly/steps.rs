@@ -154,7 +154,7 @@ impl Step {
                 Crate("skep-dmn"),
                 Path("crates/dev/random/examples"),
                 Path("tests/compat/feel-scala"),
-                Path("docs/feel-dialects.md"),
+                Path("docs/reference/feel.md"),
             ],
             Self::Placement => &[
                 Server,

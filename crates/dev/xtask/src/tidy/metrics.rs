@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Tree;
 use super::source::Source;
 
-const PAGE: &str = "docs/operating/metrics.md";
+const PAGE: &str = "docs/reference/metrics.md";
 
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
     let page = tree.source(PAGE).and_then(|source| source.text()).unwrap_or("");

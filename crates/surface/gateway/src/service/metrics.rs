@@ -1,6 +1,6 @@
 //! Gateway metrics. Handles are registered once, so a request does no lookup by name.
 //!
-//! Each has a row in `docs/operating/metrics.md`.
+//! Each has a row in `docs/reference/metrics.md`.
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 

@@ -76,7 +76,7 @@ fn alerts_and_runbook_entries_correspond() {
 /// `cargo xtask tidy` checks that page against the code.
 #[test]
 fn every_queried_metric_is_in_the_reference() {
-    let page = files::read("docs/operating/metrics.md");
+    let page = files::read("docs/reference/metrics.md");
     let has = |name: &str, kind: &str| page.contains(&format!("| `{name}` | {kind}"));
     let queries = files::dashboard_queries().into_iter().chain(files::alert_queries());
     for query in queries {
