@@ -21,11 +21,10 @@ pub(super) struct Constant<'a> {
     pub(super) name: String,
     pub(super) kind: String,
     pub(super) expression: String,
-    pub(super) doc: String,
 }
 
 impl Constant<'_> {
-    pub(super) fn is_limit(&self) -> bool {
+    fn is_limit(&self) -> bool {
         self.path.ends_with("/limits.rs")
     }
 
@@ -121,13 +120,8 @@ fn split_last<'a>(text: &'a str, operators: &[&'a str]) -> Option<(&'a str, &'a 
 /// The constants of a file that rustfmt has formatted.
 fn parse<'a>(path: &'a str, text: &str) -> Vec<Constant<'a>> {
     let mut constants = Vec::new();
-    let mut doc = Vec::new();
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
-        if let Some(comment) = line.strip_prefix("///") {
-            doc.push(comment.trim());
-            continue;
-        }
         let item = if line.starts_with("pub") {
             line.split_once(' ').map_or(line, |it| it.1)
         } else {
@@ -144,11 +138,8 @@ fn parse<'a>(path: &'a str, text: &str) -> Vec<Constant<'a>> {
                 && let Some((kind, expression)) = rest.trim_end_matches(';').split_once(" = ")
             {
                 let [name, kind, expression] = [name, kind, expression].map(str::to_owned);
-                constants.push(Constant { path, name, kind, expression, doc: doc.join(" ") });
+                constants.push(Constant { path, name, kind, expression });
             }
-        }
-        if !line.starts_with("#[") {
-            doc.clear();
         }
     }
     constants
@@ -191,12 +182,12 @@ mod tests {
     #[test]
     fn an_ambiguous_name_needs_its_crate() {
         let repository = Repository::of(&[
-            ("crates/a/src/limits.rs", "/// One,\n/// two.\nconst MAX: u8 = 1;"),
+            ("crates/a/src/limits.rs", "const MAX: u8 = 1;"),
             ("crates/layer/b/src/limits.rs", "const MAX: u8 = 2;"),
         ]);
         let constants = Constants::read(&repository);
         assert!(constants.find("MAX", None).is_none());
-        assert_eq!(constants.find("a::MAX", None).unwrap().doc, "One, two.");
+        assert_eq!(constants.find("a::MAX", None).unwrap().expression, "1");
         assert_eq!(constants.find("b::MAX", None).unwrap().expression, "2");
     }
 }

@@ -1,11 +1,11 @@
-//! Generates the limits page: `limits_page.txt` with its values filled in, then every constant of every `limits.rs`.
+//! Generates the limits page: `limits_page.txt` with its values filled in, then a link to every `limits.rs`.
 
 use super::Repository;
 use super::constants::{Constant, Constants};
 
 pub(super) const PATH: &str = "docs/reference/limits.md";
 
-/// The limits that users meet first. `{{crate::NAME}}` stands for a value; a unique name needs no crate.
+/// The limits that users meet. `{{crate::NAME}}` stands for a value; a unique name needs no crate.
 const TEMPLATE: &str = include_str!("limits_page.txt");
 
 const SECOND: u128 = 1_000_000;
@@ -23,16 +23,11 @@ const SIZE_UNITS: [(u128, &str); 4] =
 pub(super) fn render(repository: &Repository) -> Result<String, String> {
     let constants = Constants::read(repository);
     let mut page = fill(TEMPLATE, &constants)?;
-    let limits: Vec<_> = constants.0.iter().filter(|it| it.is_limit()).collect();
-    for file in limits.chunk_by(|one, other| one.path == other.path) {
-        let Some(first) = file.first() else { continue };
-        let module = first.path.trim_start_matches("crates/").trim_end_matches("/limits.rs");
-        page.push_str(&format!(
-            "\n### {}\n\n[Source](../../{})\n\n| constant | value | reason |\n|---|---|---|\n",
-            module.replace("/src", ""),
-            first.path
-        ));
-        page.extend(file.iter().map(|limit| row(limit, &constants)));
+    for (path, _) in repository.texts() {
+        let module = path.strip_prefix("crates/").and_then(|it| it.strip_suffix("/limits.rs"));
+        if let Some(module) = module {
+            page.push_str(&format!("- [{}](../../{path})\n", module.replace("/src", "")));
+        }
     }
     Ok(page)
 }
@@ -49,13 +44,6 @@ fn fill(template: &str, constants: &Constants<'_>) -> Result<String, String> {
         page.push_str(rest);
     }
     Ok(page)
-}
-
-fn row(limit: &Constant<'_>, constants: &Constants<'_>) -> String {
-    let value = readable(limit, constants).unwrap_or_else(|| format!("`{}`", limit.expression));
-    // Rustdoc links have no target here.
-    let reason = limit.doc.replace("[`", "`").replace("`]", "`").replace('|', "\\|");
-    format!("| `{}` | {value} | {reason} |\n", limit.name)
 }
 
 /// The value with the unit that its type or its name implies.
@@ -97,9 +85,7 @@ mod tests {
     const SOURCE: &str = "const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;\n\
         const WAIT_MS: u64 = 1_500;\n\
         const IDLE: Duration = Duration::from_secs(600);\n\
-        const KEYS_PER_MS: u64 = 1_000_024;\n\
-        /// Half of [`IDLE`], a | b.\n\
-        const SHARE: f64 = 0.5;\n";
+        const KEYS_PER_MS: u64 = 1_000_024;\n";
 
     #[test]
     fn values_get_their_units() {
@@ -108,8 +94,6 @@ mod tests {
         let text =
             fill("{{a::BODY_BYTES_MAX}}, {{WAIT_MS}}, {{IDLE}}, {{KEYS_PER_MS}}.", &constants);
         assert_eq!(text.unwrap(), "4 MB, 1 500 ms, 10 min, 1 000 024.");
-        let share = row(constants.find("SHARE", None).unwrap(), &constants);
-        assert_eq!(share, "| `SHARE` | `0.5` | Half of `IDLE`, a \\| b. |\n");
         assert!(fill("{{RENAMED}}", &constants).unwrap_err().contains("RENAMED"));
     }
 }
