@@ -396,7 +396,7 @@ declare! {
     "Documents" {
         /// Folder of the documents; all nodes of a cluster need the same shared one
         DOCUMENTS_DIR: Option<PathBuf> =
-            both("documents-dir", "FOLDER").default_help("in the data folder of a standalone broker");
+            both("documents-dir", "FOLDER").default_help("in the data folder of an unclustered broker");
 
         /// Object storage instead of a folder, written like --backup-url; all nodes need the same
         DOCUMENTS_URL: Option<DocumentsUrl> = both("documents-url", "URL");
