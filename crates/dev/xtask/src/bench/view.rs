@@ -134,8 +134,7 @@ impl Measured<'_> {
             cost.catching_up = ended.elapsed();
             // Those of the warm-up are in there, too.
             let instances = count(&Http::to(ports.rest, REQUEST_TIMEOUT))?;
-            let ballast = std::fs::metadata(data.join("view/ballast")).map_or(0, |it| it.len());
-            cost.bytes = (size(&data.join("view"))? - ballast as f64) / instances;
+            cost.bytes = size(&data.join("view"))? / instances;
         }
         Ok(cost)
     }
@@ -294,13 +293,13 @@ fn lag(ports: Ports) -> Result<(u64, Duration), String> {
         .ok_or_else(|| format!("no lag in {report}"))
 }
 
-/// Bytes of the files in a folder.
+/// Bytes of the databases in a folder.
 fn size(folder: &Path) -> Result<f64, String> {
     let failed = |error| format!("cannot read {}: {error}", folder.display());
     let mut bytes = 0;
     for file in std::fs::read_dir(folder).map_err(failed)? {
         let file = file.map_err(failed)?;
-        // The log beside the database is of a fixed size.
+        // The log and the ballast beside a database are of a fixed size.
         if file.path().extension().is_some_and(|extension| extension == "sqlite") {
             bytes += file.metadata().map_err(failed)?.len();
         }
