@@ -33,7 +33,7 @@ const COMPARED_INTERVALS: u32 = 4;
 /// Measures goodput, the completed instances per second, of each build: in a closed loop with more clients, and in an open
 /// loop. The open loop sends fewer creations than are due while the generator is at its limit of unfinished instances.
 pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Result<String, String> {
-    let mut table = "| build | load | capacity | sent | goodput | relative to capacity |\n\
+    let mut table = "| build | load | baseline | sent | goodput | relative to the baseline |\n\
                      |---|---|---|---|---|---|\n"
         .to_owned();
     for (build, binary) in builds {
@@ -50,13 +50,13 @@ pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Resul
             ),
         ];
         // Measured on both sides, in case the machine's speed changes.
-        let capacity = before.midpoint(measure(&run())?.number("instancesPerS")?);
+        let baseline = before.midpoint(measure(&run())?.number("instancesPerS")?);
         for (name, report) in reports {
             let goodput = report.number("instancesPerS")?;
             table += &format!(
-                "| {build} | {name} | {capacity:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
+                "| {build} | {name} | {baseline:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
                 report.sent_rate()?,
-                100.0 * goodput / capacity
+                100.0 * goodput / baseline
             );
         }
     }
