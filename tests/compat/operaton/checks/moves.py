@@ -28,7 +28,7 @@ SCHEDULE_ROUNDS = 10
 AGES_END = 2**60
 # Serialized by the JVM, so traces omit it.
 JAVA = f"{OPAQUE}Collection"
-# The states that docs/migrating-from-camunda-7.md lists as blocked.
+# The states that docs/reference/import-rules.md lists as blocked.
 BLOCKED = re.compile(
     "does not tell how often the timer|does not tell which throw event|is being compensated"
 )

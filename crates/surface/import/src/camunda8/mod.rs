@@ -1,4 +1,4 @@
-//! Reads Camunda 8.8 to 8.10 through its public REST API (ADR 61). `docs/migrating.md` lists what is derived or blocked.
+//! Reads Camunda 8.8 to 8.10 through its public REST API (ADR 61). `docs/reference/import-rules.md` lists what is derived or blocked.
 //!
 //! The API reads secondary storage, which lags and has no snapshots. So a group of root instances is read until two
 //! consecutive reads agree, and a result that no engine could rest in counts as lag.

@@ -1,6 +1,6 @@
 //! The management port: health, metrics, log levels, clock, partitions, job streams.
 //!
-//! `docs/operating/management.md` documents the endpoints. The port is not meant to be public; it
+//! `docs/reference/management-api.md` documents the endpoints. The port is not meant to be public; it
 //! listens on `--bind`, like the others.
 
 mod backups;
