@@ -2,7 +2,7 @@
 //! a user of another tenant, and a user with exactly the right.
 //!
 //! The cases are in `tables/`, in the format that `table.rs` describes. Their permissions come from
-//! `docs/operating/permissions.md`, `authorizations.md` and `audit-log.md`, not from the code.
+//! `docs/reference/permissions.md`, `authorizations.md` and `audit-log.md`, not from the code.
 
 mod client;
 mod documents;
