@@ -96,7 +96,7 @@ impl<'a> Filling<'a> {
             needs_upgrade: !view.is_in_memory() && !partition.database().has_checksums(),
             upgrade: None,
             entry_after: partition.database().entry_after()?,
-            recorder: load_recorder(view, &partition)?,
+            recorder: Recorder::load(partition.database(), &view.kept().variable_history)?,
             partition,
             feed,
             batch: Batch::default(),
@@ -354,10 +354,11 @@ impl<'a> Filling<'a> {
                 return Ok(end);
             }
         }
-        match seeding::run(&self.partition, self.feed).await? {
-            Some(place) => {
+        let setting = &self.view.kept().variable_history;
+        match seeding::run(&self.partition, self.feed, setting).await? {
+            Some((place, recorder)) => {
                 (self.place, self.entry_after, self.is_seeding) = (place, None, false);
-                self.recorder = load_recorder(self.view, &self.partition)?;
+                self.recorder = recorder;
                 self.view.doubt(&self.partition);
                 self.repair = start_repair(self.view, &self.partition)?;
                 self.partition.note_gap(false);
@@ -460,10 +461,6 @@ impl<'a> Filling<'a> {
         }
         Ok(())
     }
-}
-
-fn load_recorder(view: &View, partition: &Partition) -> Result<Recorder, ViewError> {
-    Recorder::load(partition.database(), &view.kept().variable_history)
 }
 
 fn start_repair(

@@ -345,6 +345,11 @@ impl Partition {
     /// Makes a batch searchable.
     pub(crate) fn write(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         self.database.write(batch, written)?;
+        self.publish(batch, written)
+    }
+
+    /// Lets searches see a batch that the database has.
+    pub(crate) fn publish(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         if batch.is_purge {
             self.reload_coverage()?;
             self.set_outdone(false);

@@ -14,12 +14,15 @@ use crate::fold::fold;
 use crate::limits::ROWS_REMOVED_MIN;
 use crate::partition::Partition;
 use crate::purge;
+use crate::steps::{Recorder, VariableHistory};
 
-/// Makes the view anew, and gives the place from which the log goes on; nothing when the state cannot be told now.
+/// Rebuilds the view, and returns the place at which the log continues, with its recorder; nothing if the state cannot be
+/// read now.
 pub(crate) async fn run(
     partition: &Partition,
     feed: &mut dyn Feed,
-) -> Result<Option<Place>, ViewError> {
+    setting: &VariableHistory,
+) -> Result<Option<(Place, Recorder)>, ViewError> {
     let Some(mut telling) = feed.state()? else { return Ok(None) };
     let place = telling.place();
     let coverage = partition.coverage_with_gap(place.position)?;
@@ -44,7 +47,11 @@ pub(crate) async fn run(
         tokio::task::yield_now().await;
     }
     let Place { next: next_entry, position } = place;
-    partition.write(&Batch::default(), Written { next_entry, position, is_seeding: false })?;
+    let (empty, done) = (Batch::default(), Written { next_entry, position, is_seeding: false });
+    partition.database().write(&empty, done)?;
+    // It marks the gap in the variable history, which the first search has to see.
+    let recorder = Recorder::load(partition.database(), setting)?;
+    partition.publish(&empty, done)?;
     tracing::warn!(
         partition = feed.partition(),
         position,
@@ -52,5 +59,5 @@ pub(crate) async fn run(
         "the view was rebuilt from the partition's state: it has the active instances and \
          everything from this position on"
     );
-    Ok(Some(place))
+    Ok(Some((place, recorder)))
 }
