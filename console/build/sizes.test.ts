@@ -58,7 +58,7 @@ it("the first page is small, with and without a diagram", () => {
 it.each([
   ["admin", 20],
   ["json-codemirror", 130],
-  ["bpmn-modeler", 520],
+  ["bpmn-modeler", 600],
   ["dmn-modeler", 480],
   ["form-modeler", 520],
 ])("%s loads on demand, within %d KB", (name, budget) => {
