@@ -11,6 +11,7 @@ import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { ClockBanner } from "./cluster/clock.tsx";
 import { HealthBanner } from "./cluster/health.tsx";
+import { CorrectionHost } from "./correction/host.tsx";
 import { moment } from "./format.ts";
 import { HomePage } from "./home/page.tsx";
 import { InstancesPage } from "./instances/page.tsx";
@@ -113,6 +114,7 @@ export function App() {
           <Page place={place} />
         </Caught>
       </main>
+      <CorrectionHost />
       {showsKeys && (
         <Dialog title="Keyboard shortcuts" onClose={() => setShowsKeys(false)}>
           <dl class="pairs">

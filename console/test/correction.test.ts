@@ -218,6 +218,9 @@ it("runs a suspended instance again when it is resumed, and skips no task", asyn
   await me.press("Run again from here…");
   await me.sees("it runs when it is resumed");
   await me.press("Migrate and run 1 again");
+  // The page behind the dialog follows its instance to the new version.
+  await me.page.locator("main").getByText("Paused v3").waitFor();
+  await me.settled();
   await me.sees('started again at "Sum".');
   await client().request("POST", `/v2/process-instances/${key}/resumption`, {});
   await expect.poll(() => valuesOf("sum", [key]), POLL).toEqual(["3"]);
