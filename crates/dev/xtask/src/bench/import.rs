@@ -205,6 +205,8 @@ fn split(all: &Path, count: u64, [first, second]: [&Path; 2]) -> std::io::Result
             writeln!(parts[usize::from(hierarchies >= count)], "{line}")?;
             hierarchies += 1;
         } else {
+            // The last line counts the entries of the whole file.
+            let line = if line.starts_with(r#"{"end""#) { r#"{"end":true}"# } else { &line };
             parts.iter_mut().try_for_each(|part| writeln!(part, "{line}"))?;
         }
     }
