@@ -1,7 +1,7 @@
 //! `cargo xtask chaos-compat`: the golden files of `skep chaos run --compat` against the real Chaos Toolkit.
 //!
 //! That Skep does what they say is a test of `skep-cli`, and so is that the Chaos Toolkit does. Here it is installed, in
-//! the version that `crates/surface/chaos/tests/toolkit/requirements.txt` names and in a virtual environment of its own.
+//! the version that `crates/lab/chaos/tests/toolkit/requirements.txt` names and in a virtual environment of its own.
 
 use crate::compat::toolchains;
 use crate::shell::{self, Outcome};
@@ -17,7 +17,7 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     std::fs::create_dir_all(&made)
         .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
     toolchains::install_python(
-        &root.join("crates/surface/chaos/tests/toolkit/requirements.txt"),
+        &root.join("crates/lab/chaos/tests/toolkit/requirements.txt"),
         &made,
     )?;
     let mut command = shell::cargo(&root);

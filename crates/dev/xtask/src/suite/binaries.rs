@@ -9,8 +9,7 @@ use super::slow;
 use crate::{shell, workspace};
 
 /// Folders whose tests only compute: they have no timeouts and read no real clock.
-const CPU_BOUND: [&str; 5] =
-    ["crates/pure", "crates/feel", "crates/dmn", "crates/dev/sim", "crates/dev/check"];
+const CPU_BOUND: [&str; 4] = ["crates/pure", "crates/feel", "crates/dmn", "crates/dev/sim"];
 
 /// A test binary.
 #[derive(Debug, PartialEq)]
@@ -112,7 +111,7 @@ mod tests {
     #[test]
     fn tests_with_timeouts_keep_their_priority() {
         let is_cpu_bound = |folder| artifact(folder, Some("/t"), true).unwrap().is_cpu_bound();
-        assert!(is_cpu_bound("crates/pure/engine") && !is_cpu_bound("crates/surface/cli"));
+        assert!(is_cpu_bound("crates/pure/engine") && !is_cpu_bound("crates/tools/cli"));
     }
 
     #[test]

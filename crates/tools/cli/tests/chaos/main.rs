@@ -21,7 +21,7 @@ use serde_json::Value;
 const AT_A_TIME: usize = 8;
 
 fn toolkit() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../chaos/tests/toolkit")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../lab/chaos/tests/toolkit")
 }
 
 fn golden(case: &Case) -> PathBuf {

@@ -1,4 +1,4 @@
-//! Pod states and options. `crates/surface/cli/tests/cli/kubernetes` tests the commands against a mock API server.
+//! Pod states and options. `crates/tools/cli/tests/cli/kubernetes` tests the commands against a mock API server.
 
 use serde_json::{Value, json};
 
