@@ -105,6 +105,7 @@ mod tests {
 
     fn package(name: &str, licence: &str, source: Option<&str>) -> Package {
         Package {
+            metadata: None,
             name: name.to_owned(),
             version: "1.0.0".to_owned(),
             source: source.map(str::to_owned),

@@ -6,10 +6,12 @@ mod compat;
 mod dependencies;
 mod files;
 mod functions;
+mod layers;
 mod limit_reasons;
 mod manifests;
 mod metrics;
 mod module_cycles;
+mod modules;
 mod orphans;
 mod source;
 mod words;
@@ -47,6 +49,12 @@ impl Tree {
         Ok(Self { metadata, detached, sources, root: root.to_path_buf() })
     }
 
+    /// The folder of a crate, below the root.
+    fn folder<'a>(&self, package: &'a workspace::Package) -> &'a Path {
+        let folder = package.manifest_path.parent().unwrap_or(&package.manifest_path);
+        folder.strip_prefix(&self.root).unwrap_or(folder)
+    }
+
     /// The file at this path below the root, if there is one.
     fn source(&self, path: &str) -> Option<&Source> {
         self.sources.iter().find(|source| source.path == Path::new(path))
@@ -76,6 +84,7 @@ fn offences() -> Result<Vec<String>, String> {
     let tree = Tree::read(&workspace::root())?;
     let mut offences = Vec::new();
     dependencies::check(&tree, &mut offences);
+    layers::check(&tree, &mut offences);
     module_cycles::check(&tree, &mut offences);
     manifests::check(&tree, &mut offences);
     files::check(&tree, &mut offences);

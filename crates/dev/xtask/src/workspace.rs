@@ -29,6 +29,20 @@ pub(crate) struct Package {
     pub(crate) manifest_path: PathBuf,
     pub(crate) dependencies: Vec<Dependency>,
     pub(crate) targets: Vec<Target>,
+    pub(crate) metadata: Option<PackageMetadata>,
+}
+
+/// The table `[package.metadata]`.
+#[derive(Deserialize)]
+pub(crate) struct PackageMetadata {
+    pub(crate) tidy: Option<TidyMetadata>,
+}
+
+/// The table `[package.metadata.tidy]`.
+#[derive(Deserialize)]
+pub(crate) struct TidyMetadata {
+    /// The crate's modules by layer, lowest first.
+    pub(crate) layers: Vec<Vec<String>>,
 }
 
 /// One line of a `[dependencies]` table; `kind` is absent for the normal table.

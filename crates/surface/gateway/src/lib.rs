@@ -2,7 +2,7 @@
 //!
 //! # Layers
 //!
-//! Imports point downward only, and transports do not import each other. `layers.rs` tests both.
+//! Imports point downward only, and transports do not import each other. `cargo xtask tidy` checks both.
 //!
 //! | layer | job |
 //! |---|---|
@@ -42,8 +42,6 @@
 mod backend;
 mod error;
 mod json;
-#[cfg(test)]
-mod layers;
 pub mod limits;
 pub mod server;
 mod service;

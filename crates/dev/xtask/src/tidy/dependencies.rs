@@ -1,7 +1,18 @@
-//! Dependencies point one way: surface -> broker -> runtime -> pure (docs/ARCHITECTURE.md). A new edge between crates is
-//! a decision, not a line in a manifest.
+//! Dependencies point one way (docs/ARCHITECTURE.md). A new edge between crates is a decision, not a line in a manifest.
 
 use super::Tree;
+use crate::workspace::Package;
+
+/// The folders of `crates/`, lowest first, with the released libraries in their layers.
+const FOLDERS: [&[&str]; 7] = [
+    &["pure", "feel", "dmn"],
+    &["runtime"],
+    &["broker"],
+    &["surface", "client"],
+    &["lab"],
+    &["tools"],
+    &["dev"],
+];
 
 /// What each crate may depend on among the crates of the workspace.
 ///
@@ -239,7 +250,24 @@ const IMPURE: [(&str, &str); 16] = [
     ("serde_json", "JSON is a wire format: the gateway translates it"),
 ];
 
+/// A crate depends only on crates in its own folder and in lower ones.
+fn check_folders(tree: &Tree, offences: &mut Vec<String>) {
+    let layer = |package: &Package| {
+        let folder = tree.folder(package).iter().nth(1)?.to_str()?;
+        FOLDERS.iter().position(|folders| folders.contains(&folder))
+    };
+    let packages = &tree.metadata.packages;
+    for package in packages {
+        let used = package.dependencies.iter().filter(|it| it.kind.as_deref() != Some("dev"));
+        let used = used.filter_map(|used| packages.iter().find(|it| it.name == used.name));
+        offences.extend(used.filter(|used| layer(used) > layer(package)).map(|used| {
+            format!("crate {}: depends on {}, which is in a higher folder", package.name, used.name)
+        }));
+    }
+}
+
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
+    check_folders(tree, offences);
     for package in &tree.metadata.packages {
         let Some(name) = short(&package.name) else {
             offences.push(format!("crate {}: its name has to start with `skep-`", package.name));

@@ -12,7 +12,7 @@ use crate::transport::console::{self, Console};
 use crate::transport::http::openapi;
 use crate::transport::http::route::{self, Route, route, tagged};
 use crate::transport::http::{BasePath, json_response, login, problem};
-use crate::transport::{self, rest};
+use crate::transport::rest;
 
 pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
     let api = rest::router(gateway.clone());
@@ -41,7 +41,7 @@ fn routes() -> Vec<Route> {
     let document = route("GET /openapi.json", "Get this document", serve).returns::<Object>();
     tagged([("Cluster", vec![document.needs_login()])])
         .into_iter()
-        .chain(transport::login::routes())
+        .chain(crate::transport::login::routes())
         .collect()
 }
 
