@@ -57,7 +57,7 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
-      - run: cargo install --locked mdbook@0.5.2 mdbook-mermaid@0.17.0
+      - run: cargo install --locked mdbook@0.5.2 mdbook-mermaid@0.17.0 cargo-deny@0.19.0
       # The list of known failures is for these folders at this commit. The checksum covers their models and cases.
       - name: Fetch the DMN TCK
         shell: bash

@@ -2,10 +2,9 @@
 
 use clap::ValueEnum;
 
-use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{system_test, workspace};
+use crate::system_test;
 
 /// Arguments of `backup-test`.
 #[derive(clap::Args)]
@@ -46,9 +45,7 @@ pub(crate) fn parts() -> Vec<String> {
 
 /// Builds the server and runs each test in a process of its own, because they share their ports.
 pub(crate) fn run(options: &Options) -> Outcome {
-    let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&root, &target, Profile::of_test(options.debug))?;
+    let binary = Profile::of_test(options.debug).build()?;
     let run = |part: &Part| {
         shell::run(
             system_test::command()

@@ -18,7 +18,6 @@ mod system;
 pub(crate) mod training;
 mod view;
 
-use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{revision, workspace};
@@ -172,11 +171,8 @@ pub(crate) fn run(options: Options) -> Outcome {
     if options.sizing.simulated {
         return sizing::simulate(&root);
     }
-    let target = workspace::metadata(false)?.target_directory;
-    let binary = match &options.binary {
-        Some(binary) => binary.clone(),
-        None => compat::build(&root, &target, Profile::Release)?,
-    };
+    let target = workspace::target()?;
+    let binary = Profile::Release.build_unless(options.binary.as_deref())?;
     let folder = target.join("bench");
     std::fs::create_dir_all(&folder)
         .map_err(|error| format!("cannot create {}: {error}", folder.display()))?;

@@ -13,7 +13,7 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
         return shell::skip_missing("chaos-compat", "python3 is not installed");
     }
     let root = workspace::root();
-    let made = workspace::metadata(false)?.target_directory.join("compat/chaos-toolkit");
+    let made = workspace::target()?.join("compat/chaos-toolkit");
     std::fs::create_dir_all(&made)
         .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
     toolchains::install_python(

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{compat, workspace};
+use crate::workspace;
 
 /// Arguments of `chaos-test`.
 #[derive(clap::Args)]
@@ -19,8 +19,8 @@ pub(crate) struct Options {
 
 /// Builds the server and runs the plan `production-s`. The report is in `target/testbench/runs`.
 pub(crate) fn run(options: &Options) -> Outcome {
-    let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&workspace::root(), &target, Profile::of_test(options.debug))?;
+    let target = workspace::target()?;
+    let binary = Profile::of_test(options.debug).build()?;
     let mut command = Command::new(binary);
     command.args(["testbench", "start", "--once", "--plan", "production-s", "--dir"]);
     command.arg(target.join("testbench"));

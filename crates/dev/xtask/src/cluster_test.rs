@@ -1,6 +1,5 @@
 //! `cargo xtask cluster-test` and `cluster-bench`: the system test `cluster`, with every scenario and an optimised server.
 
-use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{system_test, workspace};
@@ -91,13 +90,8 @@ pub(crate) fn bench(options: &BenchOptions) -> Outcome {
 }
 
 fn run(common: &Common, profile: Profile, settle: impl Fn(&mut Command)) -> Outcome {
-    let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let binary = match &common.binary {
-        Some(binary) => std::path::absolute(binary)
-            .map_err(|error| format!("cannot find {}: {error}", binary.display()))?,
-        None => compat::build(&root, &target, profile)?,
-    };
+    let target = workspace::target()?;
+    let binary = profile.build_unless(common.binary.as_deref())?;
     let folder = target.join("cluster-test").join(std::process::id().to_string());
     std::fs::create_dir_all(&folder)
         .map_err(|error| format!("cannot make {}: {error}", folder.display()))?;

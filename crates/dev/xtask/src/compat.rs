@@ -245,7 +245,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
 
 /// Downloads and builds the clients ahead of [`run`], which reports what fails here.
 pub(crate) fn prefetch(options: &Options) -> Outcome {
-    let (root, target) = (workspace::root(), workspace::metadata(false)?.target_directory);
+    let (root, target) = (workspace::root(), workspace::target()?);
     for suite in chosen(&options.clients, false)?.iter().filter(|suite| !suite.is_worker) {
         let _ = suite.build(&root, &target);
     }
@@ -256,10 +256,10 @@ pub(crate) fn prefetch(options: &Options) -> Outcome {
 fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     let suites = chosen(&options.clients, options.searches.is_some())?;
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let binary = match against {
         Some(_) => PathBuf::new(),
-        None => server_binary(options, &root, &target)?,
+        None => server_binary(options)?,
     };
     let session = Session {
         root: &root,
@@ -312,27 +312,9 @@ fn chosen(names: &[String], only_searches: bool) -> Result<Vec<Suite>, String> {
 }
 
 /// The server to run: one that is named, or a new build.
-fn server_binary(options: &Options, root: &Path, target: &Path) -> Result<PathBuf, String> {
-    match &options.binary {
-        Some(binary) => Ok(binary.clone()),
-        None => {
-            build(root, target, if options.release { Profile::Release } else { Profile::Debug })
-        }
-    }
-}
-
-/// Builds the server.
-pub(crate) fn build(root: &Path, target: &Path, profile: Profile) -> Result<PathBuf, String> {
-    let mut command = shell::cargo(root);
-    command.args(["build", "--locked"]).args(profile.arguments());
-    if profile == Profile::Release {
-        command.args(["--package", "skep-cli"]);
-    } else {
-        // With the features of the whole workspace, the tests and the simulator reuse every artifact.
-        command.args(["--workspace", "--bin", "skep"]);
-    }
-    shell::run(&mut command)?;
-    Ok(target.join(profile.folder()).join("skep"))
+fn server_binary(options: &Options) -> Result<PathBuf, String> {
+    let profile = if options.release { Profile::Release } else { Profile::Debug };
+    profile.build_unless(options.binary.as_deref())
 }
 
 fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {

@@ -9,7 +9,7 @@ use serde::Deserialize;
 
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{compat, workspace};
+use crate::workspace;
 use skep_system_tests::server::{Ports, Server};
 
 /// The oldest Node that Vite runs on.
@@ -52,8 +52,7 @@ pub(crate) fn run(test: bool) -> Outcome {
         return Ok(());
     }
     check()?;
-    let target = workspace::metadata(false)?.target_directory;
-    let counts = self::test(&compat::build(&workspace::root(), &target, Profile::Debug)?, false)?;
+    let counts = self::test(&Profile::Debug.build()?, false)?;
     println!("{} passed, {} failed", counts.passed, counts.failed);
     if counts.failed == 0 { Ok(()) } else { Err("the console's tests failed".to_owned()) }
 }
@@ -112,7 +111,7 @@ pub(crate) fn test(binary: &Path, quick: bool) -> Result<Counts, String> {
         counts.skipped += test_files(&folder().join("test"));
         return Ok(counts);
     };
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let files: &[&str] = if quick { &QUICK_FILES } else { &[] };
     if quick {
         counts.skipped += test_files(&folder().join("test")).saturating_sub(files.len() as u64);

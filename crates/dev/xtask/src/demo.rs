@@ -18,7 +18,7 @@ const SELECTION: [&str; 6] = [
 /// Builds the binary, and runs its demo.
 pub(crate) fn run(arguments: &[String]) -> Outcome {
     let root = workspace::root();
-    let binary = workspace::metadata(false)?.target_directory.join("debug").join("skep");
+    let binary = workspace::target()?.join("debug").join("skep");
     if !binary.exists() {
         eprintln!("Building Skep without optimisation. The first build takes a few minutes.");
     }

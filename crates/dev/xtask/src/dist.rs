@@ -55,7 +55,7 @@ pub(crate) fn archive() -> Result<PathBuf, String> {
 
 /// The folder of the packages.
 pub(crate) fn folder() -> Result<PathBuf, String> {
-    Ok(workspace::metadata(false)?.target_directory.join("dist"))
+    Ok(workspace::target()?.join("dist"))
 }
 
 fn formats(only: &[Format]) -> Result<Vec<Format>, String> {

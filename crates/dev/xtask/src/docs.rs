@@ -82,7 +82,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if options.check || options.fix {
         return Ok(());
     }
-    site::build(&repository, &workspace::metadata(false)?.target_directory.join("manual"))
+    site::build(&repository, &workspace::target()?.join("manual"))
 }
 
 /// Path and expected content of each page that this task generates.

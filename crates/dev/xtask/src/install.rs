@@ -15,7 +15,7 @@ use crate::{dist, workspace};
 /// Builds and installs below the target directory, and tests each result.
 pub(crate) fn run() -> Outcome {
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let scratch = target.join("install-test");
     if scratch.exists() {
         fs::remove_dir_all(&scratch).map_err(|error| format!("{}: {error}", scratch.display()))?;

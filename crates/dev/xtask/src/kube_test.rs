@@ -1,9 +1,8 @@
 //! `cargo xtask kube-test`: the Helm chart on the Kubernetes control plane of the system test `kube`.
 
-use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{system_test, workspace};
+use crate::system_test;
 use std::path::{Path, PathBuf};
 
 /// Arguments of `kube-test`.
@@ -31,20 +30,11 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if !cfg!(target_os = "linux") {
         return Err("kube-test needs Linux, for its namespaces".to_owned());
     }
-    let root = workspace::root();
     let absolute = |path: &Path| {
         std::path::absolute(path)
             .map_err(|error| format!("cannot find {}: {error}", path.display()))
     };
-    let binary = match &options.binary {
-        Some(binary) if !binary.is_file() => {
-            return Err(format!("{} is no file", binary.display()));
-        }
-        Some(binary) => absolute(binary)?,
-        None => {
-            compat::build(&root, &workspace::metadata(false)?.target_directory, Profile::Quick)?
-        }
-    };
+    let binary = Profile::Quick.build_unless(options.binary.as_deref())?;
     let test = if options.keep { "keep_a_cluster" } else { "the_chart_runs_a_cluster" };
     let mut command = system_test::command();
     command.args(["--", "--nocapture", "--ignored", test]).env("SKEP_KUBE_TEST_BINARY", binary);

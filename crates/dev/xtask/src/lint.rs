@@ -38,7 +38,7 @@ const PYTHON_TESTS: [&str; 11] = [
 /// Checks every language, also after one has failed.
 pub(crate) fn run() -> Outcome {
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
     let (mut failed, mut skipped) = (Vec::new(), 0);
     for (example, checks, lint) in LANGUAGES {

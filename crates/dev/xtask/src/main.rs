@@ -24,7 +24,6 @@ mod fuzz;
 mod install;
 mod keycloak;
 mod kube_test;
-mod licence;
 mod lint;
 mod monitoring;
 mod nightly;
@@ -90,9 +89,9 @@ enum Task {
     Docs(docs::Options),
     /// Lint and test the code for systems other than Linux, and the build without the lab feature
     Portable,
-    /// Check the crates that we depend on against deny.toml: bans, licences, sources, advisories
+    /// Check the crates that we depend on against deny.toml: bans, licences and sources
     Deny {
-        /// Fail if the advisories cannot be checked; that needs cargo-deny and its database
+        /// Also check the advisories, whose database is downloaded
         #[arg(long)]
         advisories: bool,
     },

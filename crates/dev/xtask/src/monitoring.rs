@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::shell::{self, Outcome};
-use crate::system_test;
+use crate::{profile, system_test};
 
 /// Arguments of `monitoring-test`.
 #[derive(clap::Args)]
@@ -21,9 +21,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let mut command = system_test::command();
     command.args(["--", "--nocapture", "--include-ignored", "monitoring::"]);
     if let Some(binary) = &options.binary {
-        let binary = std::fs::canonicalize(binary)
-            .map_err(|error| format!("cannot find {}: {error}", binary.display()))?;
-        command.env("SKEP_MONITORING_BINARY", binary);
+        command.env("SKEP_MONITORING_BINARY", profile::find(binary)?);
     }
     command.envs(options.first_port.map(|port| ("SKEP_MONITORING_FIRST_PORT", port.to_string())));
     shell::run(&mut command)

@@ -83,7 +83,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
             .map_err(|error| format!("{error}\nRun them with `cargo xtask nightly --only STEP`."));
     }
 
-    let logs = workspace::metadata(false)?.target_directory.join("nightly");
+    let logs = workspace::target()?.join("nightly");
     let store = if options.no_record { Store::in_memory() } else { Store::Tracked(root.clone()) };
     let settings = Settings {
         budget: options.minutes.map(|minutes| Duration::from_secs(u64::from(minutes) * 60)),

@@ -46,7 +46,7 @@ impl Contents {
     /// Fails if the binary has another version than the checkout, or no console.
     pub(crate) fn prepare(binary: &Path, dist: &Path) -> Result<Self, String> {
         let root = workspace::root();
-        let metadata = workspace::metadata(false)?;
+        let metadata = workspace::metadata()?;
         let package = metadata.packages.into_iter().find(|package| package.name == "skep-cli");
         let version = package.ok_or("the workspace has no skep-cli")?.version;
         let reported = shell::output(Command::new(binary).arg("--version"))?;

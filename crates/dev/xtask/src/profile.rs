@@ -1,4 +1,8 @@
-//! The Cargo profiles that tasks build the server with.
+//! Builds the server with one of the Cargo profiles.
+
+use std::path::{Path, PathBuf};
+
+use crate::{shell, workspace};
 
 /// A profile of the root `Cargo.toml`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,6 +18,25 @@ impl Profile {
     /// The profile of a system test with the flag `--debug`.
     pub(crate) fn of_test(debug: bool) -> Self {
         if debug { Self::Debug } else { Self::Quick }
+    }
+
+    /// Builds the server, and returns its path.
+    pub(crate) fn build(self) -> Result<PathBuf, String> {
+        let mut command = shell::cargo(&workspace::root());
+        command.args(["build", "--locked"]).args(self.arguments());
+        if self == Self::Release {
+            command.args(["--package", "skep-cli"]);
+        } else {
+            // With the features of the whole workspace, the tests and the simulator reuse every artifact.
+            command.args(["--workspace", "--bin", "skep"]);
+        }
+        shell::run(&mut command)?;
+        Ok(workspace::target()?.join(self.folder()).join("skep"))
+    }
+
+    /// The binary of the option `--binary`, or else a new build.
+    pub(crate) fn build_unless(self, binary: Option<&Path>) -> Result<PathBuf, String> {
+        binary.map_or_else(|| self.build(), find)
     }
 
     /// Cargo's arguments for it.
@@ -33,4 +56,9 @@ impl Profile {
             Self::Release => "release",
         }
     }
+}
+
+/// The absolute path of a binary that the user named.
+pub(crate) fn find(binary: &Path) -> Result<PathBuf, String> {
+    binary.canonicalize().map_err(|error| format!("cannot find {}: {error}", binary.display()))
 }

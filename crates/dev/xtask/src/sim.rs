@@ -16,7 +16,7 @@ pub(crate) fn run(arguments: &[String]) -> Outcome {
         build.args(["--features", "skep-sim/mutation"]);
     }
     shell::run(build.args(Profile::Quick.arguments()))?;
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let binary = target.join(Profile::Quick.folder()).join("skep-sim");
     shell::run(Command::new(binary).args(arguments).current_dir(root))
 }

@@ -35,7 +35,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
 }
 
 fn measure() -> Result<u64, String> {
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     shell::run(&mut dist::release_build())?;
     let (binary, stripped) = (target.join("release/skep"), target.join("release/skep-stripped"));
     shell::run(Command::new("strip").arg("-o").arg(&stripped).arg(binary))?;

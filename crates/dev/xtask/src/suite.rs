@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{compat, console, workspace};
+use crate::{console, workspace};
 use binaries::Binary;
 use tally::Tally;
 
@@ -40,14 +40,14 @@ impl Report {
 /// Runs all tests, or with `quick` all but the slow ones.
 pub(crate) fn run(quick: bool) -> Outcome {
     let started = Instant::now();
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let logs = target.join("test-logs");
     std::fs::create_dir_all(&logs)
         .map_err(|error| format!("cannot create {}: {error}", logs.display()))?;
 
     let mut server = None;
     let mut reports = vec![Report::of("build of skep", |_| {
-        server = Some(compat::build(&workspace::root(), &target, Profile::Debug)?);
+        server = Some(Profile::Debug.build()?);
         Ok(())
     })];
     let Some(server) = server else { return conclude(&reports) };

@@ -32,7 +32,7 @@ struct Tree {
 
 impl Tree {
     fn read(root: &Path) -> Result<Self, String> {
-        let metadata = workspace::metadata(false)?;
+        let metadata = workspace::metadata()?;
         let mut sources = Vec::new();
         for path in workspace::files(root)? {
             let bytes = std::fs::read(root.join(&path))
@@ -43,7 +43,7 @@ impl Tree {
         for source in sources.iter().filter(|source| source.is_workspace()) {
             let folder = source.path.parent().unwrap_or(Path::new(""));
             if folder != Path::new("") {
-                detached.push(workspace::metadata_at(&root.join(folder), false)?);
+                detached.push(workspace::metadata_at(&root.join(folder))?);
             }
         }
         Ok(Self { metadata, detached, sources, root: root.to_path_buf() })

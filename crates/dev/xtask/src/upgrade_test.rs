@@ -1,7 +1,6 @@
 //! `cargo xtask upgrade-test`: a rolling upgrade from the previous release.
 
-use crate::compat;
-use crate::profile::Profile;
+use crate::profile::{self, Profile};
 use crate::shell::{self, Outcome};
 use crate::{revision, system_test, workspace};
 use std::path::PathBuf;
@@ -38,21 +37,15 @@ pub(crate) struct Options {
 /// Runs the test.
 pub(crate) fn run(options: &Options) -> Outcome {
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let find = |binary: &PathBuf| {
-        binary.canonicalize().map_err(|error| format!("cannot find {}: {error}", binary.display()))
-    };
+    let target = workspace::target()?;
     let from_binary = match &options.from_binary {
-        Some(binary) => find(binary)?,
+        Some(binary) => profile::find(binary)?,
         None => {
             let commit = revision::resolve(&root, &options.from)?;
             revision::build(&root, &target, &commit, Profile::Debug)?
         }
     };
-    let binary = match &options.binary {
-        Some(binary) => find(binary)?,
-        None => compat::build(&root, &target, Profile::of_test(options.debug))?,
-    };
+    let binary = Profile::of_test(options.debug).build_unless(options.binary.as_deref())?;
     let mut command = system_test::command();
     command
         .args(["--", "--nocapture", "--ignored", "rolling_upgrade"])

@@ -18,14 +18,11 @@ pub(crate) struct Metadata {
     pub(crate) target_directory: PathBuf,
 }
 
-/// One crate: of the workspace (`source` absent) or a dependency of it.
+/// A crate of the workspace.
 #[derive(Deserialize)]
 pub(crate) struct Package {
     pub(crate) name: String,
     pub(crate) version: String,
-    pub(crate) source: Option<String>,
-    pub(crate) license: Option<String>,
-    pub(crate) license_file: Option<String>,
     pub(crate) manifest_path: PathBuf,
     pub(crate) dependencies: Vec<Dependency>,
     pub(crate) targets: Vec<Target>,
@@ -64,18 +61,20 @@ pub(crate) fn root() -> PathBuf {
     here.ancestors().nth(3).unwrap_or(here).to_path_buf()
 }
 
-/// Asks cargo for the packages: those of the workspace, or with `dependencies` the whole graph.
-pub(crate) fn metadata(dependencies: bool) -> Result<Metadata, String> {
-    metadata_at(&root(), dependencies)
+/// The crates of the workspace.
+pub(crate) fn metadata() -> Result<Metadata, String> {
+    metadata_at(&root())
 }
 
-/// The same for the workspace in this folder.
-pub(crate) fn metadata_at(folder: &Path, dependencies: bool) -> Result<Metadata, String> {
+/// Cargo's target directory.
+pub(crate) fn target() -> Result<PathBuf, String> {
+    Ok(metadata()?.target_directory)
+}
+
+/// The crates of the workspace in this folder.
+pub(crate) fn metadata_at(folder: &Path) -> Result<Metadata, String> {
     let mut command = shell::cargo(folder);
-    command.args(["metadata", "--format-version", "1", "--locked"]);
-    if !dependencies {
-        command.arg("--no-deps");
-    }
+    command.args(["metadata", "--format-version", "1", "--locked", "--no-deps"]);
     let text = shell::output(&mut command)?;
     serde_json::from_str(&text)
         .map_err(|error| format!("cargo metadata answered nonsense: {error}"))

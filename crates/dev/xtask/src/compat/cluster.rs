@@ -11,9 +11,8 @@ use crate::workspace;
 
 /// Runs the suites that are asked for against one gateway after the other; those that only search use all at once.
 pub(super) fn run(options: &Options) -> Outcome {
-    let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let binary = server_binary(options, &root, &target)?;
+    let target = workspace::target()?;
+    let binary = server_binary(options)?;
     let folder = target.join("compat").join(format!("cluster-{}", std::process::id()));
     let cluster = LocalCluster::start(&binary, folder, options.netns)?;
     let gateways = cluster.gateways()?;

@@ -45,7 +45,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if let Some(tool) = DRIVER.missing_tool() {
         return Err(format!("the FEEL oracle needs {tool}, which is not installed"));
     }
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let places = DRIVER.build(&workspace::root(), &target)?;
     let mut command = (DRIVER.run)(&places);
     // Before Java 19, `\b` has another meaning than in Camunda.

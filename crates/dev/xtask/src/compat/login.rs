@@ -54,9 +54,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
     }
 
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let binary =
-        options.binary.clone().map_or_else(|| super::build(&root, &target, Profile::Debug), Ok)?;
+    let target = workspace::target()?;
+    let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
     let session = Session {
         root: &root,
         target: &target,

@@ -48,10 +48,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if let Some((tool, _)) = missing {
         return Err(format!("the Operaton test needs {tool}, which is not installed"));
     }
-    let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    let binary =
-        options.binary.clone().map_or_else(|| super::build(&root, &target, Profile::Debug), Ok)?;
+    let target = workspace::target()?;
+    let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
     let places = install(&target)?;
     let mut command = toolchains::python_run(&places);
     command

@@ -24,16 +24,14 @@ pub(crate) fn run(options: &Options) -> Outcome {
     if !shell::is_installed("python3", "-V") {
         return Err("the placement test needs python3, which is not installed".to_owned());
     }
-    let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
+    let target = workspace::target()?;
     let places = install(&target)?;
     shell::run(
         Command::new(places.made.join("venv/bin/python"))
             .args(["-B", "-m", "unittest", "discover", "--start-directory", "tests"])
             .current_dir(&places.sources),
     )?;
-    let binary =
-        options.binary.clone().map_or_else(|| super::build(&root, &target, Profile::Debug), Ok)?;
+    let binary = Profile::Debug.build_unless(options.binary.as_deref())?;
     let mut command = toolchains::python_run(&places);
     command.env("SKEP_BINARY", binary);
     if let Some(only) = &options.only {

@@ -80,9 +80,9 @@ impl Step {
 
     /// Resolves it against the checkout.
     pub(super) fn job(self, root: &Path) -> Result<Job, String> {
-        let mut packages = workspace::metadata_at(root, false)?.packages;
+        let mut packages = workspace::metadata_at(root)?.packages;
         if self == Self::Fuzz {
-            packages.extend(workspace::metadata_at(&root.join("fuzz"), false)?.packages);
+            packages.extend(workspace::metadata_at(&root.join("fuzz"))?.packages);
         }
         let pieces = self.plan(root, &packages)?;
         if pieces(0).is_empty() {
@@ -361,7 +361,7 @@ mod tests {
     #[test]
     fn every_piece_is_a_distinct_and_valid_task() {
         let root = workspace::root();
-        let packages = workspace::metadata(false).unwrap().packages;
+        let packages = workspace::metadata().unwrap().packages;
         for step in Step::value_variants() {
             let pieces = step.plan(&root, &packages).unwrap()(7);
             let labels = super::super::table::distinct(pieces.iter().map(Piece::label));
