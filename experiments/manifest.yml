@@ -63,9 +63,6 @@ experiments:
   - path: production-s/scaling/broker-scaling
     clusterPlans:
       - production-s
-  - path: production-s/scaling/broker-partition-scaling
-    clusterPlans:
-      - production-s
   - path: production-s/scaling/kills-under-load
     clusterPlans:
       - production-s
@@ -123,5 +120,10 @@ experiments:
     clusterPlans:
       - production-s
   - path: production-s/broken-link
+    clusterPlans:
+      - production-s
+  # Last, because a plan's experiments share a cluster, and partitions cannot be removed. With four partitions on three
+  # brokers, partitions 1 and 3 may have the same preferred leader, and `--separate` fails.
+  - path: production-s/scaling/broker-partition-scaling
     clusterPlans:
       - production-s
