@@ -1,13 +1,12 @@
 //! The fields of records with their names, in the order of exports.
 //!
-//! Each file of `value/` ends with the table of its records: first what the contract with readers of exports has, then,
-//! in braces of its own, what only the engine needs. A field that is missing there does not compile.
+//! `records!` implements [`Fields`] from the declaration of a record.
 
 use bytes::Bytes;
 
-use crate::{Header, Key, NO_KEY, Path, tenant_or_default};
+use crate::{Header, Key, NO_KEY, Path};
 
-/// What a field holds.
+/// The value of a field.
 #[derive(Clone, Copy, Debug)]
 pub enum Field<'a> {
     /// Text.
@@ -16,21 +15,21 @@ pub enum Field<'a> {
     Integer(i64),
     /// A key; [`NO_KEY`] when there is none.
     Key(Key),
-    /// A position, or a number that counts.
+    /// A position or a count.
     Number(u64),
-    /// Yes or no.
+    /// A boolean.
     Flag(bool),
     /// A document of variables, as MessagePack.
     Document(&'a Bytes),
     /// One value, as MessagePack. Exports have it as a text of JSON.
     Value(&'a Bytes),
-    /// Bytes without a meaning here: a file, a checksum, work that the engine has encoded.
+    /// Opaque bytes: a file, a checksum, steps that the engine has encoded.
     Bytes(&'a Bytes),
     /// Texts.
     Texts(&'a [String]),
-    /// Texts that are always the same.
+    /// Constant texts.
     Names(&'static [&'static str]),
-    /// Texts, each in a record of its own that has nothing else, under this name.
+    /// Texts, each as an object with one field of this name.
     Each(&'static str, &'a [String]),
     /// Texts by their names.
     Headers(&'a [Header]),
@@ -38,13 +37,13 @@ pub enum Field<'a> {
     Keys(&'a [Key]),
     /// Partitions.
     SmallNumbers(&'a [u32]),
-    /// Several times bytes.
+    /// A list of byte strings.
     ManyBytes(&'a [Bytes]),
-    /// Keys of the element instances on the way down to one, a list for each process instance; none when it is unknown.
+    /// Keys of the element instances on the path to one, a list for each process instance; none when it is unknown.
     ElementPath(Option<Path<'a>>),
     /// Their definitions.
     DefinitionPath(Option<Path<'a>>),
-    /// Which call activities are on that way, by their numbers.
+    /// The indexes of the call activities on that path.
     CallPath(Option<Path<'a>>),
     /// Records inside this one.
     Records(&'a dyn Records),
@@ -54,16 +53,16 @@ pub enum Field<'a> {
     Command(u32, u32, &'a Bytes),
 }
 
-/// Sees fields: name and value.
+/// A visitor of fields: name and value.
 pub type See<'a, 'see> = dyn FnMut(&'static str, Field<'a>) + 'see;
 
-/// A record whose fields can be seen one by one.
+/// A record whose fields can be visited.
 pub trait Fields {
-    /// Shows what exports have, in their order.
+    /// Visits the exported fields, in their order.
     fn visit<'a>(&'a self, see: &mut See<'a, '_>);
 
-    /// Shows what only the engine needs.
-    fn visit_own<'a>(&'a self, see: &mut See<'a, '_>);
+    /// Visits the internal fields.
+    fn visit_own<'a>(&'a self, _see: &mut See<'a, '_>) {}
 }
 
 impl<T: Fields> Fields for Box<T> {
@@ -100,7 +99,7 @@ impl std::fmt::Debug for dyn Fields + '_ {
     }
 }
 
-/// What a type of a field is shown as.
+/// The default conversion of a field, by its type.
 pub(crate) trait AsField {
     fn as_field(&self) -> Field<'_>;
 }
@@ -129,15 +128,23 @@ as_field! {
     Vec<u32> => |numbers| Field::SmallNumbers(numbers),
     Option<String> => |text| text.as_deref().map_or(Field::Record(None), Field::Text),
     Option<i64> => |number| number.map_or(Field::Record(None), Field::Integer),
+    Vec<Header> => |headers| Field::Headers(headers),
     Vec<Bytes> => |many| Field::ManyBytes(many),
 }
 
-/// The tenant of a record, by its name.
-pub(crate) fn tenant(tenant_id: &str) -> Field<'_> {
-    Field::Text(tenant_or_default(tenant_id))
+impl<T: Fields + std::fmt::Debug> AsField for Vec<T> {
+    fn as_field(&self) -> Field<'_> {
+        Field::Records(self)
+    }
 }
 
-/// The process instance at the top of the calls: the instance itself when nobody called it.
+impl<T: Fields> AsField for Option<T> {
+    fn as_field(&self) -> Field<'_> {
+        Field::Record(self.as_ref().map(|it| it as &dyn Fields))
+    }
+}
+
+/// The root of a call hierarchy, which a root process instance stores as [`NO_KEY`].
 pub(crate) fn root(root_process_instance_key: Key, process_instance_key: Key) -> Field<'static> {
     Field::Key(if root_process_instance_key == NO_KEY {
         process_instance_key
@@ -145,75 +152,6 @@ pub(crate) fn root(root_process_instance_key: Key, process_instance_key: Key) ->
         root_process_instance_key
     })
 }
-
-/// The table of the records of a file: fields with the names that they are shown by, and what they hold when the
-/// type does not say it: a `Document`, one `Value`, a `Number` that is no key, `Headers`, the `Tenant`, or an enumeration.
-///
-/// Fields that follow each other under names like `group.name` are one object of that group.
-///
-/// A line with a plus is made of other fields, or of the whole record when it has a name (`as`). One that is only there
-/// for that is shown `Apart`.
-macro_rules! fields {
-    (@see $see:ident $field:ident $name:literal Apart) => {};
-    (@see $see:ident $field:ident $name:literal $($kind:ident)?) => {
-        $see($name, $crate::fields::fields!(@value $field $($kind)?));
-    };
-    (@value $field:ident) => { $crate::fields::AsField::as_field($field) };
-    (@value $field:ident Document) => { $crate::fields::Field::Document($field) };
-    (@value $field:ident Value) => { $crate::fields::Field::Value($field) };
-    (@value $field:ident Number) => { $crate::fields::Field::Number(*$field) };
-    (@value $field:ident Headers) => { $crate::fields::Field::Headers($field) };
-    (@value $field:ident Tenant) => { $crate::fields::tenant($field) };
-    (@value $field:ident $enumeration:ident) => {
-        $crate::fields::Field::Text($enumeration::try_from(*$field).map_or("UNKNOWN", |it| it.name()))
-    };
-    ($(
-        $record:ident $(as $whole:ident)? {
-            $($field:ident $name:literal $(: $kind:ident)?, $(+ $made:literal $value:expr,)*)*
-        } $({
-            $($own:ident $own_name:literal $(: $own_kind:ident)?,)*
-        })?
-    )*) => {$(
-        #[allow(unused_variables, reason = "some records have nothing of a kind")]
-        impl $crate::fields::Fields for $record {
-            fn visit<'a>(&'a self, see: &mut $crate::fields::See<'a, '_>) {
-                $(let $whole = self;)?
-                let Self { $($field,)* $($($own,)*)? } = self;
-                $(
-                    $crate::fields::fields!(@see see $field $name $($kind)?);
-                    $(see($made, $value);)*
-                )*
-            }
-
-            fn visit_own<'a>(&'a self, see: &mut $crate::fields::See<'a, '_>) {
-                $(
-                    let Self { $($own,)* .. } = self;
-                    $($crate::fields::fields!(@see see $own $own_name $($own_kind)?);)*
-                )?
-            }
-        }
-
-        impl $crate::fields::AsField for Vec<$record> {
-            fn as_field(&self) -> $crate::fields::Field<'_> {
-                $crate::fields::Field::Records(self)
-            }
-        }
-
-        impl $crate::fields::AsField for Option<$record> {
-            fn as_field(&self) -> $crate::fields::Field<'_> {
-                $crate::fields::Field::Record(self.as_ref().map(|it| it as &dyn $crate::fields::Fields))
-            }
-        }
-
-        impl $crate::fields::AsField for Option<Box<$record>> {
-            fn as_field(&self) -> $crate::fields::Field<'_> {
-                $crate::fields::Field::Record(self.as_deref().map(|it| it as &dyn $crate::fields::Fields))
-            }
-        }
-    )*};
-}
-
-pub(crate) use fields;
 
 #[cfg(test)]
 mod tests {

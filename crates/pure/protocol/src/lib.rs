@@ -5,8 +5,9 @@
 //! messages, and fields are only ever added. [`codec`] encodes log entries, and [`wire`] encodes
 //! commands that are sent to another node.
 //!
-//! To add a value type, change [`value`], [`intent`] and one line in `payload.rs`. The compiler
-//! then asks for its applier in the engine, and a test for its [`FeatureLevel`].
+//! Each value is declared once, with its intents, in a file of [`value`]. `records!` derives its codecs and its export
+//! fields from that. A new value type also needs a row in `value/mod.rs`. The compiler then asks for its applier in the
+//! engine, and a test for its [`FeatureLevel`].
 //!
 //! # The log
 //!
@@ -29,22 +30,20 @@ mod feature_level;
 pub mod fields;
 pub mod fnv;
 pub mod hierarchy;
-pub mod intent;
 pub mod key;
 pub mod limits;
 mod payload;
+mod protobuf;
 mod record;
-mod tenant;
 pub mod value;
 pub mod wire;
 
 pub use caller::Caller;
 pub use entry_id::EntryId;
 pub use feature_level::{Feature, FeatureLevel};
-pub use intent::*;
 pub use key::{Key, NO_KEY, PartitionId};
-pub use payload::{Payload, ValueType};
 pub use record::{Command, Record, RecordType, Rejection, RejectionType};
+use skep_protocol_macros::records;
 pub use value::*;
 
 /// The version of Zeebe whose contracts Skep follows. Clients branch on it: which fields may be sent, which endpoints

@@ -1,14 +1,21 @@
-//! Value type, intent and value of a record in one.
+//! The methods of [`Payload`], and the macro that generates it from the table in `value/mod.rs`.
 
 use prost::Message;
 
-use crate::fields::Fields;
-use crate::identity_payload;
-use crate::intent::*;
-use crate::value::*;
+use crate::value::{Payload, known_names};
+
+/// The tenant of a value, if its type is `owned` by one.
+macro_rules! tenant {
+    (owned $tenant_id:expr) => {
+        Some($tenant_id)
+    };
+    (shared $tenant_id:expr) => {
+        None
+    };
+}
 
 macro_rules! payloads {
-    ($($number:literal $name:ident $text:literal $intent:ident $value:ty,)*) => {
+    ($($number:literal $name:ident $text:literal $scope:ident $intent:ident $value:ty,)*) => {
         /// What a record is about; the numbers are those of Zeebe's protocol.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[repr(u8)]
@@ -28,7 +35,7 @@ macro_rules! payloads {
         #[allow(missing_docs, reason = "the names are the documentation")]
         pub enum Payload { $($name($intent, $value),)* }
 
-        fn known_names(value_type: u8, intent: u8) -> Option<(&'static str, &'static str)> {
+        pub(crate) fn known_names(value_type: u8, intent: u8) -> Option<(&'static str, &'static str)> {
             match value_type {
                 $($number => Some(($text, $intent::from_number(intent)?.name())),)*
                 _ => None,
@@ -56,8 +63,23 @@ macro_rules! payloads {
 
             /// The fields of the value.
             #[must_use]
-            pub fn fields(&self) -> &dyn Fields {
+            pub fn fields(&self) -> &dyn $crate::fields::Fields {
                 match self { $(Self::$name(_, value) => value,)* }
+            }
+
+            /// The tenant, empty for the default one; `None` if the value type has no single tenant.
+            #[must_use]
+            pub fn tenant_id(&self) -> Option<&str> {
+                match self { $(Self::$name(_, _value) => $crate::payload::tenant!($scope &_value.tenant_id),)* }
+            }
+
+            /// Sets the tenant, if the value type has one.
+            pub fn set_tenant_id(&mut self, tenant_id: String) {
+                let field: Option<&mut String> =
+                    match self { $(Self::$name(_, _value) => $crate::payload::tenant!($scope &mut _value.tenant_id),)* };
+                if let Some(field) = field {
+                    *field = tenant_id;
+                }
             }
 
             /// Bytes of the encoded value.
@@ -88,85 +110,14 @@ macro_rules! payloads {
     };
 }
 
+pub(crate) use {payloads, tenant};
+
 /// The names of a value type and an intent by their numbers.
 pub(crate) fn names_of(value_type: u32, intent: u32) -> (&'static str, &'static str) {
     let numbers = u8::try_from(value_type).ok().zip(u8::try_from(intent).ok());
     numbers
         .and_then(|(value_type, intent)| known_names(value_type, intent))
         .unwrap_or(("UNKNOWN", "UNKNOWN"))
-}
-
-payloads! {
-    0 Job "JOB" JobIntent JobRecord,
-    4 Deployment "DEPLOYMENT" DeploymentIntent DeploymentRecord,
-    5 ProcessInstance "PROCESS_INSTANCE" ProcessInstanceIntent ProcessInstanceRecord,
-    6 Incident "INCIDENT" IncidentIntent IncidentRecord,
-    10 Message "MESSAGE" MessageIntent MessageRecord,
-    11 MessageSubscription "MESSAGE_SUBSCRIPTION" MessageSubscriptionIntent MessageSubscriptionRecord,
-    12 ProcessMessageSubscription "PROCESS_MESSAGE_SUBSCRIPTION" ProcessMessageSubscriptionIntent ProcessMessageSubscriptionRecord,
-    14 JobBatch "JOB_BATCH" JobBatchIntent JobBatchRecord,
-    15 Timer "TIMER" TimerIntent TimerRecord,
-    16 MessageStartEventSubscription "MESSAGE_START_EVENT_SUBSCRIPTION" MessageStartEventSubscriptionIntent MessageStartEventSubscriptionRecord,
-    17 Variable "VARIABLE" VariableIntent VariableRecord,
-    18 VariableDocument "VARIABLE_DOCUMENT" VariableDocumentIntent VariableDocumentRecord,
-    19 ProcessInstanceCreation "PROCESS_INSTANCE_CREATION" ProcessInstanceCreationIntent ProcessInstanceCreationRecord,
-    20 Error "ERROR" ErrorIntent ErrorRecord,
-    21 ProcessInstanceResult "PROCESS_INSTANCE_RESULT" ProcessInstanceResultIntent ProcessInstanceResultRecord,
-    22 Process "PROCESS" ProcessIntent ProcessRecord,
-    24 ProcessEvent "PROCESS_EVENT" ProcessEventIntent ProcessEventRecord,
-    25 Decision "DECISION" DecisionIntent DecisionRecord,
-    26 DecisionRequirements "DECISION_REQUIREMENTS" DecisionRequirementsIntent DecisionRequirementsRecord,
-    27 DecisionEvaluation "DECISION_EVALUATION" DecisionEvaluationIntent DecisionEvaluationRecord,
-    28 ProcessInstanceModification "PROCESS_INSTANCE_MODIFICATION" ProcessInstanceModificationIntent ProcessInstanceModificationRecord,
-    29 Escalation "ESCALATION" EscalationIntent EscalationRecord,
-    30 SignalSubscription "SIGNAL_SUBSCRIPTION" SignalSubscriptionIntent SignalSubscriptionRecord,
-    31 Signal "SIGNAL" SignalIntent SignalRecord,
-    32 ResourceDeletion "RESOURCE_DELETION" ResourceDeletionIntent ResourceDeletionRecord,
-    33 CommandDistribution "COMMAND_DISTRIBUTION" CommandDistributionIntent CommandDistributionRecord,
-    34 ProcessInstanceBatch "PROCESS_INSTANCE_BATCH" ProcessInstanceBatchIntent ProcessInstanceBatchRecord,
-    35 MessageBatch "MESSAGE_BATCH" MessageBatchIntent MessageBatchRecord,
-    36 Form "FORM" FormIntent FormRecord,
-    37 UserTask "USER_TASK" UserTaskIntent Box<UserTaskRecord>,
-    38 ProcessInstanceMigration "PROCESS_INSTANCE_MIGRATION" ProcessInstanceMigrationIntent ProcessInstanceMigrationRecord,
-    39 CompensationSubscription "COMPENSATION_SUBSCRIPTION" CompensationSubscriptionIntent CompensationSubscriptionRecord,
-    40 MessageCorrelation "MESSAGE_CORRELATION" MessageCorrelationIntent MessageCorrelationRecord,
-    41 User "USER" IdentityIntent UserRecord,
-    43 Authorization "AUTHORIZATION" IdentityIntent AuthorizationRecord,
-    44 Resource "RESOURCE" ResourceIntent DeployedResourceRecord,
-    45 Tenant "TENANT" IdentityIntent TenantRecord,
-    46 Group "GROUP" IdentityIntent GroupRecord,
-    47 MappingRule "MAPPING_RULE" IdentityIntent MappingRuleRecord,
-    48 IdentitySetup "IDENTITY_SETUP" IdentitySetupIntent IdentitySetupRecord,
-    49 Role "ROLE" IdentityIntent RoleRecord,
-    50 BatchOperationCreation "BATCH_OPERATION_CREATION" BatchOperationCreationIntent BatchOperationRecord,
-    51 BatchOperationExecution "BATCH_OPERATION_EXECUTION" BatchOperationExecutionIntent BatchOperationRecord,
-    53 AdHocSubProcessInstruction "AD_HOC_SUB_PROCESS_INSTRUCTION" AdHocSubProcessInstructionIntent AdHocSubProcessInstructionRecord,
-    54 BatchOperationLifecycle "BATCH_OPERATION_LIFECYCLE_MANAGEMENT" BatchOperationLifecycleIntent BatchOperationRecord,
-    58 MultiInstance "MULTI_INSTANCE" MultiInstanceIntent MultiInstanceRecord,
-    61 ClusterVariable "CLUSTER_VARIABLE" ClusterVariableIntent ClusterVariableRecord,
-    62 HistoryDeletion "HISTORY_DELETION" HistoryDeletionIntent HistoryDeletionRecord,
-    63 ConditionalSubscription "CONDITIONAL_SUBSCRIPTION" ConditionalSubscriptionIntent ConditionalSubscriptionRecord,
-    64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
-    68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
-    74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
-    217 BusinessIdClaim "BUSINESS_ID_CLAIM" BusinessIdClaimIntent BusinessIdClaimRecord,
-    218 DefinitionDrain "DEFINITION_DRAIN" DefinitionDrainIntent DefinitionDrainRecord,
-    219 DefinitionHold "DEFINITION_HOLD" DefinitionHoldIntent DefinitionHoldRecord,
-    220 MessageImport "MESSAGE_IMPORT" MessageImportIntent Box<MessageImportRecord>,
-    230 JobPermit "JOB_PERMIT" JobPermitIntent JobPermitRecord,
-    240 SecretReference "SECRET_REFERENCE" SecretReferenceIntent SecretReferenceRecord,
-    241 AgentDefinition "AGENT_DEFINITION" AgentDefinitionIntent AgentDefinitionRecord,
-    242 AgentInstance "AGENT_INSTANCE" AgentInstanceIntent Box<AgentInstanceRecord>,
-    243 AgentHistory "AGENT_HISTORY" AgentHistoryIntent Box<AgentHistoryRecord>,
-    244 ProcessInstanceImport "PROCESS_INSTANCE_IMPORT" ProcessInstanceImportIntent Box<ProcessInstanceImportRecord>,
-    245 ImportedKey "IMPORTED_KEY" ImportedKeyIntent ImportedKeyRecord,
-    247 IdentityIndex "IDENTITY_INDEX" IdentityIndexIntent IdentityIndexRecord,
-    248 JobLimit "JOB_LIMIT" JobLimitIntent JobLimitRecord,
-    249 Audit "AUDIT_LOG" AuditIntent Box<AuditRecord>,
-    251 Purge "PURGE" PurgeIntent PurgeRecord,
-    252 Reader "READER" ReaderIntent ReaderRecord,
-    253 Scale "SCALE" ScaleIntent ScaleRecord,
-    254 Checkpoint "CHECKPOINT" CheckpointIntent CheckpointRecord,
 }
 
 impl Payload {
@@ -199,7 +150,7 @@ impl Payload {
         }
     }
 
-    /// Bytes of everything that a user decides about: texts, documents, lists.
+    /// The size of the fields whose length users control: texts, documents, lists.
     fn variable_bytes(&self) -> usize {
         match self {
             Self::ProcessInstance(_, value) => {
@@ -254,25 +205,17 @@ impl Payload {
                 value.resource.len()
                     + value.imports.iter().map(|file| file.content.len()).sum::<usize>()
             }
-            // A trace has no one part that is large.
-            Self::DecisionEvaluation(_, value) => value.encoded_len(),
             Self::Signal(_, value) => value.variables.len() + value.signal_name.len(),
             Self::SignalSubscription(_, value) => value.signal_name.len(),
             Self::Form(_, value) => value.resource.len(),
             Self::Resource(_, value) => value.resource.len(),
-            // Assignments and headers have no one part that is large.
-            Self::UserTask(_, value) => value.encoded_len(),
-            Self::ProcessInstanceModification(_, value) => value.encoded_len(),
-            Self::ProcessInstanceMigration(_, value) => value.encoded_len(),
             Self::ConditionalEvaluation(_, value) => value.variables.len(),
-            Self::BatchOperationCreation(_, value) => value.encoded_len(),
             Self::ResourceDeletion(_, value) => {
                 value.batch_operation.as_ref().map_or(0, |it| it.encoded_len())
             }
             Self::BatchOperationExecution(_, value) => value.error_message.len(),
             Self::MultiInstance(_, value) => value.input_collection.len() + value.output.len(),
             Self::CompensationSubscription(_, value) => value.variables.len(),
-            Self::AdHocSubProcessInstruction(_, value) => value.encoded_len(),
             Self::ConditionalSubscription(_, value) => value.condition.len(),
             Self::CommandDistribution(_, value) => value.command.len(),
             Self::ProcessInstanceBatch(_, value) => {
@@ -283,20 +226,7 @@ impl Payload {
                 value.error_message.len() + value.retry_step.len() + value.variables.len() + path
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
-            Self::ProcessInstanceImport(_, value) => value.encoded_len(),
             Self::ImportedKey(_, value) => value.source.len() + value.source_key.len(),
-            identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
-            Self::ClusterVariable(_, value) => value.encoded_len(),
-            Self::JobLimit(..) | Self::JobPermit(..) => self.encoded_len(),
-            Self::IdentityIndex(_, value) => value.encoded_len(),
-            Self::SecretReference(..)
-            | Self::BusinessIdClaim(..)
-            | Self::DefinitionDrain(..)
-            | Self::DefinitionHold(..)
-            | Self::MessageImport(..)
-            | Self::AgentDefinition(..)
-            | Self::AgentInstance(..)
-            | Self::AgentHistory(..) => self.encoded_len(),
             Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)
@@ -309,13 +239,15 @@ impl Payload {
             | Self::Purge(..)
             | Self::Reader(..)
             | Self::Checkpoint(..) => 0,
+            // These are rare, or have no single large part.
+            _ => self.encoded_len(),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::*;
 
     /// A record is moved and kept by the thousand: its rarest value must not make all larger.
     #[test]

@@ -2,70 +2,37 @@
 
 use crate::{Caller, Key, Payload};
 
-/// What a record says.
+/// The kind of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RecordType {
     /// Something happened; the only kind that changes state.
     Event = 0,
-    /// Somebody wants something.
+    /// A request to change state.
     Command = 1,
     /// A command was refused.
     Rejection = 2,
 }
 
-/// Why a command was refused; names and numbers are those of Zeebe's protocol.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[repr(u8)]
-pub enum RejectionType {
-    /// The command itself is wrong.
-    InvalidArgument = 0,
-    /// What it is about does not exist.
-    NotFound = 1,
-    /// It would make a second one of something that exists once.
-    AlreadyExists = 2,
-    /// It exists, but in a state that does not allow the command.
-    InvalidState = 3,
-    /// The engine failed; the state is unchanged.
-    ProcessingError = 4,
-    /// The result would be larger than a log entry may be.
-    ExceededBatchRecordSize = 5,
-    /// Not allowed: unknown caller.
-    Unauthorized = 6,
-    /// Not allowed for this caller.
-    Forbidden = 7,
-}
-
-impl RejectionType {
-    /// The name that clients and exporters see.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::InvalidArgument => "INVALID_ARGUMENT",
-            Self::NotFound => "NOT_FOUND",
-            Self::AlreadyExists => "ALREADY_EXISTS",
-            Self::InvalidState => "INVALID_STATE",
-            Self::ProcessingError => "PROCESSING_ERROR",
-            Self::ExceededBatchRecordSize => "EXCEEDED_BATCH_RECORD_SIZE",
-            Self::Unauthorized => "UNAUTHORIZED",
-            Self::Forbidden => "FORBIDDEN",
-        }
-    }
-
-    /// The rejection type with this number.
-    #[must_use]
-    pub fn from_number(number: u8) -> Option<Self> {
-        Some(match number {
-            0 => Self::InvalidArgument,
-            1 => Self::NotFound,
-            2 => Self::AlreadyExists,
-            3 => Self::InvalidState,
-            4 => Self::ProcessingError,
-            5 => Self::ExceededBatchRecordSize,
-            6 => Self::Unauthorized,
-            7 => Self::Forbidden,
-            _ => return None,
-        })
+crate::records! {
+    /// Why a command was refused; names and numbers are those of Zeebe's protocol.
+    pub enum RejectionType: u8 {
+        /// The command itself is wrong.
+        InvalidArgument = 0,
+        /// What it is about does not exist.
+        NotFound = 1,
+        /// It would make a second one of something that exists once.
+        AlreadyExists = 2,
+        /// It exists, but in a state that does not allow the command.
+        InvalidState = 3,
+        /// The engine failed; the state is unchanged.
+        ProcessingError = 4,
+        /// The result would be larger than a log entry may be.
+        ExceededBatchRecordSize = 5,
+        /// Not allowed: unknown caller.
+        Unauthorized = 6,
+        /// Not allowed for this caller.
+        Forbidden = 7,
     }
 }
 
@@ -88,7 +55,7 @@ impl Rejection {
 /// One entry of the history of a partition.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Record {
-    /// Place in the partition's history; dense, from 1.
+    /// Position in the partition's history; dense, from 1.
     pub position: u64,
     /// Position of the command that caused it; 0 for commands.
     pub source_position: u64,
@@ -100,7 +67,7 @@ pub struct Record {
     pub record_type: RecordType,
     /// Reference that the client gave, 0 when none; stamped on everything a command causes.
     pub operation_reference: u64,
-    /// Who asked for it; stamped on everything a command causes.
+    /// The sender of the command; stamped on everything a command causes.
     pub caller: Caller,
     /// Only for rejections.
     pub rejection: Option<Rejection>,
@@ -115,7 +82,7 @@ pub struct Command {
     pub key: Key,
     /// Reference that the client gave, 0 when none.
     pub operation_reference: u64,
-    /// Who asks.
+    /// The sender.
     pub caller: Caller,
     /// The last checkpoint of the partition that sends it, 0 when none or when no partition does.
     /// A receiver that does not have this checkpoint yet makes it first, so that no cut has the

@@ -1,5 +1,5 @@
 //! Exporters: they send committed records to external systems (sinks), as JSON with the names, fields and order of
-//! Zeebe's exported records (ADR 19). The tables of `skep_protocol` declare the fields; [`RecordWriter`] writes them.
+//! Zeebe's exported records (ADR 19). The records of `skep_protocol` declare the fields; [`RecordWriter`] writes them.
 //!
 //! | module | job |
 //! |---|---|

@@ -18,7 +18,6 @@
 //! value of its type. That of a variable has all fields but name and value. `place` is 0 when the value follows; else the
 //! value lies at `place - 1` within the protobuf of the entry's first record.
 
-mod element;
 mod frequent;
 
 use bytes::{Buf, Bytes};
@@ -27,11 +26,11 @@ use prost::encoding::{
     DecodeContext, WireType, decode_key, decode_varint, encode_varint, skip_field,
 };
 
-use self::element::put_number;
 use super::{
     DecodeError, Header, RecordHeader, decode_caller, decode_rejection, encode_rejection, need,
     record_type,
 };
+use crate::protobuf::{FastEncode, put_number};
 use crate::{
     Key, Payload, ProcessInstanceIntent, ProcessInstanceRecord, Record, ValueType, VariableIntent,
     VariableRecord,
@@ -48,6 +47,9 @@ const HAS_SOURCE: u8 = 8;
 
 const ELEMENT: u8 = ValueType::ProcessInstance as u8;
 const VARIABLE: u8 = ValueType::Variable as u8;
+
+/// The fields of an element up to this tag are the same in its whole process instance.
+const INSTANCE_TAGS: u32 = 4;
 
 /// Bytes that the protobufs of two elements mostly stay below.
 const DELTA_BYTES: usize = 512;
@@ -92,7 +94,7 @@ struct Writer<'a> {
     /// The variables of the first record, and their offset in its protobuf.
     document: (&'a [u8], usize),
     element: Previous<'a, ProcessInstanceRecord>,
-    /// What [`element::encode_instance`] wrote of it.
+    /// The size of its fields up to [`INSTANCE_TAGS`].
     instance_bytes: usize,
     variable: Previous<'a, VariableRecord>,
 }
@@ -147,18 +149,17 @@ fn common_prefix(one: &[u8], other: &[u8]) -> usize {
 
 impl<'a> Writer<'a> {
     fn element(&mut self, value: &'a ProcessInstanceRecord, out: &mut Vec<u8>) {
+        let rest =
+            |bytes: &mut Vec<u8>| value.put_tags::<{ INSTANCE_TAGS + 1 }, { u32::MAX }>(bytes);
         match self.element.value.replace(value).filter(|it| is_same_instance(it, value)) {
             Some(previous) if is_same_element(previous, value) => self.element.repeat(out),
-            Some(_) => {
-                let rest = |bytes: &mut Vec<u8>| element::encode_rest(value, bytes);
-                self.element.delta_after(self.instance_bytes, rest, out);
-            }
+            Some(_) => self.element.delta_after(self.instance_bytes, rest, out),
             None => {
                 let whole = |bytes: &mut Vec<u8>| {
                     let start = bytes.len();
-                    element::encode_instance(value, bytes);
+                    value.put_tags::<1, INSTANCE_TAGS>(bytes);
                     self.instance_bytes = bytes.len() - start;
-                    element::encode_rest(value, bytes);
+                    rest(bytes);
                 };
                 self.element.delta(whole, out);
             }
@@ -282,7 +283,7 @@ fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
         && is_same_text(tenant_id, &other.tenant_id)
 }
 
-/// Whether [`element::encode_instance`] writes the same of both.
+/// Whether the fields up to [`INSTANCE_TAGS`] are equal.
 fn is_same_instance(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
     one.process_instance_key == other.process_instance_key
         && one.process_definition_key == other.process_definition_key

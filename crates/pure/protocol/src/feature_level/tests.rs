@@ -46,15 +46,16 @@ fn every_record_type_and_intent_has_its_pinned_level() {
 
 /// `TYPE NUMBER` for each protobuf tag and each enumeration value in a source file.
 fn numbers_in(source: &str) -> Vec<String> {
-    let (mut name, mut found) = ("", Vec::new());
-    for line in source.lines().map(str::trim) {
+    let (mut name, mut found) = (None, Vec::new());
+    for line in source.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
         if let Some(rest) = line.strip_prefix("pub struct ").or(line.strip_prefix("pub enum ")) {
-            name = rest.split([' ', '(', '<']).next().unwrap();
+            // Intents are pinned with their records.
+            name = rest.split([' ', '(', '<', ':']).next().filter(|_| !rest.contains(": u8"));
         }
         let tag = line.split_once("tag = \"").and_then(|(_, rest)| rest.split('"').next());
-        let value = line.split_once(" = ").and_then(|(_, rest)| rest.strip_suffix(','));
+        let value = line.split_once(" = ").and_then(|(_, rest)| rest.split([',', ' ']).next());
         let number = tag.or(value).filter(|it| it.parse::<u32>().is_ok());
-        found.extend(number.map(|number| format!("{name} {number}")));
+        found.extend(name.zip(number).map(|(name, number)| format!("{name} {number}")));
     }
     found
 }

@@ -4,47 +4,31 @@ use bytes::Bytes;
 
 use crate::Key;
 
-/// An element to activate inside an ad-hoc sub-process.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ActivateElement {
-    /// The element.
-    #[prost(string, tag = "1")]
-    pub element_id: String,
-    /// Variables of its own scope.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub variables: Bytes,
-}
-
-/// Value of AD_HOC_SUB_PROCESS_INSTRUCTION.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct AdHocSubProcessInstructionRecord {
-    /// The sub-process.
-    #[prost(uint64, tag = "1")]
-    pub ad_hoc_sub_process_instance_key: Key,
-    /// What to activate in it.
-    #[prost(message, repeated, tag = "2")]
-    pub activate_elements: Vec<ActivateElement>,
-    /// End what runs in it.
-    #[prost(bool, tag = "3")]
-    pub cancel_remaining_instances: bool,
-    /// Complete it when nothing runs in it.
-    #[prost(bool, tag = "4")]
-    pub completion_condition_fulfilled: bool,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "5")]
-    pub tenant_id: String,
-}
-
-crate::fields::fields! {
-    ActivateElement {
-        element_id "elementId",
-        variables "variables": Document,
+crate::records! {
+    /// An element to activate inside an ad-hoc sub-process.
+    pub struct ActivateElement {
+        /// The element.
+        pub element_id: String = 1,
+        /// Variables of its own scope.
+        pub variables: Bytes = 2 [document],
     }
-    AdHocSubProcessInstructionRecord {
-        ad_hoc_sub_process_instance_key "adHocSubProcessInstanceKey",
-        activate_elements "activateElements",
-        cancel_remaining_instances "cancelRemainingInstances",
-        completion_condition_fulfilled "completionConditionFulfilled",
-        tenant_id "tenantId": Tenant,
+
+    /// Intents of AD_HOC_SUB_PROCESS_INSTRUCTION.
+    pub enum AdHocSubProcessInstructionIntent: u8 {
+        Activate = 0, Activated = 1, Complete = 2, Completed = 3,
+    }
+
+    /// Value of AD_HOC_SUB_PROCESS_INSTRUCTION.
+    pub struct AdHocSubProcessInstructionRecord {
+        /// The sub-process.
+        pub ad_hoc_sub_process_instance_key: Key = 1,
+        /// The elements to activate in it.
+        pub activate_elements: Vec<ActivateElement> = 2,
+        /// Terminate its active element instances.
+        pub cancel_remaining_instances: bool = 3,
+        /// Complete it once it has no active element instance.
+        pub completion_condition_fulfilled: bool = 4,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 5 [tenant],
     }
 }

@@ -5,169 +5,214 @@ use bytes::Bytes;
 use crate::fields::Field;
 use crate::{JobRecord, Key};
 
-/// Variables for one scope of an activated element.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct VariableInstruction {
-    /// The scope; empty means the process instance.
-    #[prost(string, tag = "1")]
-    pub element_id: String,
-    /// Its variables.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub variables: Bytes,
-}
-
-/// An element to activate.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ActivateInstruction {
-    /// The element.
-    #[prost(string, tag = "1")]
-    pub element_id: String,
-    /// Element instance that it is to be in, directly or not; 0 when there is only one.
-    #[prost(uint64, tag = "2")]
-    pub ancestor_scope_key: Key,
-    /// Variables of its scopes.
-    #[prost(message, repeated, tag = "3")]
-    pub variable_instructions: Vec<VariableInstruction>,
-}
-
-/// An element instance to terminate, or all of an element.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct TerminateInstruction {
-    /// The element instance; 0 when the element is named.
-    #[prost(uint64, tag = "1")]
-    pub element_instance_key: Key,
-    /// The element; empty when the instance is named.
-    #[prost(string, tag = "2")]
-    pub element_id: String,
-}
-
-/// Tokens to move: what they are at is terminated, the target is activated once for each.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MoveInstruction {
-    /// Where they are.
-    #[prost(message, optional, tag = "1")]
-    pub source: Option<TerminateInstruction>,
-    /// Where they go.
-    #[prost(message, optional, tag = "2")]
-    pub target: Option<ActivateInstruction>,
-    /// The target is in the same scopes as the source, as far as both have them in common.
-    #[prost(bool, tag = "3")]
-    pub infers_ancestor: bool,
-}
-
-/// Value of PROCESS_INSTANCE_BUSINESS_ID: an instance that began without one gets it.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ProcessInstanceBusinessIdRecord {
-    /// Process instance.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// What it is called from then on.
-    #[prost(string, tag = "2")]
-    pub business_id: String,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "3")]
-    pub tenant_id: String,
-    /// ASSIGNED: entities of the instance with a lower key do not get the id. 0 if it had the id already.
-    #[prost(uint64, tag = "4")]
-    pub first_key: Key,
-}
-
-/// Value of PROCESS_INSTANCE_MODIFICATION.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ProcessInstanceModificationRecord {
-    /// Process instance.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// What to activate.
-    #[prost(message, repeated, tag = "2")]
-    pub activate_instructions: Vec<ActivateInstruction>,
-    /// What to terminate.
-    #[prost(message, repeated, tag = "3")]
-    pub terminate_instructions: Vec<TerminateInstruction>,
-    /// What to move.
-    #[prost(message, repeated, tag = "4")]
-    pub move_instructions: Vec<MoveInstruction>,
-    /// Say what would stand in the way, and change nothing.
-    #[prost(bool, tag = "5")]
-    pub dry_run: bool,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "6")]
-    pub tenant_id: String,
-}
-
-/// Which element of the new definition takes the place of an old one.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MappingInstruction {
-    /// Element of the old definition.
-    #[prost(string, tag = "1")]
-    pub source_element_id: String,
-    /// Element of the new one.
-    #[prost(string, tag = "2")]
-    pub target_element_id: String,
-}
-
-/// Value of PROCESS_INSTANCE_MIGRATION.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ProcessInstanceMigrationRecord {
-    /// Process instance.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// The new definition.
-    #[prost(uint64, tag = "2")]
-    pub target_process_definition_key: Key,
-    /// Elements, old to new.
-    #[prost(message, repeated, tag = "3")]
-    pub mapping_instructions: Vec<MappingInstruction>,
-    /// Say what would stand in the way, and change nothing.
-    #[prost(bool, tag = "4")]
-    pub dry_run: bool,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "5")]
-    pub tenant_id: String,
-}
-
-/// What the past of is deleted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum HistoryType {
-    ProcessInstance = 0,
-    ProcessDefinition = 1,
-    DecisionInstance = 2,
-    DecisionRequirements = 3,
-}
-
-impl HistoryType {
-    /// The name that exporters show.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::ProcessInstance => "PROCESS_INSTANCE",
-            Self::ProcessDefinition => "PROCESS_DEFINITION",
-            Self::DecisionInstance => "DECISION_INSTANCE",
-            Self::DecisionRequirements => "DECISION_REQUIREMENTS",
-        }
+crate::records! {
+    /// Variables for one scope of an activated element.
+    pub struct VariableInstruction {
+        /// Its variables.
+        pub variables: Bytes = 2 [document],
+        /// The scope; empty means the process instance.
+        pub element_id: String = 1,
     }
-}
 
-/// Value of HISTORY_DELETION: whoever keeps what has ended forgets this.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct HistoryDeletionRecord {
-    /// What is forgotten.
-    #[prost(uint64, tag = "1")]
-    pub resource_key: Key,
-    /// What it is.
-    #[prost(enumeration = "HistoryType", tag = "2")]
-    pub resource_type: i32,
-    /// Tenant; empty for the default one.
-    #[prost(string, tag = "3")]
-    pub tenant_id: String,
-    /// AWAITING, CONFIRM and CONFIRMED: the partition that may still use the definition.
-    #[prost(uint32, tag = "4")]
-    pub partition_id: crate::PartitionId,
-    /// The batch operation that has to complete first, if any.
-    #[prost(uint64, tag = "5")]
-    pub batch_operation_key: Key,
+    /// An element to activate.
+    pub struct ActivateInstruction {
+        /// The element.
+        pub element_id: String = 1,
+        /// Element instance that it is to be in, directly or not; 0 when there is only one.
+        pub ancestor_scope_key: Key = 2,
+        /// Variables of its scopes.
+        pub variable_instructions: Vec<VariableInstruction> = 3,
+    }
+
+    /// An element instance to terminate, or all of an element.
+    pub struct TerminateInstruction {
+        /// The element instance; 0 when the element is named.
+        pub element_instance_key: Key = 1,
+        /// The element; empty when the instance is named.
+        pub element_id: String = 2,
+    }
+
+    /// Tokens to move: their element instances are terminated, and the target is activated once for each.
+    pub struct MoveInstruction {
+        /// Their element instances.
+        pub source: Option<TerminateInstruction> = 1,
+        /// The target element.
+        pub target: Option<ActivateInstruction> = 2,
+        /// The target is in the same scopes as the source, as far as both have them in common.
+        pub infers_ancestor: bool = 3,
+    }
+
+    /// Intents of PROCESS_INSTANCE_BUSINESS_ID.
+    pub enum ProcessInstanceBusinessIdIntent: u8 { Assign = 0, Assigned = 1, Shared = 21 }
+
+    /// Value of PROCESS_INSTANCE_BUSINESS_ID: an instance that began without one gets it.
+    pub struct ProcessInstanceBusinessIdRecord {
+        /// Process instance.
+        pub process_instance_key: Key = 1,
+        /// The new business id.
+        pub business_id: String = 2,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 3 [tenant],
+        /// ASSIGNED: entities of the instance with a lower key do not get the id. 0 if it had the id already.
+        pub first_key: Key = 4 [internal],
+    }
+
+    /// Intents of PROCESS_INSTANCE_MODIFICATION.
+    pub enum ProcessInstanceModificationIntent: u8 { Modify = 0, Modified = 1 }
+
+    /// Value of PROCESS_INSTANCE_MODIFICATION.
+    pub struct ProcessInstanceModificationRecord {
+        /// Process instance.
+        pub process_instance_key: Key = 1,
+        /// Element instances to terminate.
+        pub terminate_instructions: Vec<TerminateInstruction> = 3,
+        /// Elements to activate.
+        pub activate_instructions: Vec<ActivateInstruction> = 2,
+        /// Tokens to move.
+        pub move_instructions: Vec<MoveInstruction> = 4,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 6 [tenant],
+        /// Only validate the command, and change nothing.
+        pub dry_run: bool = 5 [internal],
+    }
+
+    /// Maps an element of the old definition to one of the new.
+    pub struct MappingInstruction {
+        /// Element of the old definition.
+        pub source_element_id: String = 1,
+        /// Element of the new one.
+        pub target_element_id: String = 2,
+    }
+
+    /// Intents of PROCESS_INSTANCE_MIGRATION.
+    pub enum ProcessInstanceMigrationIntent: u8 { Migrate = 0, Migrated = 1 }
+
+    /// Value of PROCESS_INSTANCE_MIGRATION.
+    pub struct ProcessInstanceMigrationRecord {
+        /// Process instance.
+        pub process_instance_key: Key = 1,
+        /// The new definition.
+        pub target_process_definition_key: Key = 2,
+        /// Elements, old to new.
+        pub mapping_instructions: Vec<MappingInstruction> = 3,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 5 [tenant],
+        /// Only validate the command, and change nothing.
+        pub dry_run: bool = 4 [internal],
+    }
+
+    /// The type of resource whose history is deleted.
+    pub enum HistoryType: i32 {
+        ProcessInstance = 0,
+        ProcessDefinition = 1,
+        DecisionInstance = 2,
+        DecisionRequirements = 3,
+    }
+
+    /// Intents of HISTORY_DELETION.
+    pub enum HistoryDeletionIntent: u8 {
+        Delete = 0, Deleted = 1, Awaiting = 20, Confirm = 21, Confirmed = 22,
+    }
+
+    /// Value of HISTORY_DELETION: views and exporters delete the history of a resource.
+    pub struct HistoryDeletionRecord {
+        /// The resource.
+        pub resource_key: Key = 1,
+        /// Its type.
+        pub resource_type: i32 = 2 [enum = HistoryType],
+        "processId" => Field::Text(""),
+        "decisionDefinitionId" => Field::Text(""),
+        /// Tenant; empty for the default one.
+        pub tenant_id: String = 3 [tenant],
+        /// AWAITING, CONFIRM and CONFIRMED: the partition that may still use the definition.
+        pub partition_id: crate::PartitionId = 4 [internal],
+        /// The batch operation that has to complete first, if any.
+        pub batch_operation_key: Key = 5 [internal],
+    }
+
+    /// The type of a batch operation; names and numbers are those of Zeebe's protocol.
+    pub enum BatchOperationType: i32 {
+        Unspecified = 0,
+        CancelProcessInstance = 1,
+        DeleteProcessInstance = 4,
+        MigrateProcessInstance = 5,
+        ModifyProcessInstance = 6,
+        ResolveIncident = 7,
+        DeleteDecisionInstance = 9,
+        UpdateJob = 10,
+        // That protocol has no numbers for these.
+        SuspendProcessInstance = 11,
+        ResumeProcessInstance = 12,
+    }
+
+    /// Intents of BATCH_OPERATION_CREATION.
+    pub enum BatchOperationCreationIntent: u8 { Create = 0, Created = 1 }
+
+    /// Intents of BATCH_OPERATION_EXECUTION.
+    pub enum BatchOperationExecutionIntent: u8 { Execute = 0, Executing = 1, Executed = 2 }
+
+    /// Intents of BATCH_OPERATION_LIFECYCLE_MANAGEMENT.
+    pub enum BatchOperationLifecycleIntent: u8 {
+        Cancel = 8, Canceled = 9, Suspend = 10, Suspended = 11, Resume = 12, Resumed = 13,
+        Completed = 15,
+    }
+
+    /// Value of BATCH_OPERATION_CREATION, BATCH_OPERATION_EXECUTION and BATCH_OPERATION_LIFECYCLE_MANAGEMENT.
+    pub struct BatchOperationRecord {
+        /// The operation; the same on all partitions.
+        pub batch_operation_key: Key = 1,
+        /// Its type.
+        pub batch_operation_type: i32 = 2 [enum = BatchOperationType],
+        /// CREATE: the process instances or incidents. EXECUTED: those of this step.
+        pub item_keys: Vec<Key> = 3,
+        /// The plan of a migration.
+        pub migration: Option<Box<ProcessInstanceMigrationRecord>> = 4 [name = "migrationPlan"],
+        /// The plan of a modification.
+        pub modification: Option<Box<ProcessInstanceModificationRecord>> = 5 [name = "modificationPlan"],
+        /// The rate limit in items per second; 0 for none.
+        pub items_per_second: u32 = 6,
+        /// EXECUTED: why the item was not done; empty when it was.
+        pub error_message: String = 7,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 8 [tenant],
+        /// The changes of a job update.
+        pub job: Option<Box<JobRecord>> = 9 [name = "jobChangeset", internal],
+        /// The user or client that created the operation; empty if the API is unprotected.
+        pub actor_id: String = 10 [internal],
+        /// Whether `actor_id` is a client id.
+        pub actor_is_client: bool = 11 [internal],
+        /// Variables to set before each incident is resolved.
+        pub variables: Bytes = 12 [document, internal],
+        /// The definition whose history deletion waits for this operation, if any.
+        pub resource_key: Key = 13 [internal],
+        /// CREATED with a rate: the items of all partitions, which share the rate in proportion to theirs.
+        pub total_items: u32 = 14 [internal],
+        /// CREATED with a rate: how many partitions take their first turn before this one.
+        pub rate_slot: u32 = 15 [internal],
+    }
+
+    /// A process instance that an evaluation of conditions started.
+    pub struct StartedInstance {
+        /// Process definition.
+        pub process_definition_key: Key = 1,
+        /// Process instance.
+        pub process_instance_key: Key = 2,
+    }
+
+    /// Intents of CONDITIONAL_EVALUATION.
+    pub enum ConditionalEvaluationIntent: u8 { Evaluate = 0, Evaluated = 1 }
+
+    /// Value of CONDITIONAL_EVALUATION: starts the processes whose conditional start event holds.
+    pub struct ConditionalEvaluationRecord {
+        /// Only this process definition; 0 means the latest version of each.
+        pub process_definition_key: Key = 1,
+        /// Variables that the conditions are evaluated with, and that the instances get.
+        pub variables: Bytes = 2 [document],
+        /// EVALUATED: the instances.
+        pub started: Vec<StartedInstance> = 3 [name = "processInstances"],
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 4 [tenant],
+    }
 }
 
 impl HistoryDeletionRecord {
@@ -184,208 +229,6 @@ impl HistoryDeletionRecord {
     #[must_use]
     pub fn is_of_decision(&self) -> bool {
         self.resource_type() == HistoryType::DecisionInstance
-    }
-}
-
-/// What is done to many process instances; names and numbers are those of the contract.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum BatchOperationType {
-    Unspecified = 0,
-    CancelProcessInstance = 1,
-    DeleteProcessInstance = 4,
-    MigrateProcessInstance = 5,
-    ModifyProcessInstance = 6,
-    ResolveIncident = 7,
-    DeleteDecisionInstance = 9,
-    UpdateJob = 10,
-    // The contract has no numbers for these.
-    SuspendProcessInstance = 11,
-    ResumeProcessInstance = 12,
-}
-
-impl BatchOperationType {
-    /// The name that clients and exporters see.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Unspecified => "UNSPECIFIED",
-            Self::CancelProcessInstance => "CANCEL_PROCESS_INSTANCE",
-            Self::DeleteProcessInstance => "DELETE_PROCESS_INSTANCE",
-            Self::MigrateProcessInstance => "MIGRATE_PROCESS_INSTANCE",
-            Self::ModifyProcessInstance => "MODIFY_PROCESS_INSTANCE",
-            Self::ResolveIncident => "RESOLVE_INCIDENT",
-            Self::DeleteDecisionInstance => "DELETE_DECISION_INSTANCE",
-            Self::UpdateJob => "UPDATE_JOB",
-            Self::SuspendProcessInstance => "SUSPEND_PROCESS_INSTANCE",
-            Self::ResumeProcessInstance => "RESUME_PROCESS_INSTANCE",
-        }
-    }
-}
-
-/// Value of BATCH_OPERATION_CREATION, BATCH_OPERATION_EXECUTION and BATCH_OPERATION_LIFECYCLE_MANAGEMENT.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct BatchOperationRecord {
-    /// The operation; the same on all partitions.
-    #[prost(uint64, tag = "1")]
-    pub batch_operation_key: Key,
-    /// What is done.
-    #[prost(enumeration = "BatchOperationType", tag = "2")]
-    pub batch_operation_type: i32,
-    /// CREATE: to which process instances, or incidents. EXECUTED: to which of them now.
-    #[prost(uint64, repeated, tag = "3")]
-    pub item_keys: Vec<Key>,
-    /// How a migration is done.
-    #[prost(message, optional, boxed, tag = "4")]
-    pub migration: Option<Box<ProcessInstanceMigrationRecord>>,
-    /// How a modification is done.
-    #[prost(message, optional, boxed, tag = "5")]
-    pub modification: Option<Box<ProcessInstanceModificationRecord>>,
-    /// At most so many items a second; 0 means as many as there is time for.
-    #[prost(uint32, tag = "6")]
-    pub items_per_second: u32,
-    /// EXECUTED: why the item was not done; empty when it was.
-    #[prost(string, tag = "7")]
-    pub error_message: String,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "8")]
-    pub tenant_id: String,
-    /// How jobs are updated.
-    #[prost(message, optional, boxed, tag = "9")]
-    pub job: Option<Box<JobRecord>>,
-    /// The user or client that created the operation; empty if the API is unprotected.
-    #[prost(string, tag = "10")]
-    pub actor_id: String,
-    /// Whether `actor_id` is a client id.
-    #[prost(bool, tag = "11")]
-    pub actor_is_client: bool,
-    /// Variables to set before each incident is resolved.
-    #[prost(bytes = "bytes", tag = "12")]
-    pub variables: Bytes,
-    /// The definition whose history deletion waits for this operation, if any.
-    #[prost(uint64, tag = "13")]
-    pub resource_key: Key,
-    /// CREATED with a rate: the items of all partitions, which share the rate in proportion to theirs.
-    #[prost(uint32, tag = "14")]
-    pub total_items: u32,
-    /// CREATED with a rate: how many partitions take their first turn before this one.
-    #[prost(uint32, tag = "15")]
-    pub rate_slot: u32,
-}
-
-/// A process instance that an evaluation of conditions started.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct StartedInstance {
-    /// Process definition.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// Process instance.
-    #[prost(uint64, tag = "2")]
-    pub process_instance_key: Key,
-}
-
-/// Value of CONDITIONAL_EVALUATION: starts the processes whose conditional start event holds.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ConditionalEvaluationRecord {
-    /// Only this process definition; 0 means the latest version of each.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// Variables that the conditions are asked over, and that the instances get.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub variables: Bytes,
-    /// EVALUATED: the instances.
-    #[prost(message, repeated, tag = "3")]
-    pub started: Vec<StartedInstance>,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "4")]
-    pub tenant_id: String,
-}
-
-crate::fields::fields! {
-    VariableInstruction {
-        variables "variables": Document,
-        element_id "elementId",
-    }
-    ActivateInstruction {
-        element_id "elementId",
-        ancestor_scope_key "ancestorScopeKey",
-        variable_instructions "variableInstructions",
-    }
-    TerminateInstruction {
-        element_instance_key "elementInstanceKey",
-        element_id "elementId",
-    }
-    MoveInstruction {
-        source "source",
-        target "target",
-        infers_ancestor "infersAncestor",
-    }
-    ProcessInstanceBusinessIdRecord {
-        process_instance_key "processInstanceKey",
-        business_id "businessId",
-        tenant_id "tenantId": Tenant,
-    } {
-        first_key "firstKey",
-    }
-    ProcessInstanceModificationRecord {
-        process_instance_key "processInstanceKey",
-        terminate_instructions "terminateInstructions",
-        activate_instructions "activateInstructions",
-        move_instructions "moveInstructions",
-        tenant_id "tenantId": Tenant,
-    } {
-        dry_run "dryRun",
-    }
-    MappingInstruction {
-        source_element_id "sourceElementId",
-        target_element_id "targetElementId",
-    }
-    ProcessInstanceMigrationRecord {
-        process_instance_key "processInstanceKey",
-        target_process_definition_key "targetProcessDefinitionKey",
-        mapping_instructions "mappingInstructions",
-        tenant_id "tenantId": Tenant,
-    } {
-        dry_run "dryRun",
-    }
-    BatchOperationRecord {
-        batch_operation_key "batchOperationKey",
-        batch_operation_type "batchOperationType": BatchOperationType,
-        item_keys "itemKeys",
-        migration "migrationPlan",
-        modification "modificationPlan",
-        items_per_second "itemsPerSecond",
-        error_message "errorMessage",
-        tenant_id "tenantId": Tenant,
-    } {
-        job "jobChangeset",
-        actor_id "actorId",
-        actor_is_client "actorIsClient",
-        variables "variables": Document,
-        resource_key "resourceKey",
-        total_items "totalItems",
-        rate_slot "rateSlot",
-    }
-    HistoryDeletionRecord {
-        resource_key "resourceKey",
-        resource_type "resourceType": HistoryType,
-        + "processId" Field::Text(""),
-        + "decisionDefinitionId" Field::Text(""),
-        tenant_id "tenantId": Tenant,
-    } {
-        partition_id "partitionId",
-        batch_operation_key "batchOperationKey",
-    }
-    StartedInstance {
-        process_definition_key "processDefinitionKey",
-        process_instance_key "processInstanceKey",
-    }
-    ConditionalEvaluationRecord {
-        process_definition_key "processDefinitionKey",
-        variables "variables": Document,
-        started "processInstances",
-        tenant_id "tenantId": Tenant,
     }
 }
 

@@ -4,52 +4,35 @@ use bytes::Bytes;
 
 use crate::Key;
 
-/// Value of BUSINESS_ID_CLAIM: the partition of a message asks the partition of a business id for its exclusive use.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct BusinessIdClaimRecord {
-    /// The claim, a key of the partition that makes it. It is never used for a second one.
-    #[prost(uint64, tag = "1")]
-    pub claim_key: Key,
-    /// The process in which the id is unique.
-    #[prost(string, tag = "2")]
-    pub bpmn_process_id: String,
-    /// The id.
-    #[prost(string, tag = "3")]
-    pub business_id: String,
-    /// The message that is to start an instance; 0 for the claim of a migrated instance.
-    #[prost(uint64, tag = "4")]
-    pub message_key: Key,
-    /// Its name.
-    #[prost(string, tag = "5")]
-    pub message_name: String,
-    /// Its correlation key.
-    #[prost(string, tag = "6")]
-    pub correlation_key: String,
-    /// Its variables (REQUESTED), which outlast a message without a time to live.
-    #[prost(bytes = "bytes", tag = "7")]
-    pub variables: Bytes,
-    /// The instance that has the id, once there is one.
-    #[prost(uint64, tag = "8")]
-    pub process_instance_key: Key,
-    /// The instance or claim that has the id instead (DEFER).
-    #[prost(uint64, tag = "9")]
-    pub holder_key: Key,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "10")]
-    pub tenant_id: String,
-}
+crate::records! {
+    /// Intents of BUSINESS_ID_CLAIM: the commands, the events of the claimant, and those of the id's partition.
+    pub enum BusinessIdClaimIntent: u8 {
+        Request = 20, Grant = 21, Defer = 22, Confirm = 23, Release = 24, Remove = 25,
+        Requested = 26, Answered = 27, Acquired = 28, Releasing = 29, Removed = 30, Queued = 31,
+        Granted = 32, Confirmed = 33, Released = 34,
+    }
 
-crate::fields::fields! {
-    BusinessIdClaimRecord {
-        claim_key "claimKey",
-        bpmn_process_id "bpmnProcessId",
-        business_id "businessId",
-        message_key "messageKey",
-        message_name "messageName",
-        correlation_key "correlationKey",
-        variables "variables": Document,
-        process_instance_key "processInstanceKey",
-        holder_key "holderKey",
-        tenant_id "tenantId": Tenant,
+    /// Value of BUSINESS_ID_CLAIM: the partition of a message requests the exclusive use of a business id from that id's partition.
+    pub struct BusinessIdClaimRecord {
+        /// The claim, a key of the partition that makes it. It is never used for a second one.
+        pub claim_key: Key = 1,
+        /// The process in which the id is unique.
+        pub bpmn_process_id: String = 2,
+        /// The id.
+        pub business_id: String = 3,
+        /// The message that is to start an instance; 0 for the claim of a migrated instance.
+        pub message_key: Key = 4,
+        /// Its name.
+        pub message_name: String = 5,
+        /// Its correlation key.
+        pub correlation_key: String = 6,
+        /// Its variables (REQUESTED), which outlast a message without a time to live.
+        pub variables: Bytes = 7 [document],
+        /// The instance that has the id, once there is one.
+        pub process_instance_key: Key = 8,
+        /// The instance or claim that has the id instead (DEFER).
+        pub holder_key: Key = 9,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 10 [tenant],
     }
 }

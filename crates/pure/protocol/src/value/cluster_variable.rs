@@ -4,27 +4,29 @@ use bytes::Bytes;
 
 use crate::fields::Field;
 
-/// Value of CLUSTER_VARIABLE.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ClusterVariableRecord {
-    /// Name; unique in its scope.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// Value in MessagePack.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub value: Bytes,
-    /// Empty for a global variable. The default tenant is `<default>`, unlike in other records.
-    #[prost(string, tag = "3")]
-    pub tenant_id: String,
-    /// Labels, as a MessagePack map. An update without any bytes keeps the stored ones.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub metadata: Bytes,
-    /// The precondition of an update or a deletion: the stored value. Only commands on connector state have it.
-    #[prost(bytes = "bytes", optional, tag = "5")]
-    pub expected_value: Option<Bytes>,
-    /// Its kind is SECRET_REFERENCE: its strings may name secrets. An update keeps the stored kind.
-    #[prost(bool, tag = "6")]
-    pub has_secret_references: bool,
+crate::records! {
+    /// Intents of CLUSTER_VARIABLE.
+    pub enum ClusterVariableIntent: u8 {
+        Create = 0, Created = 1, Update = 2, Updated = 3, Delete = 4, Deleted = 5,
+    }
+
+    /// Value of CLUSTER_VARIABLE.
+    pub struct ClusterVariableRecord {
+        /// Name; unique in its scope.
+        pub name: String = 1,
+        /// Value in MessagePack.
+        pub value: Bytes = 2 [value],
+        /// Empty for a global variable. The default tenant is `<default>`, unlike in other records.
+        pub tenant_id: String = 3,
+        /// Labels, as a MessagePack map. An update without any bytes keeps the stored ones.
+        pub metadata: Bytes = 4 [value],
+        "scope" => Field::Text(self.scope()),
+        /// The precondition of an update or a deletion: the stored value. Only commands on connector state have it.
+        pub expected_value: Option<Bytes> = 5 [hidden],
+        /// Its kind is SECRET_REFERENCE: its strings may name secrets. An update keeps the stored kind.
+        pub has_secret_references: bool = 6 [hidden],
+        "kind" => Field::Text(self.kind()),
+    }
 }
 
 impl ClusterVariableRecord {
@@ -72,17 +74,4 @@ const fn scope_of(tenant_id: &str) -> &'static str {
 
 const fn kind_of(has_secret_references: bool) -> &'static str {
     if has_secret_references { "SECRET_REFERENCE" } else { "JSON" }
-}
-
-crate::fields::fields! {
-    ClusterVariableRecord {
-        name "name",
-        value "value": Value,
-        tenant_id "tenantId",
-        metadata "metadata": Value,
-        + "scope" Field::Text(scope_of(tenant_id)),
-        expected_value "expectedValue": Apart,
-        has_secret_references "kind": Apart,
-        + "kind" Field::Text(kind_of(*has_secret_references)),
-    }
 }

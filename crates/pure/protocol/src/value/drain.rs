@@ -2,20 +2,15 @@
 
 use crate::{Key, PartitionId};
 
-/// Value of DEFINITION_DRAIN: the deployment partition keeps a deleted definition until no partition has an instance of it.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct DefinitionDrainRecord {
-    /// The definition.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// The partition that is awaited, or that confirms.
-    #[prost(uint32, tag = "2")]
-    pub partition_id: PartitionId,
-}
+crate::records! {
+    /// Intents of DEFINITION_DRAIN.
+    pub enum DefinitionDrainIntent: u8 { Await = 20, Awaiting = 21, Confirm = 22, Confirmed = 23 }
 
-crate::fields::fields! {
-    DefinitionDrainRecord {
-        process_definition_key "processDefinitionKey",
-        partition_id "partitionId",
+    /// Value of DEFINITION_DRAIN: the deployment partition keeps a deleted definition until no partition has an instance of it.
+    pub struct DefinitionDrainRecord {
+        /// The definition.
+        pub process_definition_key: Key = 1,
+        /// The partition that is awaited, or that confirms.
+        pub partition_id: PartitionId = 2,
     }
 }

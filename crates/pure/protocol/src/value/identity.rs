@@ -5,22 +5,101 @@
 use std::fmt;
 
 use crate::fields::{Field, Fields, See};
-use crate::{IdentityIntent, Key, Payload};
+use crate::{Key, Payload};
 
-/// The type of an identity entity, a member or an owner.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum EntityType {
-    Unspecified = 0,
-    User = 1,
-    /// Only a member or an owner: clients are not stored.
-    Client = 2,
-    Group = 3,
-    Role = 4,
-    MappingRule = 5,
-    Tenant = 6,
-    Authorization = 7,
+crate::records! {
+    /// The type of an identity entity, a member or an owner.
+    pub enum EntityType: i32 {
+        Unspecified = 0,
+        User = 1,
+        /// Only a member or an owner: clients are not stored.
+        Client = 2,
+        Group = 3,
+        Role = 4,
+        MappingRule = 5,
+        Tenant = 6,
+        Authorization = 7,
+    }
+
+    /// A salted password hash. `Debug` and exports never show it.
+    #[prost(skip_debug)]
+    #[no_export]
+    pub struct PasswordHash {
+        /// The PHC string; empty if there is none.
+        pub phc: String = 1,
+    }
+
+    /// Intents of USER, GROUP, ROLE, MAPPING_RULE, TENANT and AUTHORIZATION, with the numbers of GROUP.
+    pub enum IdentityIntent: u8 {
+        Create = 0, Created = 1, Update = 2, Updated = 3, Delete = 4, Deleted = 5, AddEntity = 6,
+        EntityAdded = 7, RemoveEntity = 8, EntityRemoved = 9,
+    }
+
+    /// An entity or a membership. Fields that its type does not have are empty.
+    #[no_export]
+    pub struct IdentityRecord {
+        /// The type of the entity; of a membership, that of the group, role or tenant.
+        pub entity_type: i32 = 1 [enum = EntityType],
+        /// Its id. That of an authorization is its key in decimal.
+        pub id: String = 2,
+        /// The key that it got when it was created.
+        pub key: Key = 3,
+        /// The type of a membership's member, or of an authorization's owner.
+        pub member_type: i32 = 4 [enum = EntityType],
+        /// The id of that member or owner.
+        pub member_id: String = 5,
+        /// The display name.
+        pub name: String = 6,
+        /// Of a group, role or tenant.
+        pub description: String = 7,
+        /// Of a user.
+        pub email: String = 8,
+        /// Of a user. If it is empty in an UPDATE, the password stays.
+        pub password_hash: PasswordHash = 9,
+        /// Of a mapping rule: a claim's name, or a JSONPath.
+        pub claim_name: String = 10,
+        /// Of a mapping rule.
+        pub claim_value: String = 11,
+        /// Of an authorization: the name of a `ResourceType`.
+        pub resource_type: String = 12,
+        /// Of an authorization: an id or `*`, unless it has a property.
+        pub resource_id: String = 13,
+        /// Of an authorization: the name of a `TaskProperty`.
+        pub resource_property_name: String = 14,
+        /// Of an authorization: names of `PermissionType`.
+        pub permission_types: Vec<String> = 15,
+        /// A user that a broker created itself. A token with the same username does not get its rights.
+        pub is_local: bool = 16,
+        /// In a command: the member or owner may be a user or group of an identity provider, which is not stored.
+        pub allows_external: bool = 17,
+        /// In the UPDATE of a user: the name stays.
+        pub keeps_name: bool = 18,
+        /// In the UPDATE of a user: the email address stays.
+        pub keeps_email: bool = 19,
+        /// In a command: a token with the name of a stored user is rejected.
+        pub excludes_stored_users: bool = 20,
+        /// In a command: no client can log in.
+        pub excludes_clients: bool = 21,
+        /// In a command: tokens name no groups, so only the stored members belong to a group.
+        pub excludes_token_groups: bool = 22,
+    }
+
+    /// Intents of IDENTITY_SETUP. SET_UP creates the first administrator for a client, BOOTSTRAP for a broker if there is
+    /// none, and RESET for a broker in any case.
+    pub enum IdentitySetupIntent: u8 {
+        Initialize = 0, Initialized = 1, SetUp = 20, Bootstrap = 21, Reset = 22,
+    }
+
+    /// Value of IDENTITY_SETUP. Each change that it causes is an event of the entity's own value type.
+    pub struct IdentitySetupRecord {
+        /// INITIALIZE: the configured rows. INITIALIZED: those that are not applied again. Otherwise: one user.
+        pub rows: Vec<IdentityRecord> = 1 [hidden],
+        "rowCount" => Field::Number(self.rows.len() as u64),
+        /// INITIALIZED: why rows were not applied.
+        pub skipped: Vec<String> = 2,
+        /// INITIALIZED: whether anybody has the role `admin`.
+        pub has_administrator: bool = 3,
+    }
 }
 
 impl EntityType {
@@ -28,36 +107,30 @@ impl EntityType {
     pub const OWNERS: [Self; 5] =
         [Self::User, Self::Client, Self::Group, Self::Role, Self::MappingRule];
 
-    /// Its name in records, in messages, and the name of its id.
-    fn names(self) -> [&'static str; 3] {
+    /// Its name in messages, and the name of its id.
+    fn names(self) -> [&'static str; 2] {
         match self {
-            Self::Unspecified => ["UNSPECIFIED", "entity", "id"],
-            Self::User => ["USER", "user", "username"],
-            Self::Client => ["CLIENT", "client", "clientId"],
-            Self::Group => ["GROUP", "group", "groupId"],
-            Self::Role => ["ROLE", "role", "roleId"],
-            Self::MappingRule => ["MAPPING_RULE", "mapping rule", "mappingRuleId"],
-            Self::Tenant => ["TENANT", "tenant", "tenantId"],
-            Self::Authorization => ["AUTHORIZATION", "authorization", "authorizationKey"],
+            Self::Unspecified => ["entity", "id"],
+            Self::User => ["user", "username"],
+            Self::Client => ["client", "clientId"],
+            Self::Group => ["group", "groupId"],
+            Self::Role => ["role", "roleId"],
+            Self::MappingRule => ["mapping rule", "mappingRuleId"],
+            Self::Tenant => ["tenant", "tenantId"],
+            Self::Authorization => ["authorization", "authorizationKey"],
         }
-    }
-
-    /// The name in the API and in records.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        self.names()[0]
     }
 
     /// The name in messages.
     #[must_use]
     pub fn noun(self) -> &'static str {
-        self.names()[1]
+        self.names()[0]
     }
 
     /// The name of the field that holds its id.
     #[must_use]
     pub fn id_field(self) -> &'static str {
-        self.names()[2]
+        self.names()[1]
     }
 
     /// The types of its members.
@@ -72,15 +145,6 @@ impl EntityType {
     }
 }
 
-/// A salted password hash. `Debug` and exports never show it.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-#[prost(skip_debug)]
-pub struct PasswordHash {
-    /// The PHC string; empty if there is none.
-    #[prost(string, tag = "1")]
-    pub phc: String,
-}
-
 impl fmt::Debug for PasswordHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("PasswordHash")
@@ -89,77 +153,6 @@ impl fmt::Debug for PasswordHash {
 
 /// The primary key of a row of identity data: entity type and id, and for a membership member type and id.
 pub type IdentityKey = (u8, String, u8, String);
-
-/// An entity or a membership. Fields that its type does not have are empty.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct IdentityRecord {
-    /// The type of the entity; of a membership, that of the group, role or tenant.
-    #[prost(enumeration = "EntityType", tag = "1")]
-    pub entity_type: i32,
-    /// Its id. That of an authorization is its key in decimal.
-    #[prost(string, tag = "2")]
-    pub id: String,
-    /// The key that it got when it was created.
-    #[prost(uint64, tag = "3")]
-    pub key: Key,
-    /// The type of a membership's member, or of an authorization's owner.
-    #[prost(enumeration = "EntityType", tag = "4")]
-    pub member_type: i32,
-    /// The id of that member or owner.
-    #[prost(string, tag = "5")]
-    pub member_id: String,
-    /// The display name.
-    #[prost(string, tag = "6")]
-    pub name: String,
-    /// Of a group, role or tenant.
-    #[prost(string, tag = "7")]
-    pub description: String,
-    /// Of a user.
-    #[prost(string, tag = "8")]
-    pub email: String,
-    /// Of a user. If it is empty in an UPDATE, the password stays.
-    #[prost(message, required, tag = "9")]
-    pub password_hash: PasswordHash,
-    /// Of a mapping rule: a claim's name, or a JSONPath.
-    #[prost(string, tag = "10")]
-    pub claim_name: String,
-    /// Of a mapping rule.
-    #[prost(string, tag = "11")]
-    pub claim_value: String,
-    /// Of an authorization: the name of a `ResourceType`.
-    #[prost(string, tag = "12")]
-    pub resource_type: String,
-    /// Of an authorization: an id or `*`, unless it has a property.
-    #[prost(string, tag = "13")]
-    pub resource_id: String,
-    /// Of an authorization: the name of a `TaskProperty`.
-    #[prost(string, tag = "14")]
-    pub resource_property_name: String,
-    /// Of an authorization: names of `PermissionType`.
-    #[prost(string, repeated, tag = "15")]
-    pub permission_types: Vec<String>,
-    /// A user that a broker created itself. A token with the same username does not get its rights.
-    #[prost(bool, tag = "16")]
-    pub is_local: bool,
-    /// In a command: the member or owner may be a user or group of an identity provider, which is not stored.
-    #[prost(bool, tag = "17")]
-    pub allows_external: bool,
-    /// In the UPDATE of a user: the name stays.
-    #[prost(bool, tag = "18")]
-    pub keeps_name: bool,
-    /// In the UPDATE of a user: the email address stays.
-    #[prost(bool, tag = "19")]
-    pub keeps_email: bool,
-    /// In a command: a token with the name of a stored user is rejected.
-    #[prost(bool, tag = "20")]
-    pub excludes_stored_users: bool,
-    /// In a command: no client can log in.
-    #[prost(bool, tag = "21")]
-    pub excludes_clients: bool,
-    /// In a command: tokens name no groups, so only the stored members belong to a group.
-    #[prost(bool, tag = "22")]
-    pub excludes_token_groups: bool,
-}
 
 impl IdentityRecord {
     /// An entity with nothing but its id.
@@ -301,38 +294,11 @@ impl<const TYPE: i32> Fields for IdentityValue<TYPE> {
             }
         }
     }
-
-    fn visit_own<'a>(&'a self, _: &mut See<'a, '_>) {}
-}
-
-/// Value of IDENTITY_SETUP. Each change that it causes is an event of the entity's own value type.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct IdentitySetupRecord {
-    /// INITIALIZE: the configured rows. INITIALIZED: those that are not applied again. Otherwise: one user.
-    #[prost(message, repeated, tag = "1")]
-    pub rows: Vec<IdentityRecord>,
-    /// INITIALIZED: why rows were not applied.
-    #[prost(string, repeated, tag = "2")]
-    pub skipped: Vec<String>,
-    /// INITIALIZED: whether anybody has the role `admin`.
-    #[prost(bool, tag = "3")]
-    pub has_administrator: bool,
-}
-
-impl Fields for IdentitySetupRecord {
-    fn visit<'a>(&'a self, see: &mut See<'a, '_>) {
-        see("rowCount", Field::Number(self.rows.len() as u64));
-        see("skipped", Field::Texts(&self.skipped));
-        see("hasAdministrator", Field::Flag(self.has_administrator));
-    }
-
-    fn visit_own<'a>(&'a self, _: &mut See<'a, '_>) {}
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::IdentitySetupIntent;
 
     #[test]
     fn neither_fields_nor_debug_output_show_a_password_hash() {

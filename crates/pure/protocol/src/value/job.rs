@@ -2,358 +2,208 @@
 
 use bytes::Bytes;
 
-use crate::fields::{Field, root};
+use crate::fields::Field;
 use crate::{ActivateElement, DEFAULT_TENANT, Key, Precondition, SecretReferenceRecord};
 
-/// A header of a job.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct Header {
-    /// Name.
-    #[prost(string, tag = "1")]
-    pub key: String,
-    /// Value.
-    #[prost(string, tag = "2")]
-    pub value: String,
+crate::records! {
+    /// A header of a job.
+    #[no_export]
+    #[fast_encode]
+    #[overwrite]
+    pub struct Header {
+        /// Name.
+        pub key: String = 1,
+        /// Value.
+        pub value: String = 2,
+    }
+
+    /// The kind of a job.
+    pub enum JobKind: i32 {
+        /// The work of an element.
+        BpmnElement = 0,
+        /// A listener that runs before or after an element.
+        ExecutionListener = 1,
+        /// A listener that runs before a user task changes.
+        TaskListener = 2,
+        /// Selects the next elements of an ad-hoc sub-process.
+        AdHocSubProcess = 3,
+    }
+
+    /// The event type of a listener.
+    pub enum ListenerEvent: i32 {
+        Unspecified = 0,
+        Start = 1,
+        End = 2,
+        Creating = 3,
+        Assigning = 4,
+        Updating = 5,
+        Completing = 6,
+        Canceling = 7,
+        BeforeAll = 8,
+        Cancel = 9,
+    }
+
+    /// The result of a listener job or an ad-hoc sub-process job, besides variables.
+    pub struct JobResultRecord {
+        /// The change of the user task does not happen.
+        pub denied: bool = 1,
+        /// The reason of the denial.
+        pub denied_reason: String = 2,
+        /// Attributes of the user task that `corrections` changes, by their names.
+        pub corrected_attributes: Vec<String> = 3,
+        /// Corrected assignee.
+        pub assignee: String = 4 [name = "corrections.assignee"],
+        /// Corrected due date.
+        pub due_date: String = 5 [name = "corrections.dueDate"],
+        /// Corrected follow-up date.
+        pub follow_up_date: String = 6 [name = "corrections.followUpDate"],
+        /// Corrected candidate groups.
+        pub candidate_groups: Vec<String> = 7 [name = "corrections.candidateGroupsList"],
+        /// Corrected candidate users.
+        pub candidate_users: Vec<String> = 8 [name = "corrections.candidateUsersList"],
+        /// Corrected priority.
+        pub priority: i32 = 9 [name = "corrections.priority"],
+        /// Elements to activate in an ad-hoc sub-process.
+        pub activate_elements: Vec<ActivateElement> = 10,
+        /// The ad-hoc sub-process is done.
+        pub completion_condition_fulfilled: bool = 11,
+        /// Its active element instances are terminated.
+        pub cancel_remaining_instances: bool = 12,
+    }
+
+    /// Intents of JOB.
+    pub enum JobIntent: u8 {
+        Created = 0, Complete = 1, Completed = 2, TimeOut = 3, TimedOut = 4, Fail = 5, Failed = 6,
+        UpdateRetries = 7, RetriesUpdated = 8, Cancel = 9, Canceled = 10, ThrowError = 11,
+        ErrorThrown = 12, RecurAfterBackoff = 13, RecurredAfterBackoff = 14, Yield = 15,
+        Yielded = 16, UpdateTimeout = 17, TimeoutUpdated = 18, Migrated = 19, Update = 20,
+        Updated = 21,
+    }
+
+    /// Value of JOB.
+    #[fast_encode]
+    #[overwrite]
+    pub struct JobRecord {
+        /// Job type.
+        pub job_type: String = 1 [name = "type", pooled],
+        /// Element that the job belongs to.
+        pub element_id: String = 2 [pooled],
+        /// Element instance that the job belongs to.
+        pub element_instance_key: Key = 3,
+        /// Process id.
+        pub bpmn_process_id: String = 4 [pooled],
+        /// Version of the process definition.
+        pub process_definition_version: u32 = 5,
+        /// Process instance.
+        pub process_instance_key: Key = 7,
+        /// Process definition.
+        pub process_definition_key: Key = 6,
+        /// Headers of the model and reserved ones.
+        pub headers: Vec<Header> = 8 [name = "customHeaders"],
+        /// Worker that holds it.
+        pub worker: String = 9 [pooled],
+        /// Retries left.
+        pub retries: i32 = 10,
+        /// Back-off before the next attempt, in milliseconds (FAIL).
+        pub retry_back_off_ms: i64 = 11 [name = "retryBackoff"],
+        /// When the back-off ends, epoch milliseconds.
+        pub recurring_time_ms: i64 = 12 [name = "recurringTime"],
+        /// When the activation ends, epoch milliseconds.
+        pub deadline_ms: i64 = 13 [name = "deadline"],
+        /// Length of an activation in milliseconds (UPDATE_TIMEOUT).
+        pub timeout_ms: i64 = 14 [name = "timeout"],
+        /// Variables given by the worker.
+        pub variables: Bytes = 15 [document],
+        /// Message of a failure or thrown error. YIELD: why the job cannot be delivered, for an incident.
+        pub error_message: String = 16,
+        /// Code of a thrown error. YIELD: the name of that incident's error type.
+        pub error_code: String = 17,
+        /// Its kind.
+        pub kind: i32 = 22 [name = "jobKind", enum = JobKind],
+        /// The event type of its listener.
+        pub listener_event: i32 = 23 [name = "jobListenerEventType", enum = ListenerEvent],
+        "changedAttributes" => Field::Names(self.changed_attributes()),
+        /// COMPLETE: the worker's result.
+        pub result: Option<Box<JobResultRecord>> = 25,
+        /// Jobs with a higher one are activated before others of their type.
+        pub priority: i32 = 27,
+        /// Tags of the process instance.
+        pub tags: Vec<String> = 26,
+        /// The token that proves the worker's lease; empty if any worker may complete the job.
+        pub lease_token: String = 29,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 18 [tenant],
+        /// The root of the call hierarchy; 0 in the root itself, and in instances that the first release started.
+        /// Always set in an activated job.
+        pub root_process_instance_key: Key = 21 [root],
+        /// The index of its listener among those of that event type, from 0.
+        pub listener_index: u32 = 24 [internal],
+        /// UPDATE: change retries (then `retries` counts).
+        pub changes_retries: bool = 19 [internal],
+        /// UPDATE: change the timeout (then `timeout_ms` counts).
+        pub changes_timeout: bool = 20 [internal],
+        /// UPDATE: change the priority (then `priority` counts).
+        pub changes_priority: bool = 28 [internal],
+        /// In an activated job: the business id of its process instance. COMPLETE: the one to assign.
+        pub business_id: String = 30 [internal],
+        /// The secret references in its variables; only in an activated job, for the gateway to resolve.
+        pub secrets: Option<Box<SecretReferenceRecord>> = 31 [internal],
+        /// COMPLETE: it is rejected unless this holds.
+        pub precondition: Option<Box<Precondition>> = 32 [internal],
+    }
+
+    /// Intents of JOB_BATCH.
+    pub enum JobBatchIntent: u8 { Activate = 0, Activated = 1 }
+
+    /// Value of JOB_BATCH: activation of jobs of one type.
+    pub struct JobBatchRecord {
+        /// Job type.
+        pub job_type: String = 1 [name = "type"],
+        /// Worker name.
+        pub worker: String = 2,
+        /// Length of the activation in milliseconds.
+        pub timeout_ms: i64 = 3 [name = "timeout"],
+        /// The maximum number of jobs.
+        pub jobs_max: u32 = 4 [name = "maxJobsToActivate"],
+        /// ACTIVATED: the jobs.
+        pub job_keys: Vec<Key> = 6,
+        "jobs" => Field::Names(&[]),
+        /// ACTIVATED: more jobs were available than fit the response.
+        pub truncated: bool = 8,
+        /// The tenants whose jobs are wanted, by their ids in the API. None means the default tenant.
+        pub tenant_ids: Vec<String> = 12 [hidden],
+        "tenantIds" => match self.tenant_ids.is_empty() {
+            true => Field::Names(&[DEFAULT_TENANT]),
+            false => Field::Texts(&self.tenant_ids),
+        },
+        /// Names of the variables to fetch; empty means all.
+        pub fetch_variables: Vec<String> = 5 [internal],
+        /// ACTIVATED: end of the activation, epoch milliseconds.
+        pub deadline_ms: i64 = 7 [name = "deadline", internal],
+        /// ACTIVATE: the size limit of the response in bytes; 0 means the default.
+        pub response_bytes_max: u64 = 9 [internal],
+        /// ACTIVATE: the bytes that jobs of other partitions have left of that limit; 0 means all.
+        /// A job that does not fit waits for the next activation.
+        pub response_bytes_left: u64 = 10 [internal],
+        /// ACTIVATE: only the activating worker may complete or fail the jobs.
+        pub with_lease: bool = 11 [internal],
+        /// ACTIVATED: distinguishes this lease from all others on the same jobs. 0 below feature level 4.
+        pub lease_id: Key = 13 [internal],
+    }
 }
 
-/// What a job is for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum JobKind {
-    /// The work of an element.
-    BpmnElement = 0,
-    /// Something to do before or after an element.
-    ExecutionListener = 1,
-    /// Something to do before a user task changes.
-    TaskListener = 2,
-    /// What to activate next in an ad-hoc sub-process.
-    AdHocSubProcess = 3,
-}
-
-impl JobKind {
-    /// The name that clients and exporters see.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::BpmnElement => "BPMN_ELEMENT",
-            Self::ExecutionListener => "EXECUTION_LISTENER",
-            Self::TaskListener => "TASK_LISTENER",
-            Self::AdHocSubProcess => "AD_HOC_SUB_PROCESS",
+impl JobRecord {
+    /// The names of the attributes that an update changes.
+    fn changed_attributes(&self) -> &'static [&'static str] {
+        match (self.changes_retries, self.changes_timeout, self.changes_priority) {
+            (false, false, false) => &[],
+            (true, false, false) => &["retries"],
+            (false, true, false) => &["timeout"],
+            (true, true, false) => &["retries", "timeout"],
+            (false, false, true) => &["priority"],
+            (true, false, true) => &["retries", "priority"],
+            (false, true, true) => &["timeout", "priority"],
+            (true, true, true) => &["retries", "timeout", "priority"],
         }
-    }
-}
-
-/// What a listener listens to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-#[allow(missing_docs, reason = "the names are the documentation")]
-pub enum ListenerEvent {
-    Unspecified = 0,
-    Start = 1,
-    End = 2,
-    Creating = 3,
-    Assigning = 4,
-    Updating = 5,
-    Completing = 6,
-    Canceling = 7,
-    BeforeAll = 8,
-    Cancel = 9,
-}
-
-impl ListenerEvent {
-    /// The name that clients and exporters see.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Unspecified => "UNSPECIFIED",
-            Self::Start => "START",
-            Self::End => "END",
-            Self::Creating => "CREATING",
-            Self::Assigning => "ASSIGNING",
-            Self::Updating => "UPDATING",
-            Self::Completing => "COMPLETING",
-            Self::Canceling => "CANCELING",
-            Self::BeforeAll => "BEFORE_ALL",
-            Self::Cancel => "CANCEL",
-        }
-    }
-}
-
-/// What the worker of a listener or of an ad-hoc sub-process decides, besides variables.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct JobResultRecord {
-    /// The change of the user task does not happen.
-    #[prost(bool, tag = "1")]
-    pub denied: bool,
-    /// Why not.
-    #[prost(string, tag = "2")]
-    pub denied_reason: String,
-    /// Attributes of the user task that `corrections` changes, by their names.
-    #[prost(string, repeated, tag = "3")]
-    pub corrected_attributes: Vec<String>,
-    /// Corrected assignee.
-    #[prost(string, tag = "4")]
-    pub assignee: String,
-    /// Corrected due date.
-    #[prost(string, tag = "5")]
-    pub due_date: String,
-    /// Corrected follow-up date.
-    #[prost(string, tag = "6")]
-    pub follow_up_date: String,
-    /// Corrected groups.
-    #[prost(string, repeated, tag = "7")]
-    pub candidate_groups: Vec<String>,
-    /// Corrected people.
-    #[prost(string, repeated, tag = "8")]
-    pub candidate_users: Vec<String>,
-    /// Corrected priority.
-    #[prost(int32, tag = "9")]
-    pub priority: i32,
-    /// Elements to activate in an ad-hoc sub-process.
-    #[prost(message, repeated, tag = "10")]
-    pub activate_elements: Vec<ActivateElement>,
-    /// The ad-hoc sub-process is done.
-    #[prost(bool, tag = "11")]
-    pub completion_condition_fulfilled: bool,
-    /// What still runs in it ends.
-    #[prost(bool, tag = "12")]
-    pub cancel_remaining_instances: bool,
-}
-
-/// Value of JOB.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct JobRecord {
-    /// Job type.
-    #[prost(string, tag = "1")]
-    pub job_type: String,
-    /// Element that the job belongs to.
-    #[prost(string, tag = "2")]
-    pub element_id: String,
-    /// Element instance that the job belongs to.
-    #[prost(uint64, tag = "3")]
-    pub element_instance_key: Key,
-    /// Process id.
-    #[prost(string, tag = "4")]
-    pub bpmn_process_id: String,
-    /// Version of the process definition.
-    #[prost(uint32, tag = "5")]
-    pub process_definition_version: u32,
-    /// Process definition.
-    #[prost(uint64, tag = "6")]
-    pub process_definition_key: Key,
-    /// Process instance.
-    #[prost(uint64, tag = "7")]
-    pub process_instance_key: Key,
-    /// Headers of the model and reserved ones.
-    #[prost(message, repeated, tag = "8")]
-    pub headers: Vec<Header>,
-    /// Worker that holds it.
-    #[prost(string, tag = "9")]
-    pub worker: String,
-    /// Retries left.
-    #[prost(int32, tag = "10")]
-    pub retries: i32,
-    /// Back-off before the next attempt, in milliseconds (FAIL).
-    #[prost(int64, tag = "11")]
-    pub retry_back_off_ms: i64,
-    /// When the back-off ends, epoch milliseconds.
-    #[prost(int64, tag = "12")]
-    pub recurring_time_ms: i64,
-    /// When the activation ends, epoch milliseconds.
-    #[prost(int64, tag = "13")]
-    pub deadline_ms: i64,
-    /// Length of an activation in milliseconds (UPDATE_TIMEOUT).
-    #[prost(int64, tag = "14")]
-    pub timeout_ms: i64,
-    /// Variables given by the worker.
-    #[prost(bytes = "bytes", tag = "15")]
-    pub variables: Bytes,
-    /// Message of a failure or thrown error. YIELD: why the job cannot be delivered, for an incident.
-    #[prost(string, tag = "16")]
-    pub error_message: String,
-    /// Code of a thrown error. YIELD: the name of that incident's error type.
-    #[prost(string, tag = "17")]
-    pub error_code: String,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "18")]
-    pub tenant_id: String,
-    /// UPDATE: change retries (then `retries` counts).
-    #[prost(bool, tag = "19")]
-    pub changes_retries: bool,
-    /// UPDATE: change the timeout (then `timeout_ms` counts).
-    #[prost(bool, tag = "20")]
-    pub changes_timeout: bool,
-    /// Process instance at the top of the calls that led here; 0 when nobody called this one, and in
-    /// instances that the first released version started. Always set in
-    /// what a worker gets.
-    #[prost(uint64, tag = "21")]
-    pub root_process_instance_key: Key,
-    /// What it is for.
-    #[prost(enumeration = "JobKind", tag = "22")]
-    pub kind: i32,
-    /// What its listener listens to.
-    #[prost(enumeration = "ListenerEvent", tag = "23")]
-    pub listener_event: i32,
-    /// Which of the listeners to that it is for, from 0.
-    #[prost(uint32, tag = "24")]
-    pub listener_index: u32,
-    /// COMPLETE: what its worker decided.
-    #[prost(message, optional, boxed, tag = "25")]
-    pub result: Option<Box<JobResultRecord>>,
-    /// Tags of the process instance.
-    #[prost(string, repeated, tag = "26")]
-    pub tags: Vec<String>,
-    /// Jobs with a higher one are activated before others of their type.
-    #[prost(int32, tag = "27")]
-    pub priority: i32,
-    /// UPDATE: change the priority (then `priority` counts).
-    #[prost(bool, tag = "28")]
-    pub changes_priority: bool,
-    /// What the worker has to show that holds it; empty when anybody may answer.
-    #[prost(string, tag = "29")]
-    pub lease_token: String,
-    /// In an activated job: the business id of its process instance. COMPLETE: the one to assign.
-    #[prost(string, tag = "30")]
-    pub business_id: String,
-    /// The secret references in its variables; only in an activated job, for the gateway to resolve.
-    #[prost(message, optional, boxed, tag = "31")]
-    pub secrets: Option<Box<SecretReferenceRecord>>,
-    /// COMPLETE: it is rejected unless this holds.
-    #[prost(message, optional, boxed, tag = "32")]
-    pub precondition: Option<Box<Precondition>>,
-}
-
-/// Value of JOB_BATCH: activation of jobs of one type.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct JobBatchRecord {
-    /// Job type.
-    #[prost(string, tag = "1")]
-    pub job_type: String,
-    /// Worker name.
-    #[prost(string, tag = "2")]
-    pub worker: String,
-    /// Length of the activation in milliseconds.
-    #[prost(int64, tag = "3")]
-    pub timeout_ms: i64,
-    /// At most so many jobs.
-    #[prost(uint32, tag = "4")]
-    pub jobs_max: u32,
-    /// Names of the variables to hand out; empty means all.
-    #[prost(string, repeated, tag = "5")]
-    pub fetch_variables: Vec<String>,
-    /// ACTIVATED: the jobs.
-    #[prost(uint64, repeated, tag = "6")]
-    pub job_keys: Vec<Key>,
-    /// ACTIVATED: end of the activation, epoch milliseconds.
-    #[prost(int64, tag = "7")]
-    pub deadline_ms: i64,
-    /// ACTIVATED: more jobs were there than fit the answer.
-    #[prost(bool, tag = "8")]
-    pub truncated: bool,
-    /// ACTIVATE: the answer may be so many bytes long; 0 means the default.
-    #[prost(uint64, tag = "9")]
-    pub response_bytes_max: u64,
-    /// ACTIVATE: of these so many bytes are left, because jobs of other partitions are in the answer;
-    /// 0 means all. What does not fit them waits for the next activation.
-    #[prost(uint64, tag = "10")]
-    pub response_bytes_left: u64,
-    /// ACTIVATE: only who activates the jobs may answer for them.
-    #[prost(bool, tag = "11")]
-    pub with_lease: bool,
-    /// The tenants whose jobs are wanted, by their ids in the API. None means the default tenant.
-    #[prost(string, repeated, tag = "12")]
-    pub tenant_ids: Vec<String>,
-    /// ACTIVATED: tells this lease from all others on the same jobs. 0 below feature level 4.
-    #[prost(uint64, tag = "13")]
-    pub lease_id: Key,
-}
-
-/// What an update changes, by the names of the fields.
-fn changed(retries: bool, timeout: bool, priority: bool) -> &'static [&'static str] {
-    match (retries, timeout, priority) {
-        (false, false, false) => &[],
-        (true, false, false) => &["retries"],
-        (false, true, false) => &["timeout"],
-        (true, true, false) => &["retries", "timeout"],
-        (false, false, true) => &["priority"],
-        (true, false, true) => &["retries", "priority"],
-        (false, true, true) => &["timeout", "priority"],
-        (true, true, true) => &["retries", "timeout", "priority"],
-    }
-}
-
-crate::fields::fields! {
-    Header {
-        key "key",
-        value "value",
-    }
-    JobResultRecord {
-        denied "denied",
-        denied_reason "deniedReason",
-        corrected_attributes "correctedAttributes",
-        assignee "corrections.assignee",
-        due_date "corrections.dueDate",
-        follow_up_date "corrections.followUpDate",
-        candidate_groups "corrections.candidateGroupsList",
-        candidate_users "corrections.candidateUsersList",
-        priority "corrections.priority",
-        activate_elements "activateElements",
-        completion_condition_fulfilled "completionConditionFulfilled",
-        cancel_remaining_instances "cancelRemainingInstances",
-    }
-    JobRecord {
-        job_type "type",
-        element_id "elementId",
-        element_instance_key "elementInstanceKey",
-        bpmn_process_id "bpmnProcessId",
-        process_definition_version "processDefinitionVersion",
-        process_instance_key "processInstanceKey",
-        process_definition_key "processDefinitionKey",
-        headers "customHeaders": Headers,
-        worker "worker",
-        retries "retries",
-        retry_back_off_ms "retryBackoff",
-        recurring_time_ms "recurringTime",
-        deadline_ms "deadline",
-        timeout_ms "timeout",
-        variables "variables": Document,
-        error_message "errorMessage",
-        error_code "errorCode",
-        kind "jobKind": JobKind,
-        listener_event "jobListenerEventType": ListenerEvent,
-        + "changedAttributes" Field::Names(changed(*changes_retries, *changes_timeout, *changes_priority)),
-        result "result",
-        priority "priority",
-        tags "tags",
-        lease_token "leaseToken",
-        tenant_id "tenantId": Tenant,
-        root_process_instance_key "rootProcessInstanceKey": Apart,
-        + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
-    } {
-        listener_index "listenerIndex",
-        changes_retries "changesRetries",
-        changes_timeout "changesTimeout",
-        changes_priority "changesPriority",
-        business_id "businessId",
-        secrets "secrets",
-        precondition "precondition",
-    }
-    JobBatchRecord {
-        job_type "type",
-        worker "worker",
-        timeout_ms "timeout",
-        jobs_max "maxJobsToActivate",
-        job_keys "jobKeys",
-        + "jobs" Field::Names(&[]),
-        truncated "truncated",
-        tenant_ids "tenantIds": Apart,
-        + "tenantIds" if tenant_ids.is_empty() { Field::Names(&[DEFAULT_TENANT]) } else { Field::Texts(tenant_ids) },
-    } {
-        fetch_variables "fetchVariables",
-        deadline_ms "deadline",
-        response_bytes_max "responseBytesMax": Number,
-        response_bytes_left "responseBytesLeft": Number,
-        with_lease "withLease",
-        lease_id "leaseId",
     }
 }

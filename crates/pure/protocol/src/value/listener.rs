@@ -1,35 +1,24 @@
-//! Task listeners that hear of the user tasks of all processes.
+//! Global task listeners, which apply to the user tasks of all processes.
 
-/// Value of GLOBAL_LISTENER.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct GlobalListenerRecord {
-    /// What it is called.
-    #[prost(string, tag = "1")]
-    pub id: String,
-    /// Type of its jobs.
-    #[prost(string, tag = "2")]
-    pub job_type: String,
-    /// Retries of its jobs.
-    #[prost(int32, tag = "3")]
-    pub retries: i32,
-    /// It hears of a change after the listeners of the model, not before.
-    #[prost(bool, tag = "4")]
-    pub after_non_global: bool,
-    /// Those with a higher number come first.
-    #[prost(int32, tag = "5")]
-    pub priority: i32,
-    /// What it listens to, by the names of `ListenerEvent`.
-    #[prost(string, repeated, tag = "6")]
-    pub event_types: Vec<String>,
-}
+crate::records! {
+    /// Intents of GLOBAL_LISTENER.
+    pub enum GlobalListenerIntent: u8 {
+        Create = 0, Created = 1, Update = 2, Updated = 3, Delete = 4, Deleted = 5,
+    }
 
-crate::fields::fields! {
-    GlobalListenerRecord {
-        id "id",
-        job_type "type",
-        retries "retries",
-        after_non_global "afterNonGlobal",
-        priority "priority",
-        event_types "eventTypes",
+    /// Value of GLOBAL_LISTENER.
+    pub struct GlobalListenerRecord {
+        /// Its name.
+        pub id: String = 1,
+        /// Type of its jobs.
+        pub job_type: String = 2 [name = "type"],
+        /// Retries of its jobs.
+        pub retries: i32 = 3,
+        /// It runs after the listeners of the model, not before.
+        pub after_non_global: bool = 4,
+        /// Those with a higher number come first.
+        pub priority: i32 = 5,
+        /// Its event types, by the names of `ListenerEvent`.
+        pub event_types: Vec<String> = 6,
     }
 }

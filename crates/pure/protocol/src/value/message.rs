@@ -4,270 +4,173 @@ use bytes::Bytes;
 
 use crate::Key;
 
-/// Value of MESSAGE.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MessageRecord {
-    /// Message name.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// Correlation key.
-    #[prost(string, tag = "2")]
-    pub correlation_key: String,
-    /// Message id, empty for no uniqueness check.
-    #[prost(string, tag = "3")]
-    pub message_id: String,
-    /// Time to live in milliseconds.
-    #[prost(int64, tag = "4")]
-    pub time_to_live_ms: i64,
-    /// When it expires, epoch milliseconds (PUBLISHED).
-    #[prost(int64, tag = "5")]
-    pub deadline_ms: i64,
-    /// Variables.
-    #[prost(bytes = "bytes", tag = "6")]
-    pub variables: Bytes,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "7")]
-    pub tenant_id: String,
-    /// The business id that a subscription has to have, and that a started instance gets; empty for none.
-    #[prost(string, tag = "8")]
-    pub business_id: String,
-}
-
-/// Value of MESSAGE_BATCH: a slice of expiry.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MessageBatchRecord {}
-
-/// Value of MESSAGE_CORRELATION: a publication whose caller waits for the correlation.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MessageCorrelationRecord {
-    /// Message name.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// Correlation key.
-    #[prost(string, tag = "2")]
-    pub correlation_key: String,
-    /// Variables.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub variables: Bytes,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "4")]
-    pub tenant_id: String,
-    /// The message.
-    #[prost(uint64, tag = "5")]
-    pub message_key: Key,
-    /// Process instance that took it.
-    #[prost(uint64, tag = "6")]
-    pub process_instance_key: Key,
-    /// The business id that a subscription has to have, and that a started instance gets; empty for none.
-    #[prost(string, tag = "7")]
-    pub business_id: String,
-}
-
-/// Value of MESSAGE_SUBSCRIPTION: lives on the partition of the correlation key.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MessageSubscriptionRecord {
-    /// Process instance that waits.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// Element instance that waits.
-    #[prost(uint64, tag = "2")]
-    pub element_instance_key: Key,
-    /// Message name.
-    #[prost(string, tag = "3")]
-    pub message_name: String,
-    /// Correlation key.
-    #[prost(string, tag = "4")]
-    pub correlation_key: String,
-    /// Process id.
-    #[prost(string, tag = "5")]
-    pub bpmn_process_id: String,
-    /// Message that is being correlated; in BACKLOGGED, the key after which the backlog begins.
-    #[prost(uint64, tag = "6")]
-    pub message_key: Key,
-    /// Variables of that message.
-    #[prost(bytes = "bytes", tag = "7")]
-    pub variables: Bytes,
-    /// Closes after one correlation.
-    #[prost(bool, tag = "8")]
-    pub interrupting: bool,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "9")]
-    pub tenant_id: String,
-    /// Key of the subscription on the instance's side; tells a reopened subscription from its predecessor.
-    #[prost(uint64, tag = "10")]
-    pub subscription_key: Key,
-    /// CORRELATING of one that does not close after it: the how-manieth message it is, from 1.
-    #[prost(uint64, tag = "11")]
-    pub sequence: u64,
-    /// How often a migration changed its process id; orders requests that the network reordered.
-    #[prost(uint64, tag = "12")]
-    pub generation: u64,
-    /// The business id of the process instance when the subscription was opened.
-    #[prost(string, tag = "13")]
-    pub business_id: String,
-}
-
-/// Value of PROCESS_MESSAGE_SUBSCRIPTION: lives with the process instance.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct ProcessMessageSubscriptionRecord {
-    /// Process instance that waits.
-    #[prost(uint64, tag = "1")]
-    pub process_instance_key: Key,
-    /// Element instance that waits.
-    #[prost(uint64, tag = "2")]
-    pub element_instance_key: Key,
-    /// Message name.
-    #[prost(string, tag = "3")]
-    pub message_name: String,
-    /// Correlation key.
-    #[prost(string, tag = "4")]
-    pub correlation_key: String,
-    /// Process id.
-    #[prost(string, tag = "5")]
-    pub bpmn_process_id: String,
-    /// Message that is being correlated.
-    #[prost(uint64, tag = "6")]
-    pub message_key: Key,
-    /// Variables of that message.
-    #[prost(bytes = "bytes", tag = "7")]
-    pub variables: Bytes,
-    /// Closes after one correlation.
-    #[prost(bool, tag = "8")]
-    pub interrupting: bool,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "9")]
-    pub tenant_id: String,
-    /// Element that takes the message.
-    #[prost(string, tag = "10")]
-    pub element_id: String,
-    /// Process definition.
-    #[prost(uint64, tag = "11")]
-    pub process_definition_key: Key,
-    /// Key of this subscription.
-    #[prost(uint64, tag = "12")]
-    pub subscription_key: Key,
-    /// CORRELATED: the other partition may ask again, so the correlation is remembered until it
-    /// acknowledges.
-    #[prost(bool, tag = "13")]
-    pub remembered: bool,
-    /// The number that the message's side gave to this correlation, 0 when the subscription closes
-    /// with it.
-    #[prost(uint64, tag = "14")]
-    pub sequence: u64,
-    /// How often a migration changed its process id; orders requests that the network reordered.
-    #[prost(uint64, tag = "15")]
-    pub generation: u64,
-    /// The business id of the process instance when the subscription was opened.
-    #[prost(string, tag = "16")]
-    pub business_id: String,
-}
-
-/// Value of MESSAGE_START_EVENT_SUBSCRIPTION: lives on every partition.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MessageStartEventSubscriptionRecord {
-    /// Process definition.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// Process id.
-    #[prost(string, tag = "2")]
-    pub bpmn_process_id: String,
-    /// Start event.
-    #[prost(string, tag = "3")]
-    pub start_event_id: String,
-    /// Message name.
-    #[prost(string, tag = "4")]
-    pub message_name: String,
-    /// Correlation key of the message (CORRELATED).
-    #[prost(string, tag = "5")]
-    pub correlation_key: String,
-    /// The message (CORRELATED).
-    #[prost(uint64, tag = "6")]
-    pub message_key: Key,
-    /// The instance that it started (CORRELATED).
-    #[prost(uint64, tag = "7")]
-    pub process_instance_key: Key,
-    /// Variables of the message (CORRELATED).
-    #[prost(bytes = "bytes", tag = "8")]
-    pub variables: Bytes,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "9")]
-    pub tenant_id: String,
-    /// Business id of the message (CORRELATED, BLOCKED).
-    #[prost(string, tag = "10")]
-    pub business_id: String,
-    /// Its key on the deployment partition, under which clients find it; 0 if it was opened below feature level 4.
-    #[prost(uint64, tag = "11")]
-    pub subscription_key: Key,
-}
-
-crate::fields::fields! {
-    MessageRecord {
-        name "name",
-        correlation_key "correlationKey",
-        message_id "messageId",
-        time_to_live_ms "timeToLive",
-        deadline_ms "deadline",
-        variables "variables": Document,
-        business_id "businessId",
-        tenant_id "tenantId": Tenant,
+crate::records! {
+    /// Intents of MESSAGE.
+    pub enum MessageIntent: u8 {
+        Publish = 0, Published = 1, Expire = 2, Expired = 3, ExpiryPostponed = 20, Delete = 21,
+        Deleted = 22,
     }
-    MessageBatchRecord {}
-    MessageCorrelationRecord {
-        name "name",
-        correlation_key "correlationKey",
-        variables "variables": Document,
-        message_key "messageKey",
-        process_instance_key "processInstanceKey",
-        business_id "businessId",
-        tenant_id "tenantId": Tenant,
+
+    /// Value of MESSAGE.
+    pub struct MessageRecord {
+        /// Message name.
+        pub name: String = 1,
+        /// Correlation key.
+        pub correlation_key: String = 2,
+        /// Message id, empty for no uniqueness check.
+        pub message_id: String = 3,
+        /// Time to live in milliseconds.
+        pub time_to_live_ms: i64 = 4 [name = "timeToLive"],
+        /// When it expires, epoch milliseconds (PUBLISHED).
+        pub deadline_ms: i64 = 5 [name = "deadline"],
+        /// Variables.
+        pub variables: Bytes = 6 [document],
+        /// The business id that a subscription has to have, and that a started instance gets; empty for none.
+        pub business_id: String = 8,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 7 [tenant],
     }
-    MessageSubscriptionRecord {
-        process_instance_key "processInstanceKey",
-        element_instance_key "elementInstanceKey",
-        message_name "messageName",
-        correlation_key "correlationKey",
-        bpmn_process_id "bpmnProcessId",
-        message_key "messageKey",
-        variables "variables": Document,
-        interrupting "interrupting",
-        tenant_id "tenantId": Tenant,
-    } {
-        subscription_key "subscriptionKey",
-        sequence "sequence": Number,
-        generation "generation": Number,
-        business_id "businessId",
+
+    /// Intents of MESSAGE_BATCH.
+    pub enum MessageBatchIntent: u8 { Expire = 0 }
+
+    /// Value of MESSAGE_BATCH: a slice of expiry.
+    pub struct MessageBatchRecord {}
+
+    /// Intents of MESSAGE_CORRELATION.
+    pub enum MessageCorrelationIntent: u8 {
+        Correlating = 0, Correlate = 1, Correlated = 2, NotCorrelated = 3,
     }
-    ProcessMessageSubscriptionRecord {
-        process_instance_key "processInstanceKey",
-        element_instance_key "elementInstanceKey",
-        message_name "messageName",
-        correlation_key "correlationKey",
-        bpmn_process_id "bpmnProcessId",
-        message_key "messageKey",
-        variables "variables": Document,
-        interrupting "interrupting",
-        element_id "elementId",
-        tenant_id "tenantId": Tenant,
-    } {
-        process_definition_key "processDefinitionKey",
-        subscription_key "subscriptionKey",
-        remembered "remembered",
-        sequence "sequence": Number,
-        generation "generation": Number,
-        business_id "businessId",
+
+    /// Value of MESSAGE_CORRELATION: a publication whose caller waits for the correlation.
+    pub struct MessageCorrelationRecord {
+        /// Message name.
+        pub name: String = 1,
+        /// Correlation key.
+        pub correlation_key: String = 2,
+        /// Variables.
+        pub variables: Bytes = 3 [document],
+        /// The message.
+        pub message_key: Key = 5,
+        /// Process instance that took it.
+        pub process_instance_key: Key = 6,
+        /// The business id that a subscription has to have, and that a started instance gets; empty for none.
+        pub business_id: String = 7,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 4 [tenant],
     }
-    MessageStartEventSubscriptionRecord {
-        process_definition_key "processDefinitionKey",
-        bpmn_process_id "bpmnProcessId",
-        start_event_id "startEventId",
-        message_name "messageName",
-        correlation_key "correlationKey",
-        message_key "messageKey",
-        process_instance_key "processInstanceKey",
-        variables "variables": Document,
-        tenant_id "tenantId": Tenant,
-    } {
-        business_id "businessId",
-        subscription_key "subscriptionKey",
+
+    /// Intents of MESSAGE_SUBSCRIPTION: the message's side.
+    pub enum MessageSubscriptionIntent: u8 {
+        Create = 0, Created = 1, Correlate = 2, Correlated = 3, Reject = 4, Rejected = 5, Delete = 6,
+        Deleted = 7, Correlating = 8, Migrate = 9, Migrated = 10, Backlogged = 20, Drained = 21,
+    }
+
+    /// Value of MESSAGE_SUBSCRIPTION: lives on the partition of the correlation key.
+    #[fast_encode]
+    pub struct MessageSubscriptionRecord {
+        /// Process instance that waits.
+        pub process_instance_key: Key = 1,
+        /// Element instance that waits.
+        pub element_instance_key: Key = 2,
+        /// Message name.
+        pub message_name: String = 3,
+        /// Correlation key.
+        pub correlation_key: String = 4,
+        /// Process id.
+        pub bpmn_process_id: String = 5,
+        /// Message that is being correlated; in BACKLOGGED, the key after which the backlog begins.
+        pub message_key: Key = 6,
+        /// Variables of that message.
+        pub variables: Bytes = 7 [document],
+        /// Closes after one correlation.
+        pub interrupting: bool = 8,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 9 [tenant],
+        /// Key of the subscription on the instance's side; distinguishes a reopened subscription from its predecessor.
+        pub subscription_key: Key = 10 [internal],
+        /// CORRELATING of one that does not close after it: the sequence number of the message, from 1.
+        pub sequence: u64 = 11 [internal],
+        /// How often a migration changed its process id; orders requests that the network reordered.
+        pub generation: u64 = 12 [internal],
+        /// The business id of the process instance when the subscription was opened.
+        pub business_id: String = 13 [internal],
+    }
+
+    /// Intents of PROCESS_MESSAGE_SUBSCRIPTION: the instance's side.
+    pub enum ProcessMessageSubscriptionIntent: u8 {
+        Creating = 0, Create = 1, Created = 2, Correlate = 3, Correlated = 4, Deleting = 5,
+        Delete = 6, Deleted = 7, Migrated = 8, Acknowledge = 20, Acknowledged = 21,
+        ConfirmMigration = 22, MigrationConfirmed = 23,
+    }
+
+    /// Value of PROCESS_MESSAGE_SUBSCRIPTION: lives with the process instance.
+    #[fast_encode]
+    pub struct ProcessMessageSubscriptionRecord {
+        /// Process instance that waits.
+        pub process_instance_key: Key = 1,
+        /// Element instance that waits.
+        pub element_instance_key: Key = 2,
+        /// Message name.
+        pub message_name: String = 3,
+        /// Correlation key.
+        pub correlation_key: String = 4,
+        /// Process id.
+        pub bpmn_process_id: String = 5,
+        /// Message that is being correlated.
+        pub message_key: Key = 6,
+        /// Variables of that message.
+        pub variables: Bytes = 7 [document],
+        /// Closes after one correlation.
+        pub interrupting: bool = 8,
+        /// Element that takes the message.
+        pub element_id: String = 10,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 9 [tenant],
+        /// Process definition.
+        pub process_definition_key: Key = 11 [internal],
+        /// Key of this subscription.
+        pub subscription_key: Key = 12 [internal],
+        /// CORRELATED: the other partition may retry, so the correlation is remembered until it
+        /// acknowledges.
+        pub remembered: bool = 13 [internal],
+        /// The number that the message's side gave to this correlation, 0 when the subscription closes
+        /// with it.
+        pub sequence: u64 = 14 [internal],
+        /// How often a migration changed its process id; orders requests that the network reordered.
+        pub generation: u64 = 15 [internal],
+        /// The business id of the process instance when the subscription was opened.
+        pub business_id: String = 16 [internal],
+    }
+
+    /// Intents of MESSAGE_START_EVENT_SUBSCRIPTION.
+    pub enum MessageStartEventSubscriptionIntent: u8 {
+        Created = 0, Correlated = 1, Deleted = 2, Migrated = 20, Blocked = 21,
+    }
+
+    /// Value of MESSAGE_START_EVENT_SUBSCRIPTION: lives on every partition.
+    pub struct MessageStartEventSubscriptionRecord {
+        /// Process definition.
+        pub process_definition_key: Key = 1,
+        /// Process id.
+        pub bpmn_process_id: String = 2,
+        /// Start event.
+        pub start_event_id: String = 3,
+        /// Message name.
+        pub message_name: String = 4,
+        /// Correlation key of the message (CORRELATED).
+        pub correlation_key: String = 5,
+        /// The message (CORRELATED).
+        pub message_key: Key = 6,
+        /// The instance that it started (CORRELATED).
+        pub process_instance_key: Key = 7,
+        /// Variables of the message (CORRELATED).
+        pub variables: Bytes = 8 [document],
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 9 [tenant],
+        /// Business id of the message (CORRELATED, BLOCKED).
+        pub business_id: String = 10 [internal],
+        /// Its key on the deployment partition, under which clients find it; 0 if it was opened below feature level 4.
+        pub subscription_key: Key = 11 [internal],
     }
 }

@@ -4,49 +4,31 @@ use bytes::Bytes;
 
 use crate::Key;
 
-/// Value of MULTI_INSTANCE.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct MultiInstanceRecord {
-    /// The body: the element instance around the instances.
-    #[prost(uint64, tag = "1")]
-    pub element_instance_key: Key,
-    /// Process instance.
-    #[prost(uint64, tag = "2")]
-    pub process_instance_key: Key,
-    /// INPUT_COLLECTION_EVALUATED: a list, with one item for each instance.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub input_collection: Bytes,
-    /// INPUT_COLLECTION_EVALUATED: how many items there are.
-    #[prost(uint32, tag = "4")]
-    pub instances: u32,
-    /// OUTPUT_COLLECTED: the instance that gave it, from 1.
-    #[prost(uint32, tag = "5")]
-    pub loop_counter: u32,
-    /// OUTPUT_COLLECTED: what it gave. IMPORTED: the output collection so far, if there is one.
-    #[prost(bytes = "bytes", tag = "6")]
-    pub output: Bytes,
-    /// Tenant; empty for the default one.
-    #[prost(string, tag = "7")]
-    pub tenant_id: String,
-    /// IMPORTED: the instances that have ended.
-    #[prost(uint32, tag = "8")]
-    pub ended: u32,
-    /// IMPORTED: those of them that have completed.
-    #[prost(uint32, tag = "9")]
-    pub completed: u32,
-}
+crate::records! {
+    /// Intents of MULTI_INSTANCE.
+    pub enum MultiInstanceIntent: u8 {
+        InputCollectionEvaluated = 0, OutputCollected = 20, ConditionFulfilled = 21, Imported = 22,
+    }
 
-crate::fields::fields! {
-    MultiInstanceRecord {
-        element_instance_key "elementInstanceKey",
-        process_instance_key "processInstanceKey",
-        input_collection "inputCollection": Value,
-        tenant_id "tenantId": Tenant,
-    } {
-        instances "instances",
-        loop_counter "loopCounter",
-        output "output": Value,
-        ended "ended",
-        completed "completed",
+    /// Value of MULTI_INSTANCE.
+    pub struct MultiInstanceRecord {
+        /// The multi-instance body.
+        pub element_instance_key: Key = 1,
+        /// Process instance.
+        pub process_instance_key: Key = 2,
+        /// INPUT_COLLECTION_EVALUATED: a list, with one item for each instance.
+        pub input_collection: Bytes = 3 [value],
+        /// Tenant; empty for the default one.
+        pub tenant_id: String = 7 [tenant],
+        /// INPUT_COLLECTION_EVALUATED: how many items there are.
+        pub instances: u32 = 4 [internal],
+        /// OUTPUT_COLLECTED: the instance that produced it, from 1.
+        pub loop_counter: u32 = 5 [internal],
+        /// OUTPUT_COLLECTED: its output. IMPORTED: the output collection so far, if there is one.
+        pub output: Bytes = 6 [value, internal],
+        /// IMPORTED: the instances that have ended.
+        pub ended: u32 = 8 [internal],
+        /// IMPORTED: those of them that have completed.
+        pub completed: u32 = 9 [internal],
     }
 }

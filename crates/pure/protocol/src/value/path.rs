@@ -1,39 +1,38 @@
-//! The way down to an element instance: from the process instance at the top, through the call activities.
+//! The path of an element instance: from the root process instance, through the call activities.
 
 use crate::Key;
 
-/// A process instance that calls the next one on the way.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct CallRecord {
-    /// Its definition.
-    #[prost(uint64, tag = "1")]
-    pub process_definition_key: Key,
-    /// Element instances from the process instance down to the call activity, both with them.
-    #[prost(uint64, repeated, tag = "2")]
-    pub element_instance_keys: Vec<Key>,
-    /// Which of the call activities of its model it is, ordered by id, from 0.
-    #[prost(uint32, tag = "3")]
-    pub call_activity: u32,
+crate::records! {
+    /// A process instance that calls the next one on the path.
+    #[no_export]
+    #[fast_encode]
+    pub struct CallRecord {
+        /// Its definition.
+        pub process_definition_key: Key = 1,
+        /// Element instances from the process instance down to the call activity, both included.
+        pub element_instance_keys: Vec<Key> = 2,
+        /// Which of the call activities of its model it is, ordered by id, from 0.
+        pub call_activity: u32 = 3,
+    }
+
+    /// The ancestors of an element instance, outermost first.
+    #[no_export]
+    #[fast_encode]
+    pub struct PathRecord {
+        /// The process instances above its own.
+        pub calls: Vec<CallRecord> = 1,
+        /// Its flow scopes within its own process instance, which is not listed.
+        pub scope_keys: Vec<Key> = 2,
+    }
 }
 
-/// What is around an element instance, from the outside.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct PathRecord {
-    /// The process instances above its own.
-    #[prost(message, repeated, tag = "1")]
-    pub calls: Vec<CallRecord>,
-    /// Element instances around it in its own process instance, without that one.
-    #[prost(uint64, repeated, tag = "2")]
-    pub scope_keys: Vec<Key>,
-}
+/// The path of a direct child of a root process instance.
+static NO_ANCESTORS: PathRecord = PathRecord { calls: Vec::new(), scope_keys: Vec::new() };
 
-/// Of what stands directly in a process that nobody called.
-static NOTHING_AROUND: PathRecord = PathRecord { calls: Vec::new(), scope_keys: Vec::new() };
-
-/// A way with both its ends.
+/// A path with its process instance and its element instance.
 #[derive(Clone, Copy, Debug)]
 pub struct Path<'a> {
-    /// What is between.
+    /// The other ancestors.
     pub around: &'a PathRecord,
     /// Definition of the process instance that the element is in.
     pub process_definition_key: Key,
@@ -44,8 +43,8 @@ pub struct Path<'a> {
 }
 
 impl crate::ProcessInstanceRecord {
-    /// The way down to the element instance. Records do not spend bytes on one that goes without saying, and one that
-    /// would have to be said is only in those of ELEMENT_ACTIVATING.
+    /// The path of the element instance. Records omit a path that their other fields imply, and only ELEMENT_ACTIVATING
+    /// stores any other.
     pub(crate) fn path(&self) -> Option<Path<'_>> {
         let is_flow = self.element_type() == crate::ElementType::SequenceFlow;
         let is_called = (self.root_process_instance_key, self.parent_process_instance_key)
@@ -54,7 +53,7 @@ impl crate::ProcessInstanceRecord {
         let around = match self.path.as_deref() {
             Some(around) => around,
             None if is_flow || is_called || is_inside => return None,
-            None => &NOTHING_AROUND,
+            None => &NO_ANCESTORS,
         };
         (self.process_instance_key != crate::NO_KEY).then_some(Path {
             around,
@@ -66,7 +65,7 @@ impl crate::ProcessInstanceRecord {
 }
 
 impl crate::IncidentRecord {
-    /// The way down to the element instance that has the incident.
+    /// The path of the element instance that has the incident.
     pub(crate) fn path(&self) -> Option<Path<'_>> {
         Some(Path {
             around: self.path.as_deref()?,

@@ -1,28 +1,18 @@
 //! Readers of the log.
 
-/// Value of READER: how far one that runs on leaders has read this partition.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct ReaderRecord {
-    /// What it is called.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// Index of the log entry that it reads next: it needs nothing before it any more.
-    #[prost(uint64, tag = "2")]
-    pub next_entry: u64,
-    /// Position of the last record before that entry.
-    #[prost(uint64, tag = "3")]
-    pub position: u64,
-    /// What the reader noted there for itself.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub note: bytes::Bytes,
-}
+crate::records! {
+    /// Intents of READER: the positions of the log readers that run on leaders.
+    pub enum ReaderIntent: u8 { Acknowledge = 0, Acknowledged = 1 }
 
-crate::fields::fields! {
-    ReaderRecord {
-        name "name",
-        next_entry "nextEntry": Number,
-        position "position": Number,
-    } {
-        note "note",
+    /// Value of READER: the position in this partition of a reader that runs on leaders.
+    pub struct ReaderRecord {
+        /// Its name.
+        pub name: String = 1,
+        /// Index of the log entry that it reads next: it needs nothing before it any more.
+        pub next_entry: u64 = 2,
+        /// Position of the last record before that entry.
+        pub position: u64 = 3,
+        /// The reader's own state at that position.
+        pub note: bytes::Bytes = 4 [internal],
     }
 }

@@ -5,32 +5,43 @@ use crate::Key;
 /// The text that precedes the name in a secret reference.
 pub const SECRET_PREFIX: &str = "camunda.secrets.";
 
-/// One reference in a string.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct SecretUse {
-    /// The secret's name, without the prefix.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// The byte offset of the reference in the string.
-    #[prost(uint32, tag = "2")]
-    pub offset: u32,
-}
+crate::records! {
+    /// One reference in a string.
+    pub struct SecretUse {
+        /// The secret's name, without the prefix.
+        pub name: String = 1,
+        /// The byte offset of the reference in the string.
+        pub offset: u32 = 2,
+    }
 
-/// A string in a variable that has references.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct SecretField {
-    /// The variable's name, then keys and list indexes from 0.
-    #[prost(string, repeated, tag = "1")]
-    pub path: Vec<String>,
-    /// The references, by offset.
-    #[prost(message, repeated, tag = "2")]
-    pub secrets: Vec<SecretUse>,
-    /// The string as the input mapping produced it; empty in an activated job.
-    #[prost(string, tag = "3")]
-    pub text: String,
-    /// In an activated job: the byte offset of the string in its MessagePack document.
-    #[prost(uint32, tag = "4")]
-    pub position: u32,
+    /// A string in a variable that has references.
+    pub struct SecretField {
+        /// The variable's name, then keys and list indexes from 0.
+        pub path: Vec<String> = 1,
+        /// The references, by offset.
+        pub secrets: Vec<SecretUse> = 2,
+        /// The string as the input mapping produced it; empty in an activated job.
+        pub text: String = 3 [internal],
+        /// In an activated job: the byte offset of the string in its MessagePack document.
+        pub position: u32 = 4 [internal],
+    }
+
+    /// Intents of SECRET_REFERENCE.
+    pub enum SecretReferenceIntent: u8 { Mapped = 20 }
+
+    /// Value of SECRET_REFERENCE: the references that the input mappings of an element instance have produced.
+    pub struct SecretReferenceRecord {
+        /// The element instance.
+        pub element_instance_key: Key = 1,
+        /// Its process instance.
+        pub process_instance_key: Key = 2,
+        /// Process id.
+        pub bpmn_process_id: String = 3,
+        /// The strings with references.
+        pub fields: Vec<SecretField> = 4,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 5 [tenant],
+    }
 }
 
 impl SecretField {
@@ -41,46 +52,5 @@ impl SecretField {
             .iter()
             .flat_map(|it| ["/".to_owned(), it.replace('~', "~0").replace('/', "~1")])
             .collect()
-    }
-}
-
-/// Value of SECRET_REFERENCE: the references that the input mappings of an element instance have produced.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub struct SecretReferenceRecord {
-    /// The element instance.
-    #[prost(uint64, tag = "1")]
-    pub element_instance_key: Key,
-    /// Its process instance.
-    #[prost(uint64, tag = "2")]
-    pub process_instance_key: Key,
-    /// Process id.
-    #[prost(string, tag = "3")]
-    pub bpmn_process_id: String,
-    /// The strings with references.
-    #[prost(message, repeated, tag = "4")]
-    pub fields: Vec<SecretField>,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "5")]
-    pub tenant_id: String,
-}
-
-crate::fields::fields! {
-    SecretUse {
-        name "name",
-        offset "offset",
-    }
-    SecretField {
-        path "path",
-        secrets "secrets",
-    } {
-        text "text",
-        position "position",
-    }
-    SecretReferenceRecord {
-        element_instance_key "elementInstanceKey",
-        process_instance_key "processInstanceKey",
-        bpmn_process_id "bpmnProcessId",
-        fields "fields",
-        tenant_id "tenantId": Tenant,
     }
 }

@@ -2,117 +2,68 @@
 
 use bytes::Bytes;
 
-use crate::fields::root;
 use crate::{Header, Key, Precondition};
 
-/// Value of USER_TASK.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct UserTaskRecord {
-    /// The task.
-    #[prost(uint64, tag = "1")]
-    pub user_task_key: Key,
-    /// Who does it; empty when nobody is assigned.
-    #[prost(string, tag = "2")]
-    pub assignee: String,
-    /// Groups that may do it.
-    #[prost(string, repeated, tag = "3")]
-    pub candidate_groups: Vec<String>,
-    /// People who may do it.
-    #[prost(string, repeated, tag = "4")]
-    pub candidate_users: Vec<String>,
-    /// When it should be done, ISO-8601; empty when never.
-    #[prost(string, tag = "5")]
-    pub due_date: String,
-    /// When somebody should look at it, ISO-8601; empty when never.
-    #[prost(string, tag = "6")]
-    pub follow_up_date: String,
-    /// Deployed form, 0 when none.
-    #[prost(uint64, tag = "7")]
-    pub form_key: Key,
-    /// Form that somebody else keeps, empty when none.
-    #[prost(string, tag = "8")]
-    pub external_form_reference: String,
-    /// 0 to 100.
-    #[prost(int32, tag = "9")]
-    pub priority: i32,
-    /// What the client calls what it does.
-    #[prost(string, tag = "10")]
-    pub action: String,
-    /// Attributes that a command or a listener changes.
-    #[prost(string, repeated, tag = "11")]
-    pub changed_attributes: Vec<String>,
-    /// When it was created, epoch milliseconds.
-    #[prost(int64, tag = "12")]
-    pub creation_timestamp_ms: i64,
-    /// Headers of the model.
-    #[prost(message, repeated, tag = "13")]
-    pub headers: Vec<Header>,
-    /// Variables with which it is completed.
-    #[prost(bytes = "bytes", tag = "14")]
-    pub variables: Bytes,
-    /// Element.
-    #[prost(string, tag = "15")]
-    pub element_id: String,
-    /// Element instance.
-    #[prost(uint64, tag = "16")]
-    pub element_instance_key: Key,
-    /// Process id.
-    #[prost(string, tag = "17")]
-    pub bpmn_process_id: String,
-    /// Version of the process definition.
-    #[prost(uint32, tag = "18")]
-    pub process_definition_version: u32,
-    /// Process definition.
-    #[prost(uint64, tag = "19")]
-    pub process_definition_key: Key,
-    /// Process instance.
-    #[prost(uint64, tag = "20")]
-    pub process_instance_key: Key,
-    /// Process instance at the top of the calls that led here; 0 when nobody called this one.
-    #[prost(uint64, tag = "21")]
-    pub root_process_instance_key: Key,
-    /// Tenant; empty means the default one.
-    #[prost(string, tag = "22")]
-    pub tenant_id: String,
-    /// Why a listener denied what was asked for.
-    #[prost(string, tag = "23")]
-    pub denied_reason: String,
-    /// In a command: it is rejected unless the task has this assignee; empty means unassigned.
-    #[prost(string, optional, tag = "24")]
-    pub expected_assignee: Option<String>,
-    /// COMPLETE: it is rejected unless this holds. COMPLETING: it is denied unless this still holds after the listeners.
-    #[prost(message, optional, boxed, tag = "25")]
-    pub precondition: Option<Box<Precondition>>,
-}
+crate::records! {
+    /// Intents of USER_TASK.
+    pub enum UserTaskIntent: u8 {
+        Creating = 0, Created = 1, Complete = 2, Completing = 3, Completed = 4, Canceling = 5,
+        Canceled = 6, Assign = 7, Assigning = 8, Assigned = 9, Claim = 10, Update = 11,
+        Updating = 12, Updated = 13, Migrated = 14, CompletionDenied = 17, Corrected = 18,
+        AssignmentDenied = 19, Claiming = 20, UpdateDenied = 21,
+    }
 
-crate::fields::fields! {
-    UserTaskRecord {
-        user_task_key "userTaskKey",
-        assignee "assignee",
-        candidate_groups "candidateGroupsList",
-        candidate_users "candidateUsersList",
-        due_date "dueDate",
-        follow_up_date "followUpDate",
-        form_key "formKey",
-        external_form_reference "externalFormReference",
-        priority "priority",
-        action "action",
-        changed_attributes "changedAttributes",
-        creation_timestamp_ms "creationTimestamp",
-        headers "customHeaders": Headers,
-        variables "variables": Document,
-        element_id "elementId",
-        element_instance_key "elementInstanceKey",
-        bpmn_process_id "bpmnProcessId",
-        process_definition_version "processDefinitionVersion",
-        process_definition_key "processDefinitionKey",
-        process_instance_key "processInstanceKey",
-        denied_reason "deniedReason",
-        tenant_id "tenantId": Tenant,
-        root_process_instance_key "rootProcessInstanceKey": Apart,
-        + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
-    } {
-        expected_assignee "expectedAssignee",
-        precondition "precondition",
+    /// Value of USER_TASK.
+    pub struct UserTaskRecord {
+        /// The task.
+        pub user_task_key: Key = 1,
+        /// The assignee; empty if it is unassigned.
+        pub assignee: String = 2,
+        /// Candidate groups.
+        pub candidate_groups: Vec<String> = 3 [name = "candidateGroupsList"],
+        /// Candidate users.
+        pub candidate_users: Vec<String> = 4 [name = "candidateUsersList"],
+        /// The due date in ISO 8601; empty for none.
+        pub due_date: String = 5,
+        /// The follow-up date in ISO 8601; empty for none.
+        pub follow_up_date: String = 6,
+        /// Deployed form, 0 when none.
+        pub form_key: Key = 7,
+        /// The reference to an external form; empty for none.
+        pub external_form_reference: String = 8,
+        /// 0 to 100.
+        pub priority: i32 = 9,
+        /// The client's name for its action.
+        pub action: String = 10,
+        /// Attributes that a command or a listener changes.
+        pub changed_attributes: Vec<String> = 11,
+        /// When it was created, epoch milliseconds.
+        pub creation_timestamp_ms: i64 = 12 [name = "creationTimestamp"],
+        /// Headers of the model.
+        pub headers: Vec<Header> = 13 [name = "customHeaders"],
+        /// Variables with which it is completed.
+        pub variables: Bytes = 14 [document],
+        /// Element.
+        pub element_id: String = 15,
+        /// Element instance.
+        pub element_instance_key: Key = 16,
+        /// Process id.
+        pub bpmn_process_id: String = 17,
+        /// Version of the process definition.
+        pub process_definition_version: u32 = 18,
+        /// Process definition.
+        pub process_definition_key: Key = 19,
+        /// Process instance.
+        pub process_instance_key: Key = 20,
+        /// Why a listener denied the change.
+        pub denied_reason: String = 23,
+        /// Tenant; empty means the default one.
+        pub tenant_id: String = 22 [tenant],
+        /// The root of the call hierarchy; 0 in the root itself.
+        pub root_process_instance_key: Key = 21 [root],
+        /// In a command: it is rejected unless the task has this assignee; empty means unassigned.
+        pub expected_assignee: Option<String> = 24 [internal],
+        /// COMPLETE: it is rejected unless this holds. COMPLETING: it is denied unless this still holds after the listeners.
+        pub precondition: Option<Box<Precondition>> = 25 [internal],
     }
 }

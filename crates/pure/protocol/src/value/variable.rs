@@ -3,103 +3,57 @@
 use bytes::Bytes;
 
 use crate::Key;
-use crate::fields::root;
 
-/// Value of VARIABLE. The record's key is the variable's and never changes.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct VariableRecord {
-    /// Name.
-    #[prost(string, tag = "1")]
-    pub name: String,
-    /// Value in MessagePack.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub value: Bytes,
-    /// Element instance that owns it.
-    #[prost(uint64, tag = "3")]
-    pub scope_key: Key,
-    /// Process instance.
-    #[prost(uint64, tag = "4")]
-    pub process_instance_key: Key,
-    /// Process definition.
-    #[prost(uint64, tag = "5")]
-    pub process_definition_key: Key,
-    /// Process instance at the top of the calls that led here; 0 when nobody called this one, and in
-    /// instances that the first released version started.
-    #[prost(uint64, tag = "6")]
-    pub root_process_instance_key: Key,
-    /// Process id; empty in records of released versions.
-    #[prost(string, tag = "7")]
-    pub bpmn_process_id: String,
-    /// Tenant; empty for the default one.
-    #[prost(string, tag = "8")]
-    pub tenant_id: String,
-}
+crate::records! {
+    /// Intents of VARIABLE.
+    pub enum VariableIntent: u8 { Created = 0, Updated = 1 }
 
-/// How a document is merged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
-#[repr(i32)]
-pub enum UpdateSemantics {
-    /// Into the scope that has the variable, else into the root.
-    Propagate = 0,
-    /// Into the given scope only.
-    Local = 1,
-}
-
-impl UpdateSemantics {
-    /// The name that exporters show.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Propagate => "PROPAGATE",
-            Self::Local => "LOCAL",
-        }
+    /// Value of VARIABLE. The record's key is the variable's and never changes.
+    pub struct VariableRecord {
+        /// Name.
+        pub name: String = 1,
+        /// Value in MessagePack.
+        pub value: Bytes = 2 [value],
+        /// Element instance that owns it.
+        pub scope_key: Key = 3,
+        /// Process instance.
+        pub process_instance_key: Key = 4,
+        /// Process definition.
+        pub process_definition_key: Key = 5,
+        /// Process id; empty in records of released versions.
+        pub bpmn_process_id: String = 7,
+        /// Tenant; empty for the default one.
+        pub tenant_id: String = 8 [tenant],
+        /// The root of the call hierarchy; 0 in the root itself, and in instances that the first release started.
+        pub root_process_instance_key: Key = 6 [root],
     }
-}
 
-/// Value of VARIABLE_DOCUMENT.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct VariableDocumentRecord {
-    /// Element instance to start at.
-    #[prost(uint64, tag = "1")]
-    pub scope_key: Key,
-    /// How to merge.
-    #[prost(enumeration = "UpdateSemantics", tag = "2")]
-    pub update_semantics: i32,
-    /// The document (UPDATE only).
-    #[prost(bytes = "bytes", tag = "3")]
-    pub variables: Bytes,
-    /// Tenant; empty for the default one.
-    #[prost(string, tag = "4")]
-    pub tenant_id: String,
-}
-
-/// What has to hold for a job or a user task to be completed.
-#[derive(Clone, PartialEq, prost::Message)]
-pub struct Precondition {
-    /// The values that variables have, as seen from its element instance. Null also matches a missing variable.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub variables: Bytes,
-}
-
-crate::fields::fields! {
-    Precondition {
-        variables "variables": Document,
+    /// How a document is merged.
+    pub enum UpdateSemantics: i32 {
+        /// Into the scope that has the variable, else into the root.
+        Propagate = 0,
+        /// Into the given scope only.
+        Local = 1,
     }
-    VariableRecord {
-        name "name",
-        value "value": Value,
-        scope_key "scopeKey",
-        process_instance_key "processInstanceKey",
-        process_definition_key "processDefinitionKey",
-        bpmn_process_id "bpmnProcessId",
-        tenant_id "tenantId": Tenant,
-        root_process_instance_key "rootProcessInstanceKey": Apart,
-        + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
+
+    /// Intents of VARIABLE_DOCUMENT.
+    pub enum VariableDocumentIntent: u8 { Update = 0, Updated = 1, Updating = 2, UpdateDenied = 3 }
+
+    /// Value of VARIABLE_DOCUMENT.
+    pub struct VariableDocumentRecord {
+        /// Element instance to start at.
+        pub scope_key: Key = 1,
+        /// How to merge.
+        pub update_semantics: i32 = 2 [enum = UpdateSemantics],
+        /// The document (UPDATE only).
+        pub variables: Bytes = 3 [document],
+        /// Tenant; empty for the default one.
+        pub tenant_id: String = 4 [tenant],
     }
-    VariableDocumentRecord {
-        scope_key "scopeKey",
-        update_semantics "updateSemantics": UpdateSemantics,
-        variables "variables": Document,
-        tenant_id "tenantId": Tenant,
+
+    /// The precondition for completing a job or a user task.
+    pub struct Precondition {
+        /// The values that variables have, as seen from its element instance. Null also matches a missing variable.
+        pub variables: Bytes = 1 [document],
     }
 }

@@ -1,11 +1,9 @@
 //! Reads the most frequent records without allocating, for a reader that keeps none of them.
 
-mod overwrite;
-
-use self::overwrite::take_varint;
 use super::*;
 use crate::JobIntent;
 use crate::codec::{Outline, Unread};
+use crate::protobuf::{self, Overwrite, take_varint};
 
 const JOB: u8 = ValueType::Job as u8;
 
@@ -68,11 +66,11 @@ impl Unread {
     fn overwrite(&self, header: &RecordHeader, payload: &mut Payload) -> Option<()> {
         if let Payload::ProcessInstance(intent, value) = payload {
             *intent = ProcessInstanceIntent::from_number(header.intent)?;
-            return overwrite::element(&self.compact.element, value);
+            return value.overwrite(protobuf::Reader::new(&self.compact.element, None));
         }
         let Payload::Job(intent, value) = payload else { return None };
         *intent = JobIntent::from_number(header.intent)?;
-        overwrite::job(&self.bytes, header.length, value)
+        value.overwrite(protobuf::Reader::new(self.bytes.get(..header.length)?, Some(&self.bytes)))
     }
 
     /// Reads the siblings of the variable event that was just returned. It stops before any other record, also before a

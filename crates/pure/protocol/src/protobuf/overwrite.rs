@@ -1,4 +1,4 @@
-//! Decodes the protobuf of an element or a job into the value of the previous one, whose texts are mostly the same.
+//! Decodes a protobuf message into the previous value of its type, whose texts are mostly the same.
 //!
 //! Fields are expected in the order of their tags, as every encoder writes them. Anything else returns `None` and leaves the
 //! value partly overwritten; prost then decodes it or reports the error.
@@ -7,185 +7,141 @@ use bytes::Bytes;
 use prost::Message;
 use prost::encoding::{WireType, decode_varint};
 
-use crate::{Header, JobRecord, ProcessInstanceRecord};
-
-/// Leaves out the `path`.
-pub(super) fn element(bytes: &[u8], value: &mut ProcessInstanceRecord) -> Option<()> {
-    let ProcessInstanceRecord {
-        bpmn_process_id,
-        version,
-        process_definition_key,
-        process_instance_key,
-        element_id,
-        flow_scope_key,
-        element_type,
-        event_type,
-        parent_process_instance_key,
-        parent_element_instance_key,
-        tenant_id,
-        business_id,
-        tags,
-        call_depth,
-        tokens_taken,
-        join_element_id,
-        root_process_instance_key,
-        loop_counter,
-        path,
-    } = value;
-    let mut fields = Fields(bytes);
-    fields.text(1, bpmn_process_id)?;
-    *version = fields.number(2)? as u32;
-    *process_definition_key = fields.number(3)?;
-    *process_instance_key = fields.number(4)?;
-    fields.text(5, element_id)?;
-    *flow_scope_key = fields.number(6)?;
-    *element_type = fields.number(7)? as i32;
-    *event_type = fields.number(8)? as i32;
-    *parent_process_instance_key = fields.number(9)?;
-    *parent_element_instance_key = fields.number(10)?;
-    fields.text(11, tenant_id)?;
-    fields.text(12, business_id)?;
-    fields.repeated(13, tags, set_text)?;
-    *call_depth = fields.number(14)? as u32;
-    *tokens_taken = fields.number(15)? as u32;
-    fields.text(16, join_element_id)?;
-    *root_process_instance_key = fields.number(17)?;
-    *loop_counter = fields.number(18)? as u32;
-    fields.bytes(19)?;
-    *path = None;
-    fields.end()
+/// A value that can be decoded in place: a text, or a message with the attribute `#[overwrite]`.
+pub(crate) trait Overwrite {
+    fn overwrite(&mut self, reader: Reader<'_>) -> Option<()>;
 }
 
-/// The protobuf is the first `length` bytes of `entry`, which the variables share.
-pub(super) fn job(entry: &Bytes, length: usize, job: &mut JobRecord) -> Option<()> {
-    let mut fields = Fields(entry.get(..length)?);
-    fields.text(1, &mut job.job_type)?;
-    fields.text(2, &mut job.element_id)?;
-    job.element_instance_key = fields.number(3)?;
-    fields.text(4, &mut job.bpmn_process_id)?;
-    job.process_definition_version = fields.number(5)? as u32;
-    job.process_definition_key = fields.number(6)?;
-    job.process_instance_key = fields.number(7)?;
-    fields.repeated(8, &mut job.headers, header)?;
-    fields.text(9, &mut job.worker)?;
-    job.retries = fields.number(10)? as i32;
-    job.retry_back_off_ms = fields.number(11)?.cast_signed();
-    job.recurring_time_ms = fields.number(12)?.cast_signed();
-    job.deadline_ms = fields.number(13)?.cast_signed();
-    job.timeout_ms = fields.number(14)?.cast_signed();
-    job.variables = entry.slice_ref(fields.bytes(15)?);
-    fields.text(16, &mut job.error_message)?;
-    fields.text(17, &mut job.error_code)?;
-    fields.text(18, &mut job.tenant_id)?;
-    job.changes_retries = fields.number(19)? != 0;
-    job.changes_timeout = fields.number(20)? != 0;
-    job.root_process_instance_key = fields.number(21)?;
-    job.kind = fields.number(22)? as i32;
-    job.listener_event = fields.number(23)? as i32;
-    job.listener_index = fields.number(24)? as u32;
-    fields.message(25, &mut job.result)?;
-    fields.repeated(26, &mut job.tags, set_text)?;
-    job.priority = fields.number(27)? as i32;
-    job.changes_priority = fields.number(28)? != 0;
-    fields.text(29, &mut job.lease_token)?;
-    fields.text(30, &mut job.business_id)?;
-    fields.message(31, &mut job.secrets)?;
-    fields.message(32, &mut job.precondition)?;
-    fields.end()
-}
-
-fn header(bytes: &[u8], header: &mut Header) -> Option<()> {
-    let mut fields = Fields(bytes);
-    fields.text(1, &mut header.key)?;
-    fields.text(2, &mut header.value)?;
-    fields.end()
-}
-
-/// An unchanged text needs neither a copy nor a UTF-8 check.
-#[inline]
-fn set_text(bytes: &[u8], text: &mut String) -> Option<()> {
-    if bytes.is_empty() {
-        text.clear();
-    } else if text.as_bytes() != bytes {
-        str::from_utf8(bytes).ok()?.clone_into(text);
+impl Overwrite for String {
+    /// An unchanged text needs neither a copy nor a UTF-8 check.
+    #[inline]
+    fn overwrite(&mut self, Reader { rest: bytes, .. }: Reader<'_>) -> Option<()> {
+        if bytes.is_empty() {
+            self.clear();
+        } else if self.as_bytes() != bytes {
+            str::from_utf8(bytes).ok()?.clone_into(self);
+        }
+        Some(())
     }
-    Some(())
 }
 
-/// The rest of a protobuf. A field that is not next has its default value.
-struct Fields<'a>(&'a [u8]);
+/// A field of a message. One that is not next gets its default value.
+pub(crate) trait ReadField {
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()>;
+}
 
-impl<'a> Fields<'a> {
+macro_rules! numbers {
+    ($($type:ty),*) => {
+        $(impl ReadField for $type {
+            #[inline(always)]
+            fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+                reader.number(tag).map(|number| *self = number as $type)
+            }
+        })*
+    };
+}
+
+numbers!(u64, u32, i64, i32);
+
+impl ReadField for bool {
+    #[inline(always)]
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+        reader.number(tag).map(|number| *self = number != 0)
+    }
+}
+
+impl ReadField for String {
+    #[inline(always)]
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+        self.overwrite(Reader::new(reader.bytes(tag)?, None))
+    }
+}
+
+impl ReadField for Bytes {
+    #[inline(always)]
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+        *self = reader.buffer?.slice_ref(reader.bytes(tag)?);
+        Some(())
+    }
+}
+
+impl<T: Overwrite + Default> ReadField for Vec<T> {
+    #[inline(always)]
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+        let mut count = 0;
+        while reader.has(tag, WireType::LengthDelimited) {
+            if count == self.len() {
+                self.push(T::default());
+            }
+            self.get_mut(count)?.overwrite(Reader::new(reader.delimited()?, reader.buffer))?;
+            count += 1;
+        }
+        self.truncate(count);
+        Some(())
+    }
+}
+
+impl<M: Message + Default> ReadField for Option<Box<M>> {
+    #[inline(always)]
+    fn read_field(&mut self, tag: u8, reader: &mut Reader<'_>) -> Option<()> {
+        *self = None;
+        if reader.has(tag, WireType::LengthDelimited) {
+            *self = Some(Box::new(M::decode(reader.delimited()?).ok()?));
+        }
+        Some(())
+    }
+}
+
+/// The unread part of a message.
+pub(crate) struct Reader<'a> {
+    rest: &'a [u8],
+    /// The buffer that contains it, which `Bytes` fields share. They cannot be read without one.
+    buffer: Option<&'a Bytes>,
+}
+
+impl<'a> Reader<'a> {
+    #[inline(always)]
+    pub(crate) fn new(rest: &'a [u8], buffer: Option<&'a Bytes>) -> Self {
+        Self { rest, buffer }
+    }
+
     /// Skips the key of a field if it is next.
     #[inline(always)]
     fn has(&mut self, tag: u8, wire_type: WireType) -> bool {
         let key = (tag << 3) | wire_type as u8;
         let rest = if tag < 16 {
-            self.0.strip_prefix(&[key])
+            self.rest.strip_prefix(&[key])
         } else {
-            self.0.strip_prefix(&[key | 0x80, tag >> 4])
+            self.rest.strip_prefix(&[key | 0x80, tag >> 4])
         };
-        self.0 = rest.unwrap_or(self.0);
+        self.rest = rest.unwrap_or(self.rest);
         rest.is_some()
     }
 
     #[inline(always)]
     fn number(&mut self, tag: u8) -> Option<u64> {
-        if self.has(tag, WireType::Varint) { take_varint(&mut self.0) } else { Some(0) }
+        if self.has(tag, WireType::Varint) { take_varint(&mut self.rest) } else { Some(0) }
     }
 
     #[inline(always)]
-    fn bytes(&mut self, tag: u8) -> Option<&'a [u8]> {
+    pub(crate) fn bytes(&mut self, tag: u8) -> Option<&'a [u8]> {
         if self.has(tag, WireType::LengthDelimited) { self.delimited() } else { Some(&[]) }
-    }
-
-    #[inline(always)]
-    fn text(&mut self, tag: u8, text: &mut String) -> Option<()> {
-        set_text(self.bytes(tag)?, text)
-    }
-
-    #[inline(always)]
-    fn repeated<T: Default>(
-        &mut self,
-        tag: u8,
-        items: &mut Vec<T>,
-        set: fn(&[u8], &mut T) -> Option<()>,
-    ) -> Option<()> {
-        let mut count = 0;
-        while self.has(tag, WireType::LengthDelimited) {
-            if count == items.len() {
-                items.push(T::default());
-            }
-            set(self.delimited()?, items.get_mut(count)?)?;
-            count += 1;
-        }
-        items.truncate(count);
-        Some(())
-    }
-
-    #[inline(always)]
-    fn message<M: Message + Default>(&mut self, tag: u8, to: &mut Option<Box<M>>) -> Option<()> {
-        *to = None;
-        if self.has(tag, WireType::LengthDelimited) {
-            *to = Some(Box::new(M::decode(self.delimited()?).ok()?));
-        }
-        Some(())
     }
 
     #[inline]
     fn delimited(&mut self) -> Option<&'a [u8]> {
-        let length = usize::try_from(take_varint(&mut self.0)?).ok()?;
-        self.0.split_off(..length)
+        let length = usize::try_from(take_varint(&mut self.rest)?).ok()?;
+        self.rest.split_off(..length)
     }
 
-    fn end(&self) -> Option<()> {
-        self.0.is_empty().then_some(())
+    pub(crate) fn end(&self) -> Option<()> {
+        self.rest.is_empty().then_some(())
     }
 }
 
 /// Reads a varint.
 #[inline(always)]
-pub(super) fn take_varint(bytes: &mut &[u8]) -> Option<u64> {
+pub(crate) fn take_varint(bytes: &mut &[u8]) -> Option<u64> {
     if let Some((&byte, rest)) = bytes.split_first()
         && byte < 0x80
     {
@@ -215,7 +171,12 @@ mod tests {
     use prost::encoding::encode_varint;
 
     use super::*;
-    use crate::PathRecord;
+    use crate::{Header, JobRecord, PathRecord, ProcessInstanceRecord};
+
+    /// The message is the first `length` bytes of `entry`.
+    fn job(entry: &Bytes, length: usize, job: &mut JobRecord) -> Option<()> {
+        job.overwrite(Reader::new(&entry[..length], Some(entry)))
+    }
 
     fn numbers() -> impl Iterator<Item = u64> {
         (0..64).flat_map(|bits| [1_u64 << bits, u64::MAX >> bits, 0x9e37_79b9_7f4a_7c15 >> bits])
@@ -245,7 +206,7 @@ mod tests {
         }
     }
 
-    /// It names every field, so that a new one cannot be forgotten in [`job`].
+    #[allow(clippy::needless_update, reason = "a new field needs no change here")]
     fn full_job(number: u64) -> JobRecord {
         let header = |it: u64| Header { key: "k".repeat(it as usize), value: number.to_string() };
         JobRecord {
@@ -281,6 +242,7 @@ mod tests {
             business_id: "business".to_owned(),
             secrets: number.is_multiple_of(3).then(Box::default),
             precondition: number.is_multiple_of(2).then(Box::default),
+            ..JobRecord::default()
         }
     }
 
@@ -302,7 +264,7 @@ mod tests {
     fn nothing_is_left_of_the_previous_value() {
         let mut kept = full_element(1);
         for value in numbers().map(full_element).chain([ProcessInstanceRecord::default()]) {
-            assert_eq!(element(&value.encode_to_vec(), &mut kept), Some(()));
+            assert_eq!(kept.overwrite(Reader::new(&value.encode_to_vec(), None)), Some(()));
             assert_eq!(kept, ProcessInstanceRecord { path: None, ..value });
         }
         let mut kept = JobRecord::default();
@@ -310,6 +272,19 @@ mod tests {
             let entry = Bytes::from([value.encode_to_vec(), vec![0xfa, 1, 0]].concat());
             assert_eq!(job(&entry, value.encoded_len(), &mut kept), Some(()));
             assert_eq!(kept, value);
+        }
+    }
+
+    #[test]
+    fn a_clone_into_buffers_equals_the_value() {
+        let refill = |mut buffer: String, text: &str| {
+            text.clone_into(&mut buffer);
+            buffer
+        };
+        let mut previous = full_job(1);
+        for value in numbers().map(full_job).chain([JobRecord::default()]) {
+            previous = value.clone_into_buffers(previous.buffers().map(std::mem::take), refill);
+            assert_eq!(previous, value);
         }
     }
 
