@@ -33,148 +33,83 @@ pub use status::ReplicaState;
 /// The partition of a `RaftRequest` that carries a coalesced heartbeat.
 pub(crate) const ALL_GROUPS: PartitionId = PartitionId::MAX;
 
-/// One message between two nodes.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Frame {
-    /// The handshake, which identifies the sender.
-    Hello(Hello),
-    /// The rejection of a handshake.
-    Refused(HandshakeRejection),
-    /// Keeps an idle link alive, and confirms a handshake.
-    Heartbeat,
-    /// The sender's roles in its partitions.
-    Status(NodeStatus),
-    /// A Raft message for a partition; partition 0 is the metadata group.
-    RaftRequest { request: u64, partition: PartitionId, bytes: Bytes },
-    /// The response to a `RaftRequest`.
-    RaftReply { request: u64, result: Result<Bytes, RpcError> },
-    /// A client's command for a partition that the receiver leads, with the caller's remaining timeout.
-    Submit { request: u64, partition: PartitionId, timeout_ms: u64, command: Box<Command> },
-    /// The response to a `Submit`.
-    Answer { request: u64, answer: Box<Result<RemoteResponse, BrokerError>> },
-    /// An internal command, which has no response.
-    Command { partition: PartitionId, command: Box<Command> },
-    /// Registers a job stream of the sender, so that the receiver pushes jobs to it.
-    StreamOpen { stream: u64, spec: JobStreamSpec },
-    /// Closes a job stream.
-    StreamClose { stream: u64 },
-    /// Jobs for a stream of the receiver.
-    StreamJobs { stream: u64, jobs: RemoteJobs },
-    /// Acknowledges a delivery of jobs: a worker has taken them, or they are to be yielded.
-    Settled { delivery: u64, taken: bool },
-    /// Subscribes to one `Announce` for this job type.
-    Interest { job_type: String },
-    /// Jobs of this type are available.
-    Announce { job_type: String },
-    /// The configuration of the cluster.
-    Config { version: u64, document: Bytes },
-    /// A management request.
-    Manage { request: u64, document: Bytes },
-    /// The response to a `Manage`.
-    Managed { request: u64, result: Result<Bytes, RpcError> },
+/// Declares [`Frame`] and [`FrameKind`] from a table: number on the wire, name in metrics, variant.
+macro_rules! frames {
+    ($($(#[$doc:meta])* $number:literal $name:literal $kind:ident $(($body:ty))? $({ $($fields:tt)* })?,)*) => {
+        /// One message between two nodes.
+        #[derive(Clone, Debug, PartialEq)]
+        pub(crate) enum Frame { $($(#[$doc])* $kind $(($body))? $({ $($fields)* })?,)* }
+
+        impl Frame {
+            pub(crate) fn kind(&self) -> FrameKind {
+                match self { $(Self::$kind { .. } => FrameKind::$kind,)* }
+            }
+        }
+
+        /// Kinds of frames, as numbers and as names of metrics and fault points.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[repr(u8)]
+        pub(crate) enum FrameKind { $($kind = $number,)* }
+
+        impl FrameKind {
+            const ALL: &[Self] = &[$(Self::$kind,)*];
+
+            /// The name in metrics.
+            pub(crate) fn name(self) -> &'static str {
+                match self { $(Self::$kind => $name,)* }
+            }
+        }
+    };
 }
 
-/// Kinds of frames, as numbers and as names of metrics and fault points.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[repr(u8)]
-pub(crate) enum FrameKind {
-    Hello = 1,
-    Refused = 2,
-    Heartbeat = 3,
-    Status = 4,
-    RaftRequest = 5,
-    RaftReply = 6,
-    Submit = 7,
-    Answer = 8,
-    Command = 9,
-    StreamOpen = 10,
-    StreamClose = 11,
-    StreamJobs = 12,
-    Settled = 13,
-    Interest = 14,
-    Announce = 15,
-    Config = 16,
-    Manage = 17,
-    Managed = 18,
+frames! {
+    /// The handshake, which identifies the sender.
+    1 "hello" Hello(Hello),
+    /// The rejection of a handshake.
+    2 "refused" Refused(HandshakeRejection),
+    /// Keeps an idle link alive, and confirms a handshake.
+    3 "heartbeat" Heartbeat,
+    /// The sender's roles in its partitions.
+    4 "status" Status(NodeStatus),
+    /// A Raft message for a partition; partition 0 is the metadata group.
+    5 "raft_request" RaftRequest { request: u64, partition: PartitionId, bytes: Bytes },
+    /// The response to a `RaftRequest`.
+    6 "raft_reply" RaftReply { request: u64, result: Result<Bytes, RpcError> },
+    /// A client's command for a partition that the receiver leads, with the caller's remaining timeout.
+    7 "submit" Submit { request: u64, partition: PartitionId, timeout_ms: u64, command: Box<Command> },
+    /// The response to a `Submit`.
+    8 "answer" Answer { request: u64, answer: Box<Result<RemoteResponse, BrokerError>> },
+    /// An internal command, which has no response.
+    9 "command" Command { partition: PartitionId, command: Box<Command> },
+    /// Registers a job stream of the sender, so that the receiver pushes jobs to it.
+    10 "stream_open" StreamOpen { stream: u64, spec: JobStreamSpec },
+    /// Closes a job stream.
+    11 "stream_close" StreamClose { stream: u64 },
+    /// Jobs for a stream of the receiver.
+    12 "stream_jobs" StreamJobs { stream: u64, jobs: RemoteJobs },
+    /// Acknowledges a delivery of jobs: a worker has taken them, or they are to be yielded.
+    13 "settled" Settled { delivery: u64, taken: bool },
+    /// Subscribes to one `Announce` for this job type.
+    14 "interest" Interest { job_type: String },
+    /// Jobs of this type are available.
+    15 "announce" Announce { job_type: String },
+    /// The configuration of the cluster.
+    16 "config" Config { version: u64, document: Bytes },
+    /// A management request.
+    17 "manage" Manage { request: u64, document: Bytes },
+    /// The response to a `Manage`.
+    18 "managed" Managed { request: u64, result: Result<Bytes, RpcError> },
 }
 
 impl FrameKind {
-    const ALL: [Self; 18] = [
-        Self::Hello,
-        Self::Refused,
-        Self::Heartbeat,
-        Self::Status,
-        Self::RaftRequest,
-        Self::RaftReply,
-        Self::Submit,
-        Self::Answer,
-        Self::Command,
-        Self::StreamOpen,
-        Self::StreamClose,
-        Self::StreamJobs,
-        Self::Settled,
-        Self::Interest,
-        Self::Announce,
-        Self::Config,
-        Self::Manage,
-        Self::Managed,
-    ];
-
-    /// The name in metrics.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Hello => "hello",
-            Self::Refused => "refused",
-            Self::Heartbeat => "heartbeat",
-            Self::Status => "status",
-            Self::RaftRequest => "raft_request",
-            Self::RaftReply => "raft_reply",
-            Self::Submit => "submit",
-            Self::Answer => "answer",
-            Self::Command => "command",
-            Self::StreamOpen => "stream_open",
-            Self::StreamClose => "stream_close",
-            Self::StreamJobs => "stream_jobs",
-            Self::Settled => "settled",
-            Self::Interest => "interest",
-            Self::Announce => "announce",
-            Self::Config => "config",
-            Self::Manage => "manage",
-            Self::Managed => "managed",
-        }
-    }
-
     /// The kind with this number.
     pub(crate) fn from_number(number: u8) -> Result<Self, FrameError> {
-        let found = Self::ALL.into_iter().find(|kind| *kind as u8 == number);
+        let found = Self::ALL.iter().copied().find(|kind| *kind as u8 == number);
         found.ok_or_else(|| FrameError::Unknown(format!("frame kind {number}")))
     }
 }
 
 impl Frame {
-    pub(crate) fn kind(&self) -> FrameKind {
-        match self {
-            Self::Hello(_) => FrameKind::Hello,
-            Self::Refused(_) => FrameKind::Refused,
-            Self::Heartbeat => FrameKind::Heartbeat,
-            Self::Status(_) => FrameKind::Status,
-            Self::RaftRequest { .. } => FrameKind::RaftRequest,
-            Self::RaftReply { .. } => FrameKind::RaftReply,
-            Self::Submit { .. } => FrameKind::Submit,
-            Self::Answer { .. } => FrameKind::Answer,
-            Self::Command { .. } => FrameKind::Command,
-            Self::StreamOpen { .. } => FrameKind::StreamOpen,
-            Self::StreamClose { .. } => FrameKind::StreamClose,
-            Self::StreamJobs { .. } => FrameKind::StreamJobs,
-            Self::Settled { .. } => FrameKind::Settled,
-            Self::Interest { .. } => FrameKind::Interest,
-            Self::Announce { .. } => FrameKind::Announce,
-            Self::Config { .. } => FrameKind::Config,
-            Self::Manage { .. } => FrameKind::Manage,
-            Self::Managed { .. } => FrameKind::Managed,
-        }
-    }
-
     /// About the size of the payload of a frequent frame, so that its buffer seldom grows.
     fn payload_bytes_estimate(&self) -> usize {
         match self {
