@@ -53,9 +53,10 @@ fn numbers_in(source: &str) -> Vec<String> {
             name = rest.split([' ', '(', '<', ':']).next().filter(|_| !rest.contains(": u8"));
         }
         let tag = line.split_once("tag = \"").and_then(|(_, rest)| rest.split('"').next());
-        let value = line.split_once(" = ").and_then(|(_, rest)| rest.split([',', ' ']).next());
-        let number = tag.or(value).filter(|it| it.parse::<u32>().is_ok());
-        found.extend(name.zip(number).map(|(name, number)| format!("{name} {number}")));
+        // rustfmt leaves `records!` alone, so a line may have several.
+        let values = line.split(" = ").skip(1).filter_map(|rest| rest.split([',', ' ']).next());
+        let numbers = tag.into_iter().chain(values).filter(|it| it.parse::<u32>().is_ok());
+        found.extend(numbers.filter_map(|number| Some(format!("{} {number}", name?))));
     }
     found
 }
