@@ -126,7 +126,7 @@ crate::records! {
         pub tool_calls: u32 = 14 [name = "toolCallCount"],
         /// Tenant; empty means the default one.
         pub tenant_id: String = 10 [tenant],
-        /// In a command: the lease on that job.
+        /// In a command: the lease on the job `job_key`.
         pub lease_token: String = 16 [internal],
         /// In a command: the items to append. In its response: their ids and keys.
         pub history: Vec<AgentHistoryRecord> = 17 [internal],
@@ -169,7 +169,7 @@ crate::records! {
         pub bpmn_process_id: String = 16,
         /// Tenant; empty means the default one.
         pub tenant_id: String = 17 [tenant],
-        /// The length of that array.
+        /// The length of the array in `tool_calls`.
         pub tool_call_count: u32 = 11 [internal],
         /// In a response: an item with this id was recorded before.
         pub is_duplicate: bool = 18 [internal],

@@ -8,7 +8,7 @@ use crate::{JobRecord, Key};
 crate::records! {
     /// Variables for one scope of an activated element.
     pub struct VariableInstruction {
-        /// Its variables.
+        /// The variables.
         pub variables: Bytes = 2 [document],
         /// The scope; empty means the process instance.
         pub element_id: String = 1,

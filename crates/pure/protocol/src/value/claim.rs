@@ -5,11 +5,14 @@ use bytes::Bytes;
 use crate::Key;
 
 crate::records! {
-    /// Intents of BUSINESS_ID_CLAIM: the commands, the events of the claimant, and those of the id's partition.
+    /// Intents of BUSINESS_ID_CLAIM.
     pub enum BusinessIdClaimIntent: u8 {
+        // Commands.
         Request = 20, Grant = 21, Defer = 22, Confirm = 23, Release = 24, Remove = 25,
-        Requested = 26, Answered = 27, Acquired = 28, Releasing = 29, Removed = 30, Queued = 31,
-        Granted = 32, Confirmed = 33, Released = 34,
+        // Events of the claimant.
+        Requested = 26, Answered = 27, Acquired = 28, Releasing = 29, Removed = 30,
+        // Events of the id's partition.
+        Queued = 31, Granted = 32, Confirmed = 33, Released = 34,
     }
 
     /// Value of BUSINESS_ID_CLAIM: the partition of a message requests the exclusive use of a business id from that id's partition.
