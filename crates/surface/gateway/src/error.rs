@@ -5,6 +5,9 @@ use skep_protocol::{Rejection, RejectionType};
 use skep_transcode::TranscodeError;
 use tonic::Code;
 
+/// The result of a request.
+pub(crate) type Result<T, E = GatewayError> = std::result::Result<T, E>;
+
 /// What kind of failure it is; decides gRPC code, HTTP status and title.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {

@@ -11,7 +11,7 @@ use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
 use skep_transcode::msgpack_to_json;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
 #[derive(Default)]
@@ -28,7 +28,7 @@ impl Json {
     }
 
     /// Serializes a value. It fails if stored [`MessagePack`] is corrupt.
-    pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self, GatewayError> {
+    pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self> {
         serializer::to_vec(value).map(Self).map_err(corrupt)
     }
 

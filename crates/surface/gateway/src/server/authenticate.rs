@@ -16,7 +16,7 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 
 use super::endpoint::Purpose;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::ANONYMOUS_BODY_TIMEOUT;
 use crate::service::Gateway;
 use crate::service::access::{Peer, Principal};
@@ -95,7 +95,7 @@ pub(super) fn insert_if_unauthorized(challenge: &'static str, response: &mut Res
 
 impl Port {
     /// The first credentials that a request has decide: the `Authorization` header, a session, a certificate.
-    async fn identify(&self, request: &Parts) -> Result<Option<Arc<Principal>>, GatewayError> {
+    async fn identify(&self, request: &Parts) -> Result<Option<Arc<Principal>>> {
         let Self { purpose, authenticator, management } = self;
         if *purpose == Purpose::Rest && login::ignores_credentials(request.uri.path()) {
             return Ok(None);

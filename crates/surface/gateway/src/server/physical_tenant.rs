@@ -5,7 +5,7 @@ use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderName, Uri};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::physical_tenant::check;
 use crate::transport::http::problem;
 
@@ -17,7 +17,7 @@ const PREFIX: &str = "/physical-tenants/";
 const SCOPED: [&str; 4] = ["v2", "mcp", "operate", "tasklist"];
 
 /// Fails if the header names another tenant than the default one.
-pub(super) fn check_header(headers: &HeaderMap) -> Result<(), GatewayError> {
+pub(super) fn check_header(headers: &HeaderMap) -> Result<()> {
     // Comparing the few names of a request is cheaper than hashing this one.
     if !headers.keys().any(|name| *name == HEADER) {
         return Ok(());

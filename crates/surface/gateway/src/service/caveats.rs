@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use skep_protocol::PartitionId;
 use skep_view::ViewResponse;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 
 tokio::task_local! {
     static CAVEATS: RefCell<Caveats>;
@@ -58,7 +58,7 @@ pub(super) fn unconfirmed(partition: PartitionId) -> GatewayError {
 }
 
 /// Notes the caveats of a result. A stale one is an error unless the response can say so.
-pub(super) fn note(partition: PartitionId, result: &ViewResponse) -> Result<(), GatewayError> {
+pub(super) fn note(partition: PartitionId, result: &ViewResponse) -> Result<()> {
     let noted = CAVEATS.try_with(|caveats| {
         let mut caveats = caveats.borrow_mut();
         caveats.stale.extend(result.is_stale.then_some(partition));
@@ -68,7 +68,7 @@ pub(super) fn note(partition: PartitionId, result: &ViewResponse) -> Result<(), 
 }
 
 /// Fails if the current request has read a stale view. Call it before reporting that nothing was found.
-pub(super) fn check_confirmed() -> Result<(), GatewayError> {
+pub(super) fn check_confirmed() -> Result<()> {
     CAVEATS.try_with(|it| it.borrow().unconfirmed()).ok().flatten().map_or(Ok(()), Err)
 }
 

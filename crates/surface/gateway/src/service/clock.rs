@@ -7,7 +7,7 @@ use skep_rest_model::console::ChangedClock;
 
 use super::Gateway;
 use crate::backend::{ClockControl, command_error};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::CLOCK_MS_MAX;
 
 /// The last change of the virtual clock. All changes go through this module, and none outlives the process.
@@ -30,7 +30,7 @@ impl Gateway {
     }
 
     /// The virtual clock; FORBIDDEN if the server runs on the wall clock.
-    pub(crate) fn virtual_clock(&self) -> Result<Arc<dyn ClockControl>, GatewayError> {
+    pub(crate) fn virtual_clock(&self) -> Result<Arc<dyn ClockControl>> {
         self.node().clock().ok_or_else(|| {
             GatewayError::new(
                 ErrorKind::Forbidden,
@@ -40,20 +40,20 @@ impl Gateway {
         })
     }
 
-    pub(crate) async fn pin_clock(&self, now_ms: i64) -> Result<(), GatewayError> {
+    pub(crate) async fn pin_clock(&self, now_ms: i64) -> Result<()> {
         let clock = self.virtual_clock()?;
         check(Some(now_ms), now_ms)?;
         *self.inner.clock_mode.lock() = ClockMode::Pinned;
         clock.pin(now_ms).await.map_err(command_error)
     }
 
-    pub(crate) async fn reset_clock(&self) -> Result<(), GatewayError> {
+    pub(crate) async fn reset_clock(&self) -> Result<()> {
         let clock = self.virtual_clock()?;
         *self.inner.clock_mode.lock() = ClockMode::RealTime;
         clock.reset().await.map_err(command_error)
     }
 
-    pub(crate) async fn advance_clock(&self, offset_ms: i64) -> Result<(), GatewayError> {
+    pub(crate) async fn advance_clock(&self, offset_ms: i64) -> Result<()> {
         let clock = self.virtual_clock()?;
         check(self.node().now_ms().checked_add(offset_ms), offset_ms)?;
         {
@@ -66,7 +66,7 @@ impl Gateway {
     }
 }
 
-fn check(now_ms: Option<i64>, given: i64) -> Result<(), GatewayError> {
+fn check(now_ms: Option<i64>, given: i64) -> Result<()> {
     if now_ms.is_some_and(|now_ms| (0..=CLOCK_MS_MAX).contains(&now_ms)) {
         return Ok(());
     }

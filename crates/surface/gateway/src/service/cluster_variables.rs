@@ -16,7 +16,7 @@ use super::command::FIRST_PARTITION;
 use super::query::Page;
 use super::query::state::{StateEntity, queried_as};
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty};
 
 const FIELDS: &[Field] = &[
@@ -67,7 +67,7 @@ impl Scope {
         &self,
         intent: ClusterVariableIntent,
         record: ClusterVariableRecord,
-    ) -> Result<ClusterVariable, GatewayError> {
+    ) -> Result<ClusterVariable> {
         check_name(&record.name)?;
         if record.is_connector_state() {
             return Err(no_tenant(&record.tenant_id));
@@ -88,7 +88,7 @@ impl Scope {
     }
 
     /// Fails unless the tenant exists.
-    pub(super) async fn require_tenant(&self, id: &str) -> Result<(), GatewayError> {
+    pub(super) async fn require_tenant(&self, id: &str) -> Result<()> {
         let exists = self.gateway().with_directory(|it| it.get(EntityType::Tenant, id).is_some());
         exists.await?.then_some(()).ok_or_else(|| no_tenant(id))
     }
@@ -97,7 +97,7 @@ impl Scope {
         &self,
         request: Value,
         values: Values,
-    ) -> Result<Page, GatewayError> {
+    ) -> Result<Page> {
         let json: fn(&ClusterVariable) -> Json = match values {
             Values::Cut => |it| item(it, it.preview()),
             _ => |it| item(it, None),
@@ -106,10 +106,7 @@ impl Scope {
     }
 
     /// The JSON of the variable with the name and scope of this record.
-    pub(crate) async fn cluster_variable(
-        &self,
-        like: &ClusterVariableRecord,
-    ) -> Result<String, GatewayError> {
+    pub(crate) async fn cluster_variable(&self, like: &ClusterVariableRecord) -> Result<String> {
         self.require(permission!(ClusterVariable: Read), &like.name)?;
         self.find_cluster_variable(&like.tenant_id, &like.name).await?.ok_or_else(|| {
             GatewayError::new(
@@ -124,7 +121,7 @@ impl Scope {
         &self,
         tenant_id: &str,
         name: &str,
-    ) -> Result<Option<String>, GatewayError> {
+    ) -> Result<Option<String>> {
         let tenant = match tenant_id {
             "" => json!({"$exists": false}),
             id => json!(id),
@@ -140,7 +137,7 @@ fn no_tenant(id: &str) -> GatewayError {
     GatewayError::new(ErrorKind::NotFound, reason)
 }
 
-fn check_name(name: &str) -> Result<(), GatewayError> {
+fn check_name(name: &str) -> Result<()> {
     let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_~@.+-".contains(it);
     // Clients would remove a name of dots from the path.
     if !["", ".", ".."].contains(&name)

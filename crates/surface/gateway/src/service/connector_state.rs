@@ -19,7 +19,7 @@ use super::access::reads::forbidden;
 use super::authentication::digest::{base64url, sha256};
 use super::command::FIRST_PARTITION;
 use super::{Scope, validate};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty};
 use crate::limits::CONNECTOR_STATE_BYTES_MAX;
 
@@ -67,7 +67,7 @@ impl Scope {
         &self,
         hash: &str,
         claimant: Option<i64>,
-    ) -> Result<Json, GatewayError> {
+    ) -> Result<Json> {
         self.require_any(READ)?;
         let name = name("path", &[hash]);
         let mut owner = self.stored(&name).await?;
@@ -82,7 +82,7 @@ impl Scope {
     }
 
     /// A claim needs a deployed webhook with the path, and a permission to deliver its events.
-    async fn claiming_tenant(&self, key: i64, hash: &str) -> Result<Option<String>, GatewayError> {
+    async fn claiming_tenant(&self, key: i64, hash: &str) -> Result<Option<String>> {
         let (definition, usages) = match self.connector_usages(key).await {
             // It was deleted or hidden after the runtime listed it.
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(None),
@@ -103,11 +103,7 @@ impl Scope {
     }
 
     /// Hands a shared path to a tenant, whoever has it.
-    pub(crate) async fn assign_webhook_path(
-        &self,
-        path: &str,
-        tenant_id: &str,
-    ) -> Result<(), GatewayError> {
+    pub(crate) async fn assign_webhook_path(&self, path: &str, tenant_id: &str) -> Result<()> {
         validate::name("path", path.trim().trim_matches('/'))?;
         if path.trim().trim_start_matches('/').starts_with('@') || path.starts_with("/inbound/") {
             return Err(GatewayError::invalid(
@@ -125,7 +121,7 @@ impl Scope {
         &self,
         key: i64,
         problems: &Problems,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         self.require_any(UPDATE)?;
         let definition = self.get(&PROCESS_DEFINITIONS, key).await?;
         let definition: Value = serde_json::from_str(&definition).unwrap_or_default();
@@ -141,7 +137,7 @@ impl Scope {
     pub(super) async fn reported_webhook_problems(
         &self,
         definition: &Value,
-    ) -> Result<Option<Problems>, GatewayError> {
+    ) -> Result<Option<Problems>> {
         let report = self.stored(&problems_name(definition)).await?.unwrap_or_default();
         let (key, problems): (String, Problems) = serde_json::from_str(&report).unwrap_or_default();
         let own = text(definition, "processDefinitionKey");
@@ -156,7 +152,7 @@ impl Scope {
         id: &str,
         expected: Option<String>,
         value: Option<String>,
-    ) -> Result<Option<String>, GatewayError> {
+    ) -> Result<Option<String>> {
         self.require(UPDATE, process_id)?;
         validate::name("id", id)?;
         let name = name("token", &[&self.record_tenant(), id]);
@@ -166,11 +162,11 @@ impl Scope {
         }
     }
 
-    fn require_any(&self, permission: Permission) -> Result<(), GatewayError> {
+    fn require_any(&self, permission: Permission) -> Result<()> {
         (self.ids(permission) != Ids::None).then_some(()).ok_or_else(|| forbidden(permission))
     }
 
-    async fn stored(&self, name: &str) -> Result<Option<String>, GatewayError> {
+    async fn stored(&self, name: &str) -> Result<Option<String>> {
         let scope = self.for_connector_state();
         let row = scope.find_cluster_variable(ClusterVariableRecord::CONNECTOR_SCOPE, name).await?;
         // The field `value` is the JSON of the stored string.
@@ -182,7 +178,7 @@ impl Scope {
         value.map_err(|_| GatewayError::unexpected_response("a query of connector state"))
     }
 
-    async fn set(&self, name: &str, value: Option<String>) -> Result<(), GatewayError> {
+    async fn set(&self, name: &str, value: Option<String>) -> Result<()> {
         let current = self.stored(name).await?;
         if current == value || self.swap(name, current, value.clone()).await? == value {
             return Ok(());
@@ -197,7 +193,7 @@ impl Scope {
         name: &str,
         expected: Option<String>,
         value: Option<String>,
-    ) -> Result<Option<String>, GatewayError> {
+    ) -> Result<Option<String>> {
         if value.as_ref().is_some_and(|it| it.len() > CONNECTOR_STATE_BYTES_MAX) {
             let reason = format!("Expected a value of at most {CONNECTOR_STATE_BYTES_MAX} bytes");
             return Err(GatewayError::invalid(reason));

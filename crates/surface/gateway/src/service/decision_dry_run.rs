@@ -9,7 +9,7 @@ use skep_feel::{Environment, Value, Variables};
 use skep_rest_model::decision_dry_run::DryRunResult;
 use tokio::sync::Semaphore;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{DRY_RUN_BYTES_MAX, DRY_RUN_CASES_MAX, DRY_RUN_STEPS_MAX, DRY_RUNS_MAX};
 use crate::service::command::value_out;
 use crate::service::validate::excerpt;
@@ -25,10 +25,7 @@ pub(crate) struct Case {
 }
 
 /// One result for each case.
-pub(crate) async fn evaluate(
-    xml: String,
-    cases: Vec<Case>,
-) -> Result<Vec<DryRunResult>, GatewayError> {
+pub(crate) async fn evaluate(xml: String, cases: Vec<Case>) -> Result<Vec<DryRunResult>> {
     if cases.len() > DRY_RUN_CASES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected at most {DRY_RUN_CASES_MAX} cases, but found {}; send several requests",
@@ -41,7 +38,7 @@ pub(crate) async fn evaluate(
     tokio::task::spawn_blocking(run).await.map_err(internal)?
 }
 
-fn evaluate_all(xml: &str, cases: &[Case]) -> Result<Vec<DryRunResult>, GatewayError> {
+fn evaluate_all(xml: &str, cases: &[Case]) -> Result<Vec<DryRunResult>> {
     let model = skep_dmn::parse(xml, &Options::default()).map_err(|violations| {
         GatewayError::invalid(format!("Expected a valid DMN file without imports: {violations}"))
     })?;
@@ -65,7 +62,7 @@ fn evaluate_all(xml: &str, cases: &[Case]) -> Result<Vec<DryRunResult>, GatewayE
 }
 
 /// The result, and the steps that it took.
-fn evaluate_one(model: &Model, case: &Case) -> Result<(DryRunResult, u64), GatewayError> {
+fn evaluate_one(model: &Model, case: &Case) -> Result<(DryRunResult, u64)> {
     let given = Value::from_msgpack_shared(case.variables.clone()).map_err(internal)?;
     let variables = Tracked { given, read: RefCell::default() };
     let evaluation = model.evaluate(&case.decision_id, &variables, &Environment::at(case.now_ms));

@@ -11,7 +11,7 @@ use super::command::FIRST_PARTITION;
 use super::query::Page;
 use super::query::state::{StateEntity, queried_as};
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::Json;
 
 /// The event types, as records name them.
@@ -69,7 +69,7 @@ impl Scope {
         &self,
         intent: GlobalListenerIntent,
         record: GlobalListenerRecord,
-    ) -> Result<GlobalListener, GatewayError> {
+    ) -> Result<GlobalListener> {
         let payload = Payload::GlobalListener(intent, record);
         match self.execute(FIRST_PARTITION, 0, payload).await?.payload {
             Payload::GlobalListener(_, record) => Ok(GlobalListener { record }),
@@ -78,10 +78,7 @@ impl Scope {
     }
 
     /// Searches listeners. The event type `all` matches those that listen to every event.
-    pub(crate) async fn search_global_listeners(
-        &self,
-        request: &Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_global_listeners(&self, request: &Value) -> Result<Page> {
         let mut request = request.clone();
         if let Some(Value::Array(events)) = request.pointer_mut("/filter/eventTypes")
             && events.iter().any(|event| event == ALL_EVENTS)
@@ -92,7 +89,7 @@ impl Scope {
     }
 
     /// The JSON of the listener with this id.
-    pub(crate) async fn global_listener(&self, id: &str) -> Result<String, GatewayError> {
+    pub(crate) async fn global_listener(&self, id: &str) -> Result<String> {
         let request = json!({"filter": {"id": {"$eq": id}}});
         let found = self.search_global_listeners(&request).await?;
         found.items().next().map(str::to_owned).ok_or_else(|| {

@@ -14,7 +14,7 @@ use skep_rest_model::job_limits::{JobLimit, JobLimitValue, JobRate};
 use super::Scope;
 use super::command::FIRST_PARTITION;
 use super::validate::{self, excerpt};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::non_empty;
 use crate::limits::{JOB_LIMIT_READ_TIMEOUT, JOB_LIMIT_VALUES_LISTED, JOB_LIMIT_VALUES_MAX};
 
@@ -26,7 +26,7 @@ impl Scope {
         &self,
         intent: JobLimitIntent,
         record: JobLimitRecord,
-    ) -> Result<JobLimitRecord, GatewayError> {
+    ) -> Result<JobLimitRecord> {
         validate::name("a job type", &record.job_type)?;
         let record = JobLimitRecord { tenant_id: self.record_tenant(), ..record };
         match self.execute(FIRST_PARTITION, 0, Payload::JobLimit(intent, record)).await?.payload {
@@ -47,11 +47,7 @@ impl Scope {
     }
 
     /// The limit of a job type in the request's tenant, with its header values from one on.
-    pub(crate) async fn job_limit(
-        &self,
-        job_type: &str,
-        from_value: String,
-    ) -> Result<JobLimit, GatewayError> {
+    pub(crate) async fn job_limit(&self, job_type: &str, from_value: String) -> Result<JobLimit> {
         validate::name("a job type", job_type)?;
         self.require(READ, job_type)?;
         let (job_type, tenant_id) = (job_type.to_owned(), self.record_tenant());
@@ -67,12 +63,12 @@ impl Scope {
     }
 
     /// All limits that the caller may read, by tenant and job type.
-    pub(crate) async fn job_limits(&self) -> Result<Vec<JobLimit>, GatewayError> {
+    pub(crate) async fn job_limits(&self) -> Result<Vec<JobLimit>> {
         let query = JobLimitQuery { values_max: JOB_LIMIT_VALUES_LISTED, ..Default::default() };
         self.sum_job_limits(query).await
     }
 
-    async fn sum_job_limits(&self, query: JobLimitQuery) -> Result<Vec<JobLimit>, GatewayError> {
+    async fn sum_job_limits(&self, query: JobLimitQuery) -> Result<Vec<JobLimit>> {
         let values_max = query.values_max as usize;
         // One more value is the cursor of the next page.
         let query = JobLimitQuery { values_max: query.values_max + 1, ..query };
@@ -105,7 +101,7 @@ impl Scope {
         &self,
         partition: PartitionId,
         query: JobLimitQuery,
-    ) -> Result<BTreeMap<(String, String), JobLimitUsage>, GatewayError> {
+    ) -> Result<BTreeMap<(String, String), JobLimitUsage>> {
         let query = StateQuery::JobLimits(query);
         let StateResult::JobLimits(found) =
             self.read_state(partition, query, JOB_LIMIT_READ_TIMEOUT).await?

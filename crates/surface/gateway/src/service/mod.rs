@@ -48,7 +48,7 @@ use self::identity::IdentityReplica;
 use self::metrics::Metrics;
 use self::seen_positions::SeenPositions;
 use crate::backend::Backend;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 
 /// Given the key of a process definition: why its webhooks get no events, by element id.
 type WebhookProblems =
@@ -197,7 +197,7 @@ impl Gateway {
         let _ = self.inner.identity.set(identity);
     }
 
-    pub(crate) fn identity(&self) -> Result<&Arc<dyn IdentitySource>, GatewayError> {
+    pub(crate) fn identity(&self) -> Result<&Arc<dyn IdentitySource>> {
         self.inner.identity.get().ok_or_else(|| {
             let reason =
                 "This gateway has not loaded the users and authorizations yet; retry with backoff";
@@ -220,7 +220,7 @@ impl Gateway {
     }
 
     /// The partition that generated `key`; NOT_FOUND if the cluster has no such partition.
-    fn locate(&self, key: i64) -> Result<(PartitionId, Key), GatewayError> {
+    fn locate(&self, key: i64) -> Result<(PartitionId, Key)> {
         let partitions = self.partitions()?;
         let unsigned = Key::try_from(key).unwrap_or(0);
         let partition = key::partition_of(unsigned);
@@ -251,18 +251,18 @@ impl Gateway {
         seen
     }
 
-    fn partitions(&self) -> Result<u32, GatewayError> {
+    fn partitions(&self) -> Result<u32> {
         known(self.node().partitions())
     }
 
     /// The number of partitions that correlation keys and business ids are hashed over.
-    fn hash_partitions(&self) -> Result<u32, GatewayError> {
+    fn hash_partitions(&self) -> Result<u32> {
         known(self.node().message_partitions())
     }
 }
 
 /// A partition count, which is 0 until the gateway has reached a broker.
-fn known(partitions: u32) -> Result<u32, GatewayError> {
+fn known(partitions: u32) -> Result<u32> {
     if partitions == 0 {
         return Err(GatewayError::new(
             ErrorKind::Unavailable,

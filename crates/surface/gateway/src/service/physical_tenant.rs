@@ -1,12 +1,12 @@
 //! Physical tenants, which Camunda isolates within one cluster. A cluster of Skep is the tenant `default`.
 
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 
 pub(crate) const DEFAULT: &str = "default";
 
 /// Fails unless a request names the default tenant, or none.
-pub(crate) fn check(id: Option<&str>) -> Result<(), GatewayError> {
+pub(crate) fn check(id: Option<&str>) -> Result<()> {
     let Some(id) = id.filter(|id| !["", DEFAULT].contains(id)) else { return Ok(()) };
     let reason = format!(
         "Expected the physical tenant '{DEFAULT}', which is the only one, but found '{}'; run a cluster for each \

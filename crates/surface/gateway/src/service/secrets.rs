@@ -10,7 +10,7 @@ use skep_rest_model::secrets::{ResolvedSecret, ResolvedSecrets, UnresolvedSecret
 use skep_secrets::Secrets;
 
 use super::{Gateway, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{SECRET_READ_TIMEOUT, SECRETS_PER_REQUEST_MAX};
 
 /// The process that reads the store, in messages.
@@ -29,7 +29,7 @@ impl Gateway {
     pub(super) async fn read_secrets<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Secrets) -> T + Send + 'static,
-    ) -> Result<T, GatewayError> {
+    ) -> Result<T> {
         let secrets = self.inner.secrets.get().cloned().unwrap_or_default();
         if !secrets.has_folder() {
             return Ok(read(&secrets));
@@ -75,7 +75,7 @@ impl Scope {
     pub(crate) async fn resolve_secrets(
         &self,
         mut references: Vec<String>,
-    ) -> Result<ResolvedSecrets, GatewayError> {
+    ) -> Result<ResolvedSecrets> {
         if references.len() > SECRETS_PER_REQUEST_MAX {
             return Err(GatewayError::invalid(format!(
                 "Expected at most {SECRETS_PER_REQUEST_MAX} references, but found {}",
@@ -114,7 +114,7 @@ impl Scope {
     }
 
     /// The references of the secrets that the caller may read.
-    pub(crate) async fn secret_references(&self) -> Result<Vec<String>, GatewayError> {
+    pub(crate) async fn secret_references(&self) -> Result<Vec<String>> {
         let tenant = self.record_tenant();
         let names =
             self.gateway().read_secrets(move |it| it.names(tenant_or_default(&tenant))).await?;

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use skep_transcode as transcode;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{
     BUSINESS_ID_CHARS_MAX, EXCERPT_CHARS_MAX, NAME_BYTES_MAX, TAG_CHARS_MAX, TAGS_MAX,
     VARIABLES_MAX,
@@ -18,7 +18,7 @@ pub(crate) fn excerpt(text: &str) -> String {
 }
 
 /// A required name.
-pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
+pub(crate) fn name(what: &str, value: &str) -> Result<()> {
     if value.trim().is_empty() {
         return Err(GatewayError::invalid(format!("Expected {what}, but it was blank")));
     }
@@ -26,7 +26,7 @@ pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
 }
 
 /// An optional string.
-pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
+pub(crate) fn text(what: &str, value: &str) -> Result<()> {
     if value.len() > NAME_BYTES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected {what} of at most {NAME_BYTES_MAX} bytes, but it has {}",
@@ -37,7 +37,7 @@ pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
 }
 
 /// A list of optional strings.
-pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
+pub(crate) fn texts(what: &str, values: &[String]) -> Result<()> {
     if values.len() > VARIABLES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected at most {VARIABLES_MAX} entries, each {what}, but found {}",
@@ -48,7 +48,7 @@ pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
 }
 
 /// A number that must be greater than zero.
-pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
+pub(crate) fn positive(what: &str, value: i64) -> Result<()> {
     if value < 1 {
         return Err(GatewayError::invalid(format!(
             "Expected {what} to be greater than zero, but it was {value}"
@@ -58,7 +58,7 @@ pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
 }
 
 /// Transcodes a JSON object. The empty string means an empty object.
-pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
+pub(crate) fn document(what: &str, json: &str) -> Result<Bytes> {
     match transcode::document_to_msgpack_or_empty(json) {
         Ok(bytes) => Ok(Bytes::from(bytes)),
         Err(error) => {
@@ -68,7 +68,7 @@ pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
 }
 
 /// Validates and deduplicates the tags of a process instance.
-pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
+pub(crate) fn tags(given: &[String]) -> Result<Vec<String>> {
     let mut seen = std::collections::BTreeSet::new();
     let tags: Vec<String> = given.iter().filter(|tag| seen.insert(*tag)).cloned().collect();
     if tags.len() > TAGS_MAX {
@@ -93,7 +93,7 @@ pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
 }
 
 /// An optional business id.
-pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError> {
+pub(crate) fn business_id(business_id: Option<&str>) -> Result<()> {
     let Some(business_id) = business_id else { return Ok(()) };
     let length = business_id.chars().count();
     if length == 0 || length > BUSINESS_ID_CHARS_MAX {
@@ -105,7 +105,7 @@ pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError>
 }
 
 /// An ISO 8601 duration of days or less, in milliseconds.
-pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64, GatewayError> {
+pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64> {
     let span = jiff::fmt::temporal::SpanParser::new().parse_span(text).ok();
     let days = jiff::SpanRelativeTo::days_are_24_hours();
     let ms = span.and_then(|it| i64::try_from(it.to_duration(days).ok()?.as_millis()).ok());

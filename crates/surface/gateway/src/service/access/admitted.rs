@@ -4,7 +4,7 @@ use std::pin::pin;
 
 use super::audited::Audited;
 use super::{Call, Operation, Protocol, Scope};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::Gateway;
 use crate::service::command::outcome;
 
@@ -19,7 +19,7 @@ pub(super) struct Admitted {
 
 impl Admitted {
     /// Authorizes a call and checks its rate limit. A denial is audited and measured too.
-    pub(super) fn new(call: Call, operation: Operation) -> Result<(Self, Scope), GatewayError> {
+    pub(super) fn new(call: Call, operation: Operation) -> Result<(Self, Scope)> {
         let (gateway, protocol) = (call.gateway.clone(), call.protocol);
         let start_us = gateway.inner.clock.monotonic_us();
         let this =
@@ -35,8 +35,8 @@ impl Admitted {
 
     pub(super) async fn run(
         self,
-        request: &mut (dyn Future<Output = Result<(), GatewayError>> + Send + Unpin + '_),
-    ) -> Result<(), GatewayError> {
+        request: &mut (dyn Future<Output = Result<()>> + Send + Unpin + '_),
+    ) -> Result<()> {
         let result = self.gateway.while_permitted(pin!(outcome::tracked(request))).await;
         self.end(result.as_ref().err());
         result

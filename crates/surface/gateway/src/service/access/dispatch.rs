@@ -11,7 +11,7 @@ use skep_protocol::{Command, Key, PartitionId, Payload};
 
 use super::{Call, Operation, Scope};
 use crate::backend::{BoxFuture, SubmitError};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
 use crate::service::command::{outcome, span, stopped_while_waiting};
 
@@ -21,7 +21,7 @@ pub(crate) struct Dispatched {
     /// Has passed its checks only if the command was sent.
     scope: Scope,
     start_us: u64,
-    sent: Result<Sent, GatewayError>,
+    sent: Result<Sent>,
 }
 
 struct Sent {
@@ -39,7 +39,7 @@ impl Call {
     pub(in crate::service) fn dispatch(
         self,
         operation: Operation,
-        command: impl FnOnce(&Scope) -> Result<(Option<PartitionId>, Command), GatewayError>,
+        command: impl FnOnce(&Scope) -> Result<(Option<PartitionId>, Command)>,
     ) -> Dispatched {
         debug_assert!(!operation.is_management_change(), "a cancelled one would not be audited");
         let start_us = self.gateway.inner.clock.monotonic_us();
@@ -57,8 +57,8 @@ impl Dispatched {
     /// Awaits the command's event, makes the response from its key and value, and records latency and errors. Call it once.
     pub(crate) async fn respond<T>(
         &mut self,
-        response: impl FnOnce(&Scope, Key, &mut Payload) -> Result<T, GatewayError>,
-    ) -> Result<T, GatewayError> {
+        response: impl FnOnce(&Scope, Key, &mut Payload) -> Result<T>,
+    ) -> Result<T> {
         let (scope, gateway) = (&self.scope, self.scope.gateway());
         let event = match &mut self.sent {
             Ok(sent) => gateway.while_permitted(pin!(scope.await_event(sent, self.start_us))).await,
@@ -83,7 +83,7 @@ impl Scope {
         Sent { partition, response: self.dispatch_to(partition, command, !can_fail_over), spare }
     }
 
-    async fn await_event(&self, sent: &mut Sent, start_us: u64) -> Result<Event, GatewayError> {
+    async fn await_event(&self, sent: &mut Sent, start_us: u64) -> Result<Event> {
         let early = self.gateway().inner.ticker.until_tick(&mut sent.response).await;
         let response = match early {
             Some(response) => response.map_err(SubmitError::from),
@@ -132,7 +132,7 @@ impl Scope {
         first: PartitionId,
         cause: GatewayError,
         command: Box<Command>,
-    ) -> Result<Event, GatewayError> {
+    ) -> Result<Event> {
         let others = self.fail_over(first, vec![(first, cause)], *command, REQUEST_TIMEOUT_DEFAULT);
         let accepted = outcome::tracked(others).await?;
         Ok((accepted.key, Box::new(accepted.payload)))

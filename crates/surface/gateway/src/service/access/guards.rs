@@ -4,12 +4,12 @@ use skep_protocol::access::{Ids, Permission};
 use skep_protocol::permission;
 
 use super::{Call, Operation, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Gateway;
 
 impl Call {
     /// Rejects an anonymous request to a protected API, before its body is read.
-    pub(crate) async fn require_login(self) -> Result<(), GatewayError> {
+    pub(crate) async fn require_login(self) -> Result<()> {
         if self.authenticated.is_some() {
             return Ok(());
         }
@@ -21,7 +21,7 @@ impl Scope {
     /// Checks that the caller may see raw records, which have the data of every process and tenant.
     ///
     /// A caller who may update every tenant could join each of them, so this grants it nothing new.
-    pub(crate) fn require_all_data(&self) -> Result<(), GatewayError> {
+    pub(crate) fn require_all_data(&self) -> Result<()> {
         self.require_on_all(permission!(ProcessDefinition: ReadProcessInstance))?;
         let has_hidden_tenants = self.rights().is_some_and(|rights| rights.tenants != Ids::All);
         if has_hidden_tenants || self.gateway().policy().has_tenants {
@@ -30,10 +30,7 @@ impl Scope {
         Ok(())
     }
 
-    pub(in crate::service) fn require_on_all(
-        &self,
-        permission: Permission,
-    ) -> Result<(), GatewayError> {
+    pub(in crate::service) fn require_on_all(&self, permission: Permission) -> Result<()> {
         if self.rights().is_none_or(|rights| *rights.ids(permission) == Ids::All) {
             return Ok(());
         }

@@ -42,7 +42,7 @@ pub(super) use self::rate_limit::RateLimiter;
 pub use self::rate_limit::TenantRateLimits;
 use super::Gateway;
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 
 /// The tenants of most requests.
 static ONLY_DEFAULT_TENANT: LazyLock<[String; 1]> = LazyLock::new(|| [DEFAULT_TENANT.to_owned()]);
@@ -129,11 +129,11 @@ impl Call {
     }
 
     /// Authorizes the call, runs `request` in its scope, and records latency and errors.
-    pub(crate) async fn run<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
+    pub(crate) async fn run<T: Send, F: Future<Output = Result<T>> + Send>(
         self,
         operation: Operation,
         request: impl FnOnce(Scope) -> F,
-    ) -> Result<T, GatewayError> {
+    ) -> Result<T> {
         let (admitted, scope) = Admitted::new(self, operation)?;
         let (mut request, mut response) = (pin!(request(scope)), None);
         let mut erased =
@@ -143,21 +143,21 @@ impl Call {
     }
 
     /// The scope for a long poll or a job stream, whose duration is no latency.
-    pub(crate) fn authorize(self, operation: Operation) -> Result<Scope, GatewayError> {
+    pub(crate) fn authorize(self, operation: Operation) -> Result<Scope> {
         let audited = self.audited(operation);
         let scope = self.check(operation);
         audited.ends_with(scope.as_ref().err());
         scope
     }
 
-    fn check(self, operation: Operation) -> Result<Scope, GatewayError> {
+    fn check(self, operation: Operation) -> Result<Scope> {
         let mut scope = Scope { call: self, operation, rights: None };
         scope.check()?;
         Ok(scope)
     }
 
     /// The caller's rights, if its credentials are still valid; `None` if the API is unprotected.
-    fn current_rights(&self) -> Result<Option<Arc<Rights>>, GatewayError> {
+    fn current_rights(&self) -> Result<Option<Arc<Rights>>> {
         if !self.gateway.policy().authenticates {
             return Ok(None);
         }
@@ -205,12 +205,12 @@ impl Scope {
     }
 
     /// Authorizes the call again, with the caller's current rights: for long polls and streams.
-    pub(crate) fn renewed(&self) -> Result<Self, GatewayError> {
+    pub(crate) fn renewed(&self) -> Result<Self> {
         self.call.clone().check(self.operation)
     }
 
     /// Checks a permission on a resource that the request names.
-    pub(crate) fn require(&self, permission: Permission, id: &str) -> Result<(), GatewayError> {
+    pub(crate) fn require(&self, permission: Permission, id: &str) -> Result<()> {
         if self.rights().is_none_or(|rights| rights.allows(permission, id)) {
             return Ok(());
         }
@@ -225,14 +225,14 @@ impl Scope {
     }
 
     /// Looks up the rights and makes the checks. After an error the scope must not reach the backend.
-    fn check(&mut self) -> Result<(), GatewayError> {
+    fn check(&mut self) -> Result<()> {
         self.gateway().check_protection_for(self.operation)?;
         self.rights = self.call.current_rights()?;
         self.check_tenants()?;
         self.check_global_permission()
     }
 
-    fn check_tenants(&self) -> Result<(), GatewayError> {
+    fn check_tenants(&self) -> Result<()> {
         for id in self.tenant_ids() {
             if !self.gateway().policy().has_tenants && id != DEFAULT_TENANT {
                 return Err(GatewayError::invalid(format!(
@@ -251,7 +251,7 @@ impl Scope {
         Ok(())
     }
 
-    fn check_global_permission(&self) -> Result<(), GatewayError> {
+    fn check_global_permission(&self) -> Result<()> {
         let (Some(rights), Rule::Global) = (self.rights(), self.operation.rule()) else {
             return Ok(());
         };

@@ -23,7 +23,7 @@ use crate::backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream,
     SubmitError, command_error,
 };
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::caveats;
 use crate::service::command::FIRST_PARTITION;
@@ -80,7 +80,7 @@ impl Node {
         &self,
         query: IdentityQuery,
         timeout: Duration,
-    ) -> Result<IdentityPage, GatewayError> {
+    ) -> Result<IdentityPage> {
         match self.0.read(FIRST_PARTITION, StateQuery::Identity(query.into()), timeout).await? {
             StateResult::Identity(page) => Ok(page),
             _ => Err(GatewayError::unexpected_response("a query of identity data")),
@@ -217,7 +217,7 @@ impl Scope {
     pub(in crate::service) fn open_job_stream(
         &self,
         request: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, GatewayError> {
+    ) -> Result<Box<dyn JobStream>> {
         self.backend().open_job_stream(self.caller(), request).map_err(command_error)
     }
 
@@ -227,7 +227,7 @@ impl Scope {
         partition: PartitionId,
         query: StateQuery,
         timeout: Duration,
-    ) -> Result<StateResult, GatewayError> {
+    ) -> Result<StateResult> {
         self.trace(partition, "state");
         let needed = query.permissions().and_then(<[_]>::first);
         let result = self.backend().read(partition, self.restrict_state(query)?, timeout).await?;
@@ -242,7 +242,7 @@ impl Scope {
         &self,
         partition: PartitionId,
         query: ViewQuery,
-    ) -> Result<ViewResult, GatewayError> {
+    ) -> Result<ViewResult> {
         self.trace(partition, "view");
         // A selection of keys is acted on, so it cannot be stale.
         let is_selection = matches!(query, ViewQuery::Keys(_));

@@ -6,7 +6,7 @@ use skep_protocol::access::Rights;
 use tokio::sync::watch;
 
 use super::Principal;
-use crate::error::GatewayError;
+use crate::error::Result;
 
 /// The checks of a gateway. By default there are none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,10 +28,10 @@ pub struct AccessPolicy {
 /// The methods fail with UNAVAILABLE while the copy is missing or too old.
 pub(crate) trait IdentitySource: Send + Sync {
     /// The current rights of a principal. A check that the policy leaves out restricts nothing.
-    fn rights(&self, principal: &Arc<Principal>) -> Result<Arc<Rights>, GatewayError>;
+    fn rights(&self, principal: &Arc<Principal>) -> Result<Arc<Rights>>;
 
     /// The password hash of a stored user, as a PHC string.
-    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>, GatewayError>;
+    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>>;
 
     /// Notifies when the copy changes or becomes too old.
     fn changes(&self) -> watch::Receiver<()>;

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use tokio::sync::Notify;
 
 use super::IdentitySource;
-use crate::error::GatewayError;
+use crate::error::Result;
 
 /// The other end of a connection.
 #[derive(Clone, Debug)]
@@ -53,10 +53,7 @@ impl Principal {
     }
 
     /// Whether the stored user of its name has another password than at the login, or exists although it must not.
-    pub(crate) fn conflicts_with_stored_user(
-        &self,
-        identity: &dyn IdentitySource,
-    ) -> Result<bool, GatewayError> {
+    pub(crate) fn conflicts_with_stored_user(&self, identity: &dyn IdentitySource) -> Result<bool> {
         Ok((self.password_hash.is_some() || self.excludes_stored_user)
             && identity.password_hash(&self.id)? != self.password_hash)
     }

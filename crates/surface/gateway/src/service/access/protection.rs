@@ -8,7 +8,7 @@ use skep_broker_api::Protection;
 use skep_protocol::access::ResourceType;
 
 use super::{AccessPolicy, Operation};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Gateway;
 
 impl AccessPolicy {
@@ -48,7 +48,7 @@ impl AccessPolicy {
 
 impl Gateway {
     /// Fails if this node must not serve its cluster. Only a restart with other settings ends that.
-    pub(crate) fn check_protection(&self) -> Result<(), GatewayError> {
+    pub(crate) fn check_protection(&self) -> Result<()> {
         self.policy().refusal(self.node().protection()).map_or(Ok(()), |reason| {
             let reason = format!("This node refuses requests: {reason}");
             Err(GatewayError::new(ErrorKind::Unavailable, reason))
@@ -57,7 +57,7 @@ impl Gateway {
 
     /// The same before an operation. A new node reaches the stores of documents and backups without its cluster, so these
     /// wait until it has met a broker.
-    pub(crate) fn check_protection_for(&self, operation: Operation) -> Result<(), GatewayError> {
+    pub(crate) fn check_protection_for(&self, operation: Operation) -> Result<()> {
         self.check_protection()?;
         let mut resources = operation.permissions().iter().map(|it| it.0);
         if self.policy().refusal(Protection::Authentication).is_some()
@@ -75,8 +75,8 @@ impl Gateway {
     /// handshake says that the cluster is protected.
     pub(crate) async fn while_permitted<T>(
         &self,
-        request: impl Future<Output = Result<T, GatewayError>>,
-    ) -> Result<T, GatewayError> {
+        request: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
         let mut request = pin!(request);
         poll_fn(|context| match self.check_protection() {
             Ok(()) => request.as_mut().poll(context),

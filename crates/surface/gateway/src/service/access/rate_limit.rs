@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use skep_protocol::DEFAULT_TENANT;
 
 use super::{Operation, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Gateway;
 use crate::service::metrics::RATE_LIMITED_TOTAL;
 
@@ -88,7 +88,7 @@ impl Gateway {
 
 impl Scope {
     /// Counts a request that brings new work. Finishing work is never limited, so a backlog can drain.
-    pub(super) fn check_rate_limit(&self) -> Result<(), GatewayError> {
+    pub(super) fn check_rate_limit(&self) -> Result<()> {
         let is_new_work = matches!(
             self.operation,
             Operation::Deploy

@@ -11,12 +11,12 @@ use skep_protocol::permission;
 use skep_view::{Access, Restricted as RestrictedView, ViewQuery};
 
 use super::{Operation, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::READ_RIGHTS_RECHECK_PAUSE;
 
 impl Scope {
     /// The query for the view, restricted to the caller's rights.
-    pub(super) fn restrict_view(&self, query: ViewQuery) -> Result<ViewQuery, GatewayError> {
+    pub(super) fn restrict_view(&self, query: ViewQuery) -> Result<ViewQuery> {
         if self.rights.is_none() {
             return Ok(query);
         }
@@ -33,7 +33,7 @@ impl Scope {
     }
 
     /// The query for the engine's state, restricted to the caller's rights.
-    pub(super) fn restrict_state(&self, query: StateQuery) -> Result<StateQuery, GatewayError> {
+    pub(super) fn restrict_state(&self, query: StateQuery) -> Result<StateQuery> {
         let Some(rights) = self.rights() else { return Ok(query) };
         let needed = query.permissions().ok_or_else(no_rule)?;
         if rights.covers_all(needed) {

@@ -12,12 +12,12 @@ use std::task::{Context, Poll};
 use futures::Stream;
 
 use crate::backend::Delivery;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 
-type Source = Pin<Box<dyn Stream<Item = Result<Box<dyn Delivery>, GatewayError>> + Send>>;
+type Source = Pin<Box<dyn Stream<Item = Result<Box<dyn Delivery>>> + Send>>;
 
 /// Appends the messages of a delivery.
-pub(crate) type Convert<M> = fn(&dyn Delivery, &mut VecDeque<M>) -> Result<(), GatewayError>;
+pub(crate) type Convert<M> = fn(&dyn Delivery, &mut VecDeque<M>) -> Result<()>;
 
 /// The messages of a poll or a job stream.
 pub(crate) struct Messages<M> {
@@ -32,7 +32,7 @@ pub(crate) struct Messages<M> {
 
 impl<M> Messages<M> {
     pub(crate) fn new(
-        source: impl Stream<Item = Result<Box<dyn Delivery>, GatewayError>> + Send + 'static,
+        source: impl Stream<Item = Result<Box<dyn Delivery>>> + Send + 'static,
         convert: Convert<M>,
     ) -> Self {
         Self {
@@ -46,7 +46,7 @@ impl<M> Messages<M> {
     }
 
     /// Pending; when something is unconfirmed, asks to be polled again to learn that it was taken.
-    fn pend(&mut self, context: &Context<'_>) -> Poll<Option<Result<M, GatewayError>>> {
+    fn pend(&mut self, context: &Context<'_>) -> Poll<Option<Result<M>>> {
         if !self.unconfirmed.is_empty() {
             self.pended = true;
             context.waker().wake_by_ref();
@@ -56,7 +56,7 @@ impl<M> Messages<M> {
 }
 
 impl<M: Unpin> Stream for Messages<M> {
-    type Item = Result<M, GatewayError>;
+    type Item = Result<M>;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let this = self.get_mut();

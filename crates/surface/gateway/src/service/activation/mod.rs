@@ -11,7 +11,7 @@ use skep_protocol::JobBatchRecord;
 
 pub(crate) use self::delivery::Messages;
 use super::{Call, validate};
-use crate::error::GatewayError;
+use crate::error::Result;
 
 /// The parameters of a long poll or a job stream.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ pub(crate) struct ActivationRequest {
 
 impl ActivationRequest {
     /// The validated record, for one job.
-    fn record(self) -> Result<JobBatchRecord, GatewayError> {
+    fn record(self) -> Result<JobBatchRecord> {
         validate::name("a job type", &self.job_type)?;
         validate::text("a worker name", &self.worker)?;
         validate::texts("the name of a variable", &self.fetch_variables)?;

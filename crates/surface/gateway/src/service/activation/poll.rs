@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::renewal::{Renewal, RenewedScope};
 use super::{ActivationRequest, GaugeGuard};
 use crate::backend::{Delivery, JobSubscription};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{JOBS_MAX, POLL_GRACE, POLL_PROBE, POLL_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
 use crate::service::Scope;
 
@@ -49,7 +49,7 @@ impl Round {
 
 impl Scope {
     /// Validates the request and starts a long poll.
-    pub(crate) fn poll_jobs(self, request: ActivationRequest) -> Result<Poll, GatewayError> {
+    pub(crate) fn poll_jobs(self, request: ActivationRequest) -> Result<Poll> {
         let (requested, timeout_ms) = (request.jobs_max, request.request_timeout_ms);
         let record = JobBatchRecord { tenant_ids: self.job_tenants(), ..request.record()? };
         // Clients do request zero jobs.
@@ -79,7 +79,7 @@ impl Scope {
 
 impl Poll {
     /// The next jobs; `None` at the end.
-    pub(crate) async fn next(&mut self) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Box<dyn Delivery>>> {
         // The subscription that has woken this poll. Dropping it wakes others, unless this one has parked again.
         let mut woken_by = None;
         loop {
@@ -126,7 +126,7 @@ impl Poll {
     }
 
     /// Skips the first round if another poll has just done it.
-    fn park_at_once(&mut self, round: &mut Round) -> Result<bool, GatewayError> {
+    fn park_at_once(&mut self, round: &mut Round) -> Result<bool> {
         if std::mem::replace(&mut self.has_begun, true) || self.deadline.is_none() {
             return Ok(false);
         }
@@ -149,7 +149,7 @@ impl Poll {
     }
 
     /// Follows the caller's rights, and returns whether they have changed. An expiry ends the poll without an error.
-    fn renew(&mut self) -> Result<bool, GatewayError> {
+    fn renew(&mut self) -> Result<bool> {
         match self.access.renew()? {
             Renewal::Unchanged => return Ok(false),
             Renewal::Changed => self.record.tenant_ids = self.access.scope.job_tenants(),
@@ -174,10 +174,7 @@ impl Poll {
     }
 
     /// Queries the remaining partitions until one has jobs.
-    async fn visit(
-        &mut self,
-        round: &mut Round,
-    ) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+    async fn visit(&mut self, round: &mut Round) -> Result<Option<Box<dyn Delivery>>> {
         let partitions = self.access.scope.gateway().node().partitions().max(1);
         self.renew()?;
         while round.visited < partitions && self.remaining > 0 {
@@ -230,7 +227,7 @@ async fn wait(
     access: &mut RenewedScope,
     subscription: &mut Box<dyn JobSubscription>,
     deadline: Instant,
-) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+) -> Result<Option<Box<dyn Delivery>>> {
     let gateway = access.scope.gateway().clone();
     let _waiting = GaugeGuard::new(&gateway.metrics().polls_waiting);
     let stopped = || GatewayError::stopping("Poll again with backoff");

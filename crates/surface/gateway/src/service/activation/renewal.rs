@@ -8,7 +8,7 @@ use skep_protocol::access::Ids;
 use skep_protocol::{DEFAULT_TENANT, permission};
 use tokio::sync::watch;
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::Scope;
 use crate::service::access::Principal;
 
@@ -33,7 +33,7 @@ pub(super) enum Renewal {
 }
 
 impl RenewedScope {
-    pub(super) fn new(scope: Scope) -> Result<Self, GatewayError> {
+    pub(super) fn new(scope: Scope) -> Result<Self> {
         let mut changes = None;
         if scope.rights().is_some() {
             // The rights may have changed between the request's check and this subscription.
@@ -43,7 +43,7 @@ impl RenewedScope {
     }
 
     /// Authorizes the caller again if the identity data has changed.
-    pub(super) fn renew(&mut self) -> Result<Renewal, GatewayError> {
+    pub(super) fn renew(&mut self) -> Result<Renewal> {
         self.scope.gateway().check_protection()?;
         if let Some(end) = self.end() {
             return Ok(end);

@@ -15,7 +15,7 @@ use skep_protocol::{
 use skep_secrets::Secrets;
 
 use crate::backend::Delivery;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::Gateway;
 use crate::service::secrets::READER;
@@ -49,7 +49,7 @@ impl Gateway {
     pub(super) async fn with_secrets(
         &self,
         delivery: Box<dyn Delivery>,
-    ) -> Result<Box<dyn Delivery>, GatewayError> {
+    ) -> Result<Box<dyn Delivery>> {
         if delivery.jobs().iter().all(|it| it.job.secrets.is_none()) {
             return Ok(delivery);
         }
@@ -57,10 +57,7 @@ impl Gateway {
     }
 
     /// After an error, dropping the delivery hands back all its jobs.
-    async fn resolve_delivery(
-        &self,
-        delivery: Box<dyn Delivery>,
-    ) -> Result<Box<dyn Delivery>, GatewayError> {
+    async fn resolve_delivery(&self, delivery: Box<dyn Delivery>) -> Result<Box<dyn Delivery>> {
         let activated = delivery.jobs().to_vec();
         let (jobs, returned) = self.read_secrets(|secrets| resolve_all(secrets, activated)).await?;
         let truncated = delivery.truncated() || !returned.is_empty();

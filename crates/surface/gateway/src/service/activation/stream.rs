@@ -8,7 +8,7 @@ use skep_protocol::JobBatchRecord;
 use super::renewal::{Renewal, RenewedScope};
 use super::{ActivationRequest, GaugeGuard};
 use crate::backend::{BoxFuture, Delivery, JobStream};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Scope;
 
 /// An open stream. Dropping it hands back the jobs that it has not delivered.
@@ -25,8 +25,7 @@ impl Scope {
     pub(crate) fn stream_jobs(
         self,
         request: ActivationRequest,
-    ) -> Result<impl Stream<Item = Result<Box<dyn Delivery>, GatewayError>> + Send, GatewayError>
-    {
+    ) -> Result<impl Stream<Item = Result<Box<dyn Delivery>>> + Send> {
         let record = request.record()?;
         let open = Open {
             jobs: self.open_for_tenants(&record)?,
@@ -40,16 +39,13 @@ impl Scope {
         }))
     }
 
-    fn open_for_tenants(
-        &self,
-        record: &JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, GatewayError> {
+    fn open_for_tenants(&self, record: &JobBatchRecord) -> Result<Box<dyn JobStream>> {
         self.open_job_stream(JobBatchRecord { tenant_ids: self.job_tenants(), ..record.clone() })
     }
 }
 
 impl Open {
-    async fn next(&mut self) -> Result<Box<dyn Delivery>, GatewayError> {
+    async fn next(&mut self) -> Result<Box<dyn Delivery>> {
         let stopped = || GatewayError::stopping("Reopen the stream with backoff");
         loop {
             let delivery = tokio::select! {

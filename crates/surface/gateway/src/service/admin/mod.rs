@@ -11,7 +11,7 @@ use skep_broker_api::{
 
 pub(crate) use self::health::{Health, RecentReports, is_upgraded};
 use super::Scope;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::BROKER_REPORT_TIMEOUT;
 
 fn refused(refusal: Refusal) -> GatewayError {
@@ -27,14 +27,14 @@ fn refused(refusal: Refusal) -> GatewayError {
 }
 
 /// A backup id of a request.
-pub(crate) fn backup_id(id: i64) -> Result<BackupId, GatewayError> {
+pub(crate) fn backup_id(id: i64) -> Result<BackupId> {
     u64::try_from(id).ok().filter(|id| *id > 0).ok_or_else(|| {
         GatewayError::invalid(format!("Expected a backup id of 1 or more, but found {id}"))
     })
 }
 
 impl Scope {
-    async fn manage<T: DeserializeOwned>(&self, request: ManageRequest) -> Result<T, GatewayError> {
+    async fn manage<T: DeserializeOwned>(&self, request: ManageRequest) -> Result<T> {
         let response = self.gateway().node().manage(request).await.map_err(|refusal| {
             // The response of another node may have been lost.
             let is_unknown =
@@ -49,15 +49,12 @@ impl Scope {
     }
 
     /// Sends a request to a broker with a backup store.
-    pub(crate) async fn backups<T: DeserializeOwned>(
-        &self,
-        call: BackupCall,
-    ) -> Result<T, GatewayError> {
+    pub(crate) async fn backups<T: DeserializeOwned>(&self, call: BackupCall) -> Result<T> {
         self.manage(ManageRequest::Backups(call)).await
     }
 
     /// Starts a backup, unless no broker has a history to put into it.
-    pub(crate) async fn take_history_backup(&self, id: BackupId) -> Result<BackupId, GatewayError> {
+    pub(crate) async fn take_history_backup(&self, id: BackupId) -> Result<BackupId> {
         let reports = self.gateway().node().broker_reports(BROKER_REPORT_TIMEOUT).await;
         let has_no_view = |it: &Option<skep_broker_api::BrokerReport>| {
             it.as_ref().is_some_and(|it| it.is_view_off)
@@ -71,10 +68,7 @@ impl Scope {
     }
 
     /// Sends a request to the coordinator.
-    pub(crate) async fn rebalance<T: DeserializeOwned>(
-        &self,
-        call: RebalanceCall,
-    ) -> Result<T, GatewayError> {
+    pub(crate) async fn rebalance<T: DeserializeOwned>(&self, call: RebalanceCall) -> Result<T> {
         self.manage(ManageRequest::CoordinatedRebalance(call)).await
     }
 
@@ -82,7 +76,7 @@ impl Scope {
     pub(crate) async fn desired_exporting(
         &self,
         state: Option<ExportingState>,
-    ) -> Result<ExportingState, GatewayError> {
+    ) -> Result<ExportingState> {
         #[derive(serde::Deserialize)]
         struct Desired {
             state: ExportingState,
@@ -92,7 +86,7 @@ impl Scope {
 
     /// The exporting state in effect on the brokers; `None` if they differ, if a paused exporter is still sending, or if a
     /// silent broker may lead a partition.
-    pub(crate) async fn exporting(&self) -> Result<Option<ExportingState>, GatewayError> {
+    pub(crate) async fn exporting(&self) -> Result<Option<ExportingState>> {
         let node = self.gateway().node();
         let reports = node.broker_reports(BROKER_REPORT_TIMEOUT).await;
         let mut states: Vec<_> = reports.values().flatten().map(|it| it.exporting).collect();

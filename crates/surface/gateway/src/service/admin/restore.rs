@@ -7,7 +7,7 @@ use skep_broker_api::{
 };
 use skep_protocol::PartitionId;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::BROKER_REPORT_TIMEOUT;
 use crate::service::{Gateway, Scope};
 
@@ -55,13 +55,13 @@ impl Gateway {
 
 impl Scope {
     /// Sends a request to the coordinator.
-    pub(crate) async fn recover(&self, call: RecoveryCall) -> Result<RecoveryPlan, GatewayError> {
+    pub(crate) async fn recover(&self, call: RecoveryCall) -> Result<RecoveryPlan> {
         self.manage(ManageRequest::Recovery(call)).await
     }
 
     /// The restore in progress, or the last one if it has not completed. It needs no coordinator, because there is none
     /// while the brokers switch.
-    pub(crate) async fn restore_progress(&self) -> Result<RestoreProgress, GatewayError> {
+    pub(crate) async fn restore_progress(&self) -> Result<RestoreProgress> {
         let node = self.gateway().node();
         let reports = node.broker_reports(BROKER_REPORT_TIMEOUT).await;
         let unknown = || {

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use super::digest::Digest;
 use super::hash_queue::{HashQueue, Ticket};
 use super::{Attempt, Authenticator, Method, Rejection, Verified};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::access::{Principal, password};
 
 /// A hash that no password has, with the cost of a real one: an unknown user takes as long as a known one.
@@ -26,7 +26,7 @@ static DECOY_HASH: LazyLock<Arc<str>> = LazyLock::new(|| {
     format!("$argon2id$v=19$m={m},t={t},p={p}${}${}", "A".repeat(22), "A".repeat(43)).into()
 });
 
-type Verification = Shared<BoxFuture<'static, Result<Arc<Principal>, GatewayError>>>;
+type Verification = Shared<BoxFuture<'static, Result<Arc<Principal>>>>;
 
 pub(super) struct Passwords {
     verified: Verified,
@@ -56,7 +56,7 @@ impl Authenticator {
         &self,
         encoded: &[u8],
         attempt: Attempt,
-    ) -> Result<Arc<Principal>, GatewayError> {
+    ) -> Result<Arc<Principal>> {
         let text = decode(encoded);
         let Some((username, password)) = text.as_ref().and_then(|it| it.split_once(':')) else {
             let message = "Expected Basic credentials: USERNAME:PASSWORD in Base64";
@@ -97,7 +97,7 @@ impl Authenticator {
         username: &str,
         password: &str,
         address: Option<IpAddr>,
-    ) -> Result<String, GatewayError> {
+    ) -> Result<String> {
         let attempt = Attempt { method: Method::Form, address };
         if self.uses_oidc() {
             let message = "This server takes no passwords: log in through its OIDC provider";
@@ -112,7 +112,7 @@ impl Authenticator {
         username: &str,
         password: &str,
         attempt: Attempt,
-    ) -> Result<Arc<Principal>, GatewayError> {
+    ) -> Result<Arc<Principal>> {
         let hash =
             self.password_hash(username).map_err(|it| self.fail(None, attempt, it.into()))?;
         let digest = self.digest(username, password, hash.as_deref(), attempt.address);

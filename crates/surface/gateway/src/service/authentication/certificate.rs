@@ -7,16 +7,12 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use super::digest::sha256;
 use super::{Attempt, Authenticator, Method, Rejection, check_name};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::access::Principal;
 
 impl Authenticator {
     /// The client that a verified, DER-encoded certificate names.
-    pub(crate) fn check_certificate(
-        &self,
-        der: &[u8],
-        address: IpAddr,
-    ) -> Result<Arc<Principal>, GatewayError> {
+    pub(crate) fn check_certificate(&self, der: &[u8], address: IpAddr) -> Result<Arc<Principal>> {
         let (digest, now_ms) = (sha256(der), self.now_ms());
         if let Some(client) = self.0.certificates.get(&digest, now_ms) {
             return Ok(client);

@@ -44,7 +44,7 @@ pub use self::settings::{
 };
 use super::Gateway;
 use super::access::Principal;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::limits::{CREDENTIALS_BYTES_MAX, CREDENTIALS_CACHED_MAX, PRINCIPAL_ID_CHARS_MAX};
 
 /// Identifies the callers of one gateway; cheap to clone.
@@ -96,7 +96,7 @@ impl Authenticator {
         &self,
         header: &[u8],
         address: Option<IpAddr>,
-    ) -> Result<Arc<Principal>, GatewayError> {
+    ) -> Result<Arc<Principal>> {
         let method = if self.uses_oidc() { Method::Bearer } else { Method::Basic };
         let attempt = Attempt { method, address };
         match self.credentials(header) {
@@ -144,7 +144,7 @@ impl Authenticator {
         self.0.gateway.inner.clock.now_ms()
     }
 
-    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>, GatewayError> {
+    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>> {
         self.0.gateway.identity()?.password_hash(username)
     }
 

@@ -11,7 +11,7 @@ use super::digest::{Digest, random_token, sha256};
 use super::oidc::{Grant, provider_unavailable};
 use super::session_store::SessionStore;
 use super::{Attempt, Authenticator, Method, millis};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::limits::{OIDC_RETRY_INTERVAL, SESSIONS_MAX};
 use crate::service::access::{Principal, Revocation};
 
@@ -85,7 +85,7 @@ impl Authenticator {
         &self,
         id: &str,
         address: Option<IpAddr>,
-    ) -> Result<Option<Arc<Principal>>, GatewayError> {
+    ) -> Result<Option<Arc<Principal>>> {
         let (key, now_ms) = (sha256(id.as_bytes()), self.now_ms());
         let Some(session) = self.0.sessions.0.lock().get(&key).cloned() else { return Ok(None) };
         if !self.has_ended(&session, now_ms)

@@ -9,7 +9,7 @@ use skep_protocol::{
 use skep_rest_model::agents::{AgentCreation, AgentUpdate, CallMetrics, ContentBlock, HistoryItem};
 use skep_transcode::value_to_msgpack;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{HISTORY_ITEM_ID_CHARS_MAX, HISTORY_ITEMS_PER_REQUEST_MAX};
 use crate::service::Scope;
 use crate::service::validate::{self, excerpt};
@@ -27,10 +27,7 @@ const ROLES: [AgentRole; 4] =
 
 impl Scope {
     /// Creates an agent instance. The result has its key, and the ids and keys of the history items.
-    pub(crate) async fn create_agent(
-        &self,
-        request: AgentCreation,
-    ) -> Result<AgentInstanceRecord, GatewayError> {
+    pub(crate) async fn create_agent(&self, request: AgentCreation) -> Result<AgentInstanceRecord> {
         let AgentCreation { element_instance_key, job_key, job_lease_token, history } = request;
         let history = Some(history);
         let record = record(AgentUpdate {
@@ -49,7 +46,7 @@ impl Scope {
         &self,
         key: i64,
         request: AgentUpdate,
-    ) -> Result<AgentInstanceRecord, GatewayError> {
+    ) -> Result<AgentInstanceRecord> {
         self.report_agent(key, AgentInstanceIntent::Update, record(request)?).await
     }
 
@@ -58,7 +55,7 @@ impl Scope {
         key: i64,
         intent: AgentInstanceIntent,
         record: AgentInstanceRecord,
-    ) -> Result<AgentInstanceRecord, GatewayError> {
+    ) -> Result<AgentInstanceRecord> {
         let payload = |_| Payload::AgentInstance(intent, Box::new(record));
         match self.execute_by_key(key, 0, payload).await?.payload {
             Payload::AgentInstance(_, record) => Ok(*record),
@@ -67,7 +64,7 @@ impl Scope {
     }
 }
 
-fn record(request: AgentUpdate) -> Result<AgentInstanceRecord, GatewayError> {
+fn record(request: AgentUpdate) -> Result<AgentInstanceRecord> {
     validate::name("a jobLeaseToken", &request.job_lease_token)?;
     let status = request.status.map(|it| choice("status", &it, REPORTED, AgentStatus::name));
     let items = request.history.unwrap_or_default();
@@ -96,7 +93,7 @@ fn choice<T: Copy>(
     given: &str,
     choices: [T; 4],
     name: fn(T) -> &'static str,
-) -> Result<T, GatewayError> {
+) -> Result<T> {
     choices.into_iter().find(|it| name(*it).eq_ignore_ascii_case(given)).ok_or_else(|| {
         let names = choices.map(name).join(", ");
         GatewayError::invalid(format!(
@@ -106,12 +103,12 @@ fn choice<T: Copy>(
     })
 }
 
-fn require(holds: bool, expected: &str) -> Result<(), GatewayError> {
+fn require(holds: bool, expected: &str) -> Result<()> {
     if holds { Ok(()) } else { Err(GatewayError::invalid(format!("Expected {expected}"))) }
 }
 
 /// An agent begins with its settings, and has not called a model yet.
-fn check_first_items(items: &[AgentHistoryRecord]) -> Result<(), GatewayError> {
+fn check_first_items(items: &[AgentHistoryRecord]) -> Result<()> {
     let mut settings = AgentConfiguration::default();
     for item in items {
         let it = item.usage.unwrap_or_default();
@@ -135,7 +132,7 @@ fn check_first_items(items: &[AgentHistoryRecord]) -> Result<(), GatewayError> {
     )
 }
 
-fn item(mut item: HistoryItem) -> Result<AgentHistoryRecord, GatewayError> {
+fn item(mut item: HistoryItem) -> Result<AgentHistoryRecord> {
     let id = &item.history_item_id;
     require(
         !id.trim().is_empty() && id.chars().count() <= HISTORY_ITEM_ID_CHARS_MAX,
@@ -173,10 +170,7 @@ fn item(mut item: HistoryItem) -> Result<AgentHistoryRecord, GatewayError> {
     })
 }
 
-fn configuration(
-    item: &mut HistoryItem,
-    role: AgentRole,
-) -> Result<Option<AgentConfiguration>, GatewayError> {
+fn configuration(item: &mut HistoryItem, role: AgentRole) -> Result<Option<AgentConfiguration>> {
     let is_configuration = role == AgentRole::Configuration;
     // Generated clients send empty lists for absent ones.
     let prompt = item.system_prompt.take().filter(|it| is_configuration || !it.is_empty());
@@ -210,7 +204,7 @@ fn configuration(
     Ok(is_configuration.then_some(settings))
 }
 
-fn usage(metrics: CallMetrics) -> Result<AgentUsage, GatewayError> {
+fn usage(metrics: CallMetrics) -> Result<AgentUsage> {
     let count = |it: Option<i64>| {
         require(it.is_none_or(|it| it >= 0), "metrics of at least 0").map(|()| it)
     };
@@ -224,7 +218,7 @@ fn usage(metrics: CallMetrics) -> Result<AgentUsage, GatewayError> {
     })
 }
 
-fn blocks(mut blocks: Vec<ContentBlock>) -> Result<String, GatewayError> {
+fn blocks(mut blocks: Vec<ContentBlock>) -> Result<String> {
     for block in &mut blocks {
         block.content_type.make_ascii_uppercase();
         match (&*block.content_type, &block.text, &block.document_reference, &block.object) {
@@ -244,11 +238,11 @@ fn blocks(mut blocks: Vec<ContentBlock>) -> Result<String, GatewayError> {
 }
 
 /// Content nests no more deeply than variables may, so that every client can read it back.
-fn check_depth(value: &RawValue) -> Result<(), GatewayError> {
+fn check_depth(value: &RawValue) -> Result<()> {
     value_to_msgpack(value.get())?;
     Ok(())
 }
 
-fn json(value: &impl Serialize) -> Result<String, GatewayError> {
+fn json(value: &impl Serialize) -> Result<String> {
     serde_json::to_string(value).map_err(|error| GatewayError::invalid(error.to_string()))
 }

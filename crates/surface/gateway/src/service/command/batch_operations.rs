@@ -6,7 +6,7 @@ use skep_protocol::{
 use skep_view::entity::BATCH_OPERATIONS;
 
 use super::FIRST_PARTITION;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::Scope;
 
 impl Scope {
@@ -15,7 +15,7 @@ impl Scope {
         &self,
         operation_reference: u64,
         record: BatchOperationRecord,
-    ) -> Result<Key, GatewayError> {
+    ) -> Result<Key> {
         let record = self.with_actor(record);
         let payload = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, record);
         Ok(self.execute(FIRST_PARTITION, operation_reference, payload).await?.key)
@@ -37,7 +37,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         intent: BatchOperationLifecycleIntent,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         // Only the view knows the tenants of an operation's items.
         if self.restriction(BATCH_OPERATIONS.access).is_some() {
             self.batch(key).await?;

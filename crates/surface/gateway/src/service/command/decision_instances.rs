@@ -3,7 +3,7 @@
 use skep_protocol::{HistoryDeletionIntent, HistoryDeletionRecord, HistoryType, Payload};
 
 use super::instances::tenant_of_row;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::Scope;
 
 impl Scope {
@@ -12,7 +12,7 @@ impl Scope {
         &self,
         key: i64,
         operation_reference: u64,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let row = self.deletable_evaluation(key).await?;
         let payload = |resource_key| {
             let record = HistoryDeletionRecord {

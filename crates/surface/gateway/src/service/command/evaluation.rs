@@ -7,7 +7,7 @@ use skep_protocol::{
 };
 use skep_transcode as transcode;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::{Scope, validate};
 
@@ -24,7 +24,7 @@ impl Scope {
         decision_key: Key,
         decision_id: String,
         variables: Bytes,
-    ) -> Result<Evaluated, GatewayError> {
+    ) -> Result<Evaluated> {
         if decision_key == NO_KEY {
             validate::name("the id or the key of a decision", &decision_id)?;
         }
@@ -50,7 +50,7 @@ impl Scope {
         &self,
         process_definition_key: Key,
         variables: Bytes,
-    ) -> Result<(Key, Vec<StartedInstance>), GatewayError> {
+    ) -> Result<(Key, Vec<StartedInstance>)> {
         let record = ConditionalEvaluationRecord {
             process_definition_key,
             variables,
@@ -75,7 +75,7 @@ impl Evaluated {
 }
 
 /// A stored value as JSON text. A corrupt value is an internal error.
-pub(crate) fn value_out(bytes: &[u8]) -> Result<String, GatewayError> {
+pub(crate) fn value_out(bytes: &[u8]) -> Result<String> {
     if bytes.is_empty() {
         return Ok("null".to_owned());
     }

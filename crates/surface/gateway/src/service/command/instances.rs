@@ -13,7 +13,7 @@ use skep_protocol::{
 };
 
 use super::Accepted;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
 use crate::service::{Call, Dispatched, Operation, Scope, validate};
 
@@ -21,7 +21,7 @@ impl Call {
     /// Creates a process instance. Its operation reference and record are made after authorization.
     pub(crate) fn create_instance(
         self,
-        creation: impl FnOnce() -> Result<(u64, ProcessInstanceCreationRecord), GatewayError>,
+        creation: impl FnOnce() -> Result<(u64, ProcessInstanceCreationRecord)>,
     ) -> Dispatched {
         self.dispatch(Operation::CreateInstance, |scope| {
             let (operation_reference, record) = creation()?;
@@ -33,7 +33,7 @@ impl Call {
 /// The event of [`Call::create_instance`].
 pub(crate) fn created_instance(
     payload: &mut Payload,
-) -> Result<&mut ProcessInstanceCreationRecord, GatewayError> {
+) -> Result<&mut ProcessInstanceCreationRecord> {
     match payload {
         Payload::ProcessInstanceCreation(_, created) => Ok(created),
         _ => Err(GatewayError::unexpected_response("CREATE")),
@@ -47,7 +47,7 @@ impl Scope {
         operation_reference: u64,
         record: ProcessInstanceCreationRecord,
         timeout_ms: i64,
-    ) -> Result<ProcessInstanceResultRecord, GatewayError> {
+    ) -> Result<ProcessInstanceResultRecord> {
         let timeout = match u64::try_from(timeout_ms) {
             Ok(0) | Err(_) => REQUEST_TIMEOUT_DEFAULT,
             Ok(milliseconds) => Duration::from_millis(milliseconds).min(REQUEST_TIMEOUT_MAX),
@@ -81,7 +81,7 @@ impl Scope {
         intent: ProcessInstanceCreationIntent,
         record: ProcessInstanceCreationRecord,
         timeout: Duration,
-    ) -> Result<Accepted, GatewayError> {
+    ) -> Result<Accepted> {
         let (partition, command) = self.creation(operation_reference, intent, record)?;
         match partition {
             Some(partition) => self.execute_on(partition, command, timeout).await,
@@ -95,7 +95,7 @@ impl Scope {
         operation_reference: u64,
         intent: ProcessInstanceCreationIntent,
         mut record: ProcessInstanceCreationRecord,
-    ) -> Result<(Option<PartitionId>, Command), GatewayError> {
+    ) -> Result<(Option<PartitionId>, Command)> {
         record.tenant_id = self.record_tenant();
         record.tags = validate::tags(&record.tags)?;
         validate::text("a process id", &record.bpmn_process_id)?;
@@ -121,7 +121,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         intent: ProcessInstanceIntent,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |process_instance_key| {
             let record = ProcessInstanceRecord { process_instance_key, ..Default::default() };
             Payload::ProcessInstance(intent, record)
@@ -130,11 +130,7 @@ impl Scope {
     }
 
     /// Deletes the history of an instance that has ended.
-    pub(crate) async fn delete_instance(
-        &self,
-        key: i64,
-        operation_reference: u64,
-    ) -> Result<(), GatewayError> {
+    pub(crate) async fn delete_instance(&self, key: i64, operation_reference: u64) -> Result<()> {
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
         // The engine cannot authorize the deletion of an instance that it no longer has.
@@ -159,11 +155,7 @@ impl Scope {
     }
 
     /// Assigns a business id to an instance that has none.
-    pub(crate) async fn assign_business_id(
-        &self,
-        key: i64,
-        business_id: String,
-    ) -> Result<(), GatewayError> {
+    pub(crate) async fn assign_business_id(&self, key: i64, business_id: String) -> Result<()> {
         validate::business_id(Some(&business_id))?;
         let record = ProcessInstanceBusinessIdRecord { business_id, ..Default::default() };
         let intent = ProcessInstanceBusinessIdIntent::Assign;
@@ -176,7 +168,7 @@ impl Scope {
         &self,
         key: i64,
         mut record: AdHocSubProcessInstructionRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |key| {
             record.ad_hoc_sub_process_instance_key = key;
             Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, record)
@@ -191,7 +183,7 @@ impl Scope {
         local: bool,
         operation_reference: u64,
         variables: Bytes,
-    ) -> Result<Key, GatewayError> {
+    ) -> Result<Key> {
         let update_semantics =
             if local { UpdateSemantics::Local } else { UpdateSemantics::Propagate } as i32;
         let payload = |scope_key| {
@@ -212,7 +204,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         variables: Bytes,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let record = IncidentRecord { variables, ..IncidentRecord::default() };
         let payload = |_| Payload::Incident(IncidentIntent::Resolve, record);
         self.execute_by_key(key, operation_reference, payload).await.map(drop)

@@ -4,7 +4,7 @@ use skep_protocol::{ActivateElement, Command, JobIntent, JobRecord, JobResultRec
 use skep_rest_model::user_tasks::TaskAttributes;
 
 use super::changed_task;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::{Call, Dispatched, Operation, validate};
 
 impl Call {
@@ -14,7 +14,7 @@ impl Call {
         key: i64,
         operation_reference: u64,
         intent: JobIntent,
-        record: Result<JobRecord, GatewayError>,
+        record: Result<JobRecord>,
     ) -> Dispatched {
         let operation = match intent {
             JobIntent::Complete => Operation::CompleteJob,
@@ -47,7 +47,7 @@ pub(crate) struct JobResult {
 
 impl JobResult {
     /// The validated record; `None` for an empty result, which any job may have.
-    pub(crate) fn record(self) -> Result<Option<Box<JobResultRecord>>, GatewayError> {
+    pub(crate) fn record(self) -> Result<Option<Box<JobResultRecord>>> {
         let of_user_task = self.denied
             || !self.denied_reason.is_empty()
             || self.corrections != TaskAttributes::default();

@@ -5,7 +5,7 @@ use skep_protocol::{
     NO_KEY, PartitionId, Payload, SignalIntent, SignalRecord, key,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::{Call, Dispatched, Operation, Scope, validate};
 
@@ -13,7 +13,7 @@ impl Call {
     /// Publishes a message, whose `record` is made after authorization. The key of the event is that of the message.
     pub(crate) fn publish_message(
         self,
-        record: impl FnOnce() -> Result<MessageRecord, GatewayError>,
+        record: impl FnOnce() -> Result<MessageRecord>,
     ) -> Dispatched {
         self.dispatch(Operation::PublishMessage, |scope| {
             let mut record = record()?;
@@ -33,7 +33,7 @@ impl Scope {
     pub(crate) async fn correlate_message(
         &self,
         record: MessageCorrelationRecord,
-    ) -> Result<MessageCorrelationRecord, GatewayError> {
+    ) -> Result<MessageCorrelationRecord> {
         validate::name("the name of a message", &record.name)?;
         validate::text("a correlation key", &record.correlation_key)?;
         let partition = self.partition_of_message(&record.correlation_key)?;
@@ -52,17 +52,17 @@ impl Scope {
     }
 
     /// Removes a message from the buffer.
-    pub(crate) async fn delete_message(&self, key: i64) -> Result<(), GatewayError> {
+    pub(crate) async fn delete_message(&self, key: i64) -> Result<()> {
         let payload = |_| Payload::Message(MessageIntent::Delete, MessageRecord::default());
         self.execute_by_key(key, 0, payload).await.map(drop)
     }
 
-    fn partition_of_message(&self, correlation_key: &str) -> Result<PartitionId, GatewayError> {
+    fn partition_of_message(&self, correlation_key: &str) -> Result<PartitionId> {
         Ok(key::partition_of_correlation_key(correlation_key, self.gateway().hash_partitions()?))
     }
 
     /// Broadcasts a signal and returns its key.
-    pub(crate) async fn broadcast_signal(&self, record: SignalRecord) -> Result<Key, GatewayError> {
+    pub(crate) async fn broadcast_signal(&self, record: SignalRecord) -> Result<Key> {
         validate::name("the name of a signal", &record.signal_name)?;
         let record = SignalRecord { tenant_id: self.record_tenant(), ..record };
         let payload = Payload::Signal(SignalIntent::Broadcast, record);

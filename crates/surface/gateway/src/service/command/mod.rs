@@ -35,7 +35,7 @@ pub(crate) use self::resources::{WAIT_FOR, WaitFor};
 pub(crate) use self::user_tasks::changed_task;
 use super::{Gateway, Scope};
 use crate::backend::SubmitError;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
 
 /// The partition that takes cluster-wide commands and distributes them to the others.
@@ -61,7 +61,7 @@ impl Scope {
         partition: PartitionId,
         operation_reference: u64,
         payload: Payload,
-    ) -> Result<Accepted, GatewayError> {
+    ) -> Result<Accepted> {
         let command = Command { operation_reference, ..Command::new(NO_KEY, payload) };
         self.execute_on(partition, command, REQUEST_TIMEOUT_DEFAULT).await
     }
@@ -72,7 +72,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         payload: impl FnOnce(Key) -> Payload,
-    ) -> impl Future<Output = Result<Accepted, GatewayError>> + Send {
+    ) -> impl Future<Output = Result<Accepted>> + Send {
         match self.gateway().locate(key) {
             Ok((partition, key)) => {
                 let command = Command { operation_reference, ..Command::new(key, payload(key)) };
@@ -88,18 +88,14 @@ impl Scope {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-    ) -> impl Future<Output = Result<Accepted, GatewayError>> + Send {
+    ) -> impl Future<Output = Result<Accepted>> + Send {
         let response = self.gateway().response(self.submit(partition, command, timeout));
         response.map(move |it| self.accepted(partition, it.map_err(|refused| refused.error)?))
     }
 
     /// Executes a command on any partition, round-robin. It fails over to the next partition only
     /// if the previous one certainly did not accept the command.
-    async fn execute_anywhere(
-        &self,
-        command: Command,
-        timeout: Duration,
-    ) -> Result<Accepted, GatewayError> {
+    async fn execute_anywhere(&self, command: Command, timeout: Duration) -> Result<Accepted> {
         self.fail_over(self.gateway().next_partition(), Vec::new(), command, timeout).await
     }
 
@@ -110,7 +106,7 @@ impl Scope {
         mut causes: Vec<(PartitionId, GatewayError)>,
         command: Command,
         timeout: Duration,
-    ) -> Result<Accepted, GatewayError> {
+    ) -> Result<Accepted> {
         let gateway = self.gateway();
         let partitions = gateway.node().partitions().max(1);
         let tried = u32::try_from(causes.len()).unwrap_or(u32::MAX);
@@ -141,11 +137,7 @@ impl Scope {
         }
     }
 
-    fn accepted(
-        &self,
-        partition: PartitionId,
-        response: Response,
-    ) -> Result<Accepted, GatewayError> {
+    fn accepted(&self, partition: PartitionId, response: Response) -> Result<Accepted> {
         match response {
             Response::Accepted { key, position, payload } => {
                 self.gateway().acknowledge(partition, position);

@@ -6,7 +6,7 @@ use skep_protocol::{
     ProcessInstanceModificationRecord, TerminateInstruction,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::{Scope, validate};
 
 impl Scope {
@@ -16,7 +16,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         mut record: ProcessInstanceModificationRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |key| {
             record.process_instance_key = key;
             Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, record)
@@ -30,7 +30,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         mut record: ProcessInstanceMigrationRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |key| {
             record.process_instance_key = key;
             Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, record)
@@ -45,7 +45,7 @@ pub(crate) fn source(
     what: &str,
     element_instance_key: Option<i64>,
     element_id: String,
-) -> Result<TerminateInstruction, GatewayError> {
+) -> Result<TerminateInstruction> {
     let key = element_instance_key.and_then(|key| Key::try_from(key).ok()).unwrap_or(NO_KEY);
     let found = match (key != NO_KEY, !element_id.trim().is_empty()) {
         (true, true) => "both",
@@ -64,7 +64,7 @@ pub(crate) fn source(
 pub(crate) fn mapping(
     source_element_id: String,
     target_element_id: String,
-) -> Result<MappingInstruction, GatewayError> {
+) -> Result<MappingInstruction> {
     validate::name("the source element of a mapping", &source_element_id)?;
     validate::name("the target element of a mapping", &target_element_id)?;
     Ok(MappingInstruction { source_element_id, target_element_id })

@@ -4,7 +4,7 @@
 
 use std::cell::Cell;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 
 tokio::task_local! {
     /// Commands of the current request that were submitted and are not known to be without effect.
@@ -13,8 +13,8 @@ tokio::task_local! {
 
 /// Runs a request, and marks its error when one of its commands may have been applied.
 pub(in crate::service) fn tracked<T>(
-    request: impl Future<Output = Result<T, GatewayError>>,
-) -> impl Future<Output = Result<T, GatewayError>> {
+    request: impl Future<Output = Result<T>>,
+) -> impl Future<Output = Result<T>> {
     let mark = |error: GatewayError| {
         if SUBMITTED.with(Cell::get) > 0 { error.possibly_applied() } else { error }
     };

@@ -7,7 +7,7 @@ use skep_protocol::{
 
 use super::FIRST_PARTITION;
 use super::deadlocks::DeadlockSearch;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::{Scope, validate};
 
@@ -27,7 +27,7 @@ pub(crate) enum WaitFor {
 
 impl WaitFor {
     /// Parses the header.
-    pub(crate) fn read(value: Option<&[u8]>) -> Result<Self, GatewayError> {
+    pub(crate) fn read(value: Option<&[u8]>) -> Result<Self> {
         match value {
             None => Ok(Self::Reachable),
             Some(value) if value == ALL_PARTITIONS.as_bytes() => Ok(Self::AllPartitions),
@@ -45,7 +45,7 @@ impl Scope {
         &self,
         resources: Vec<ResourceRecord>,
         wait_for: WaitFor,
-    ) -> Result<DeploymentRecord, GatewayError> {
+    ) -> Result<DeploymentRecord> {
         if resources.is_empty() {
             return Err(GatewayError::invalid(
                 "Expected to deploy at least one resource, but none was given",
@@ -87,7 +87,7 @@ impl Scope {
         resource_key: i64,
         operation_reference: u64,
         delete_history: bool,
-    ) -> Result<Option<Box<BatchOperationRecord>>, GatewayError> {
+    ) -> Result<Option<Box<BatchOperationRecord>>> {
         let (_, resource_key) = self.gateway().locate(resource_key)?;
         let mut record =
             ResourceDeletionRecord { resource_key, delete_history, ..Default::default() };

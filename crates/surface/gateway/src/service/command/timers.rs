@@ -3,17 +3,13 @@
 use skep_protocol::{Feature, FeatureLevel, Payload, TimerIntent, TimerRecord};
 use skep_rest_model::timers::TimerUpdate;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::CLOCK_MS_MAX;
 use crate::service::{Scope, validate};
 
 impl Scope {
     /// Changes the due date, and returns the timer as it is stored.
-    pub(crate) async fn update_timer(
-        &self,
-        key: i64,
-        update: &TimerUpdate,
-    ) -> Result<TimerRecord, GatewayError> {
+    pub(crate) async fn update_timer(&self, key: i64, update: &TimerUpdate) -> Result<TimerRecord> {
         let due_date_ms = due_date_ms(update, self.gateway().node().now_ms())?;
         self.on_timer(key, update.operation_reference.0, TimerIntent::Update, due_date_ms).await
     }
@@ -23,7 +19,7 @@ impl Scope {
         &self,
         key: i64,
         operation_reference: u64,
-    ) -> Result<TimerRecord, GatewayError> {
+    ) -> Result<TimerRecord> {
         self.on_timer(key, operation_reference, TimerIntent::Fire, 0).await
     }
 
@@ -34,7 +30,7 @@ impl Scope {
         operation_reference: u64,
         intent: TimerIntent,
         due_date_ms: i64,
-    ) -> Result<TimerRecord, GatewayError> {
+    ) -> Result<TimerRecord> {
         // A leader of an earlier release would fail the lookup, with a less helpful error.
         let level = FeatureLevel::from_number(self.gateway().node().upgrade_status().feature_level);
         if let Some(reason) = level.and_then(|it| Feature::TIMER_CHANGE.unavailable_at(it)) {
@@ -50,7 +46,7 @@ impl Scope {
     }
 }
 
-fn due_date_ms(update: &TimerUpdate, now_ms: i64) -> Result<i64, GatewayError> {
+fn due_date_ms(update: &TimerUpdate, now_ms: i64) -> Result<i64> {
     let due_ms = match (&update.due_date, &update.due_in) {
         (Some(date), None) => match date.0.parse::<jiff::Timestamp>() {
             Ok(timestamp) => timestamp.as_millisecond(),

@@ -3,7 +3,7 @@
 use skep_protocol::{Payload, UserTaskIntent, UserTaskRecord};
 use skep_rest_model::user_tasks::TaskAttributes;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::{Scope, validate};
 
 impl Scope {
@@ -13,7 +13,7 @@ impl Scope {
         key: i64,
         intent: UserTaskIntent,
         record: UserTaskRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         validate::text("an action", &record.action)?;
         validate::text(
             "an expected assignee",
@@ -40,7 +40,7 @@ fn names(attributes: &TaskAttributes) -> Vec<String> {
 }
 
 /// The validated record. The engine parses the dates.
-pub(crate) fn changed_task(attributes: TaskAttributes) -> Result<UserTaskRecord, GatewayError> {
+pub(crate) fn changed_task(attributes: TaskAttributes) -> Result<UserTaskRecord> {
     let changed_attributes = names(&attributes);
     let record = UserTaskRecord {
         assignee: attributes.assignee.unwrap_or_default(),

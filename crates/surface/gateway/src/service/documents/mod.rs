@@ -15,7 +15,7 @@ use tokio::sync::Semaphore;
 
 use super::authentication::HttpUrl;
 use super::{Gateway, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{
     CLOCK_MS_MAX, DOCUMENT_CALLS_MAX, DOCUMENT_LINK_MS_MAX, DOCUMENT_SWEEP_INTERVAL,
 };
@@ -64,7 +64,7 @@ impl Store {
     async fn run<T: Send + 'static>(
         &self,
         call: impl FnOnce(&Documents) -> Result<T, Error> + Send + 'static,
-    ) -> Result<T, GatewayError> {
+    ) -> Result<T> {
         let (permit, store) =
             (self.calls.clone().acquire_owned().await, self.settings.store.clone());
         let result = tokio::task::spawn_blocking(move || {
@@ -76,7 +76,7 @@ impl Store {
             .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))??)
     }
 
-    async fn chunk(&self, mut stored: Stored) -> Result<(Bytes, Stored), GatewayError> {
+    async fn chunk(&self, mut stored: Stored) -> Result<(Bytes, Stored)> {
         self.run(move |_| {
             let mut chunk = Vec::with_capacity(stored.header.size.min(CHUNK_BYTES as u64) as usize);
             stored.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
@@ -86,7 +86,7 @@ impl Store {
     }
 
     /// Reads the first chunk at once, so that the damage of a small document is an error response.
-    async fn download(self: Arc<Self>, stored: Stored) -> Result<Download, GatewayError> {
+    async fn download(self: Arc<Self>, stored: Stored) -> Result<Download> {
         let (first, stored) = self.chunk(stored).await?;
         let header = stored.header.clone();
         let rest = stream::try_unfold((self, stored), async |(this, stored)| {
@@ -100,7 +100,7 @@ impl Store {
 /// A document on its way to a client.
 pub(crate) struct Download {
     pub(crate) header: Header,
-    pub(crate) content: BoxStream<'static, Result<Bytes, GatewayError>>,
+    pub(crate) content: BoxStream<'static, Result<Bytes>>,
 }
 
 /// The files of one request. None is stored before [`Upload::create`].
@@ -111,7 +111,7 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
-    pub(crate) async fn append(&self, bytes: Bytes) -> Result<(), GatewayError> {
+    pub(crate) async fn append(&self, bytes: Bytes) -> Result<()> {
         let spool = self.spool.clone();
         self.store.run(move |_| Ok(spool.lock().append(&bytes)?)).await
     }
@@ -126,7 +126,7 @@ impl Upload {
         id: Option<String>,
         mut metadata: Metadata,
         content: Content,
-    ) -> Result<Header, GatewayError> {
+    ) -> Result<Header> {
         let owner = self.scope.owner_of(&metadata).await?;
         let (spool, now_ms) = (self.spool.clone(), self.scope.gateway().node().now_ms());
         let after = |ttl: Duration| {
@@ -174,7 +174,7 @@ impl Gateway {
         }
     }
 
-    pub(crate) fn document_store(&self) -> Result<&Arc<Store>, GatewayError> {
+    pub(crate) fn document_store(&self) -> Result<&Arc<Store>> {
         self.inner.documents.get().ok_or_else(|| {
             GatewayError::new(
                 ErrorKind::Unimplemented,
@@ -190,7 +190,7 @@ impl Gateway {
         id: String,
         expires_ms: i64,
         signature: &str,
-    ) -> Result<Download, GatewayError> {
+    ) -> Result<Download> {
         let (signature, now_ms) = (signature.to_owned(), self.node().now_ms());
         let open = move |it: &Documents| it.open_linked(&id, (expires_ms, &signature), now_ms);
         match async { self.document_store()?.run(open).await }.await {
@@ -208,7 +208,7 @@ impl Gateway {
 }
 
 impl Scope {
-    pub(crate) async fn begin_upload(&self) -> Result<Upload, GatewayError> {
+    pub(crate) async fn begin_upload(&self) -> Result<Upload> {
         let store = self.gateway().document_store()?.clone();
         self.check_uploader()?;
         let spool = Arc::new(store.run(Documents::spool).await?.into());
@@ -219,7 +219,7 @@ impl Scope {
         &self,
         id: String,
         hash: Option<String>,
-    ) -> Result<Download, GatewayError> {
+    ) -> Result<Download> {
         let stored = self.referenced_document(id, hash).await?;
         self.gateway().document_store()?.clone().download(stored).await
     }
@@ -230,7 +230,7 @@ impl Scope {
         id: String,
         hash: Option<String>,
         time_to_live_ms: i64,
-    ) -> Result<(i64, String), GatewayError> {
+    ) -> Result<(i64, String)> {
         // A link lets its creator read.
         self.require_on_all(permission!(Document: Read))?;
         if !(1..=DOCUMENT_LINK_MS_MAX).contains(&time_to_live_ms) {

@@ -15,7 +15,7 @@ use skep_protocol::access::Ids;
 use skep_protocol::{DEFAULT_TENANT, EntityType, Feature, FeatureLevel};
 use subtle::ConstantTimeEq;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Scope;
 
 fn has_hash(header: &Header, hash: Option<&str>) -> bool {
@@ -74,7 +74,7 @@ impl Scope {
     }
 
     /// Fails if the caller has no tenant that could own an upload.
-    pub(super) fn check_uploader(&self) -> Result<(), GatewayError> {
+    pub(super) fn check_uploader(&self) -> Result<()> {
         if self.membership().tenants.is_none_or(|it| !it.is_empty()) {
             return Ok(());
         }
@@ -86,7 +86,7 @@ impl Scope {
     }
 
     /// The named tenant; else that of the instance or process in the metadata; else all of the caller's.
-    pub(super) async fn owner_of(&self, metadata: &Metadata) -> Result<Owner, GatewayError> {
+    pub(super) async fn owner_of(&self, metadata: &Metadata) -> Result<Owner> {
         if !self.gateway().policy().has_tenants {
             return Ok(Owner { tenants: [DEFAULT_TENANT.to_owned()].into(), may_overflow: false });
         }
@@ -125,7 +125,7 @@ impl Scope {
         &self,
         id: String,
         hash: Option<String>,
-    ) -> Result<Stored, GatewayError> {
+    ) -> Result<Stored> {
         let (membership, now_ms) = (self.membership(), self.gateway().node().now_ms());
         let wanted = id.clone();
         let found = self.gateway().document_store()?.run(move |store| {
@@ -147,7 +147,7 @@ impl Scope {
     }
 
     /// Whether the caller acts in every tenant that exists.
-    async fn is_in_every_tenant(&self) -> Result<bool, GatewayError> {
+    async fn is_in_every_tenant(&self) -> Result<bool> {
         let Membership { tenants: Some(own), is_complete: false } = self.membership() else {
             return Ok(true);
         };
@@ -158,7 +158,7 @@ impl Scope {
     }
 
     /// Official clients delete by id alone, so a document without a tenant also goes by the instance in its metadata.
-    async fn may_delete(&self, header: &Header, hash: Option<&str>) -> Result<bool, GatewayError> {
+    async fn may_delete(&self, header: &Header, hash: Option<&str>) -> Result<bool> {
         let membership = self.membership();
         if membership.owns(header) || has_hash(header, hash) {
             return Ok(true);
@@ -174,11 +174,7 @@ impl Scope {
         self.is_in_every_tenant().await
     }
 
-    pub(crate) async fn delete_document(
-        &self,
-        id: String,
-        hash: Option<String>,
-    ) -> Result<(), GatewayError> {
+    pub(crate) async fn delete_document(&self, id: String, hash: Option<String>) -> Result<()> {
         let (store, now_ms) = (self.gateway().document_store()?, self.gateway().node().now_ms());
         let (membership, wanted) = (self.membership(), id.clone());
         let (headers, has_damage) =

@@ -5,7 +5,7 @@ use skep_protocol::{EntityType, Key, permission};
 
 use super::directory::{Directory, Ref, grants};
 use super::resolve::Memberships;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::EXPLAINED_ITEMS_MAX;
 use crate::service::access::Principal;
 use crate::service::validate::excerpt;
@@ -31,7 +31,7 @@ pub(crate) struct Explanation {
     pub(crate) reasons: Vec<String>,
 }
 
-fn parse_permission(text: &str) -> Result<Permission, GatewayError> {
+fn parse_permission(text: &str) -> Result<Permission> {
     let name = text.to_ascii_uppercase().replace('-', "_");
     let is_named = |it: &Permission| it.1.name() == name || it.to_string() == name;
     let found: Vec<Permission> = Permission::all().filter(is_named).collect();
@@ -70,10 +70,7 @@ fn listed(items: impl Iterator<Item = String>) -> String {
 
 impl Scope {
     /// Anybody may ask about themselves. Other questions need AUTHORIZATION READ.
-    pub(crate) async fn explain_permission(
-        &self,
-        query: PermissionQuery,
-    ) -> Result<Explanation, GatewayError> {
+    pub(crate) async fn explain_permission(&self, query: PermissionQuery) -> Result<Explanation> {
         let is_asked = |it: &&std::sync::Arc<Principal>| {
             (&it.id, it.is_client, &None) == (&query.id, query.is_client, &query.groups)
         };

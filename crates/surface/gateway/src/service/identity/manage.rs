@@ -5,7 +5,7 @@ use skep_protocol::{EntityType, IdentityIntent, IdentityRecord, Payload};
 
 use super::Password;
 use super::directory::claim_path;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::{Gateway, Operation, Scope};
@@ -80,7 +80,7 @@ impl Scope {
         intent: IdentityIntent,
         mut row: IdentityRecord,
         password: Option<Password>,
-    ) -> Result<IdentityRecord, GatewayError> {
+    ) -> Result<IdentityRecord> {
         self.require(access_of(row.entity_type()).permission(intent), &row.id)?;
         if !matches!(intent, IdentityIntent::Delete | IdentityIntent::RemoveEntity) {
             normalize(&mut row).map_err(GatewayError::invalid)?;
@@ -126,7 +126,7 @@ impl Gateway {
     }
 
     /// Waits until this gateway's access checks see a log position of partition 1.
-    pub(super) async fn await_identity(&self, position: u64) -> Result<(), GatewayError> {
+    pub(super) async fn await_identity(&self, position: u64) -> Result<()> {
         let replica = self.identity_replica();
         if replica.options.get().is_none() {
             return Ok(());

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use super::directory::Directory;
 use super::resolve::{self, Subject};
 use super::rights_cache::RightsCache;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_POLL_TIMEOUT_MIN, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::access::{IdentitySource, Node, Principal};
 use crate::service::{AccessPolicy, Gateway};
@@ -117,7 +117,7 @@ impl IdentityReplica {
     }
 
     /// Fails if the replica is kept up to date, but must not be used now.
-    pub(crate) fn check(&self) -> Result<(), GatewayError> {
+    pub(crate) fn check(&self) -> Result<()> {
         let Some(IdentityOptions { max_age, .. }) = self.options.get() else { return Ok(()) };
         let confirmed_us = self.confirmed_us.load(Ordering::Acquire);
         if confirmed_us == NEVER || self.is_initializing.load(Ordering::Acquire) {
@@ -144,7 +144,7 @@ impl IdentityReplica {
         node: &Node,
         position: u64,
         timeout: Duration,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let called_us = self.now_us();
         let progress = tokio::time::timeout(REQUEST_TIMEOUT_DEFAULT, self.progress.lock()).await;
         let mut progress = progress.map_err(|_| changed_leader())?;
@@ -157,12 +157,7 @@ impl IdentityReplica {
         if progress.position < position { Err(changed_leader()) } else { Ok(()) }
     }
 
-    async fn load(
-        &self,
-        node: &Node,
-        progress: &mut Progress,
-        timeout: Duration,
-    ) -> Result<(), GatewayError> {
+    async fn load(&self, node: &Node, progress: &mut Progress, timeout: Duration) -> Result<()> {
         let (mut version, mut replacement, mut pages) = (progress.version, None, Vec::new());
         let incarnation = node.incarnation();
         if progress.incarnation.is_some() && progress.incarnation != incarnation {
@@ -211,7 +206,7 @@ impl IdentityReplica {
         node: &Node,
         changed_us: i64,
         timeout: Duration,
-    ) -> Result<(Directory, IdentityVersion), GatewayError> {
+    ) -> Result<(Directory, IdentityVersion)> {
         let (mut page, confirmed_us) = self.read(node, IdentityQuery::default(), timeout).await?;
         // A leader whose quorum is older than the replica's version may be deposed, and behind it.
         if confirmed_us < changed_us {
@@ -238,7 +233,7 @@ impl IdentityReplica {
         node: &Node,
         query: IdentityQuery,
         timeout: Duration,
-    ) -> Result<(IdentityPage, i64), GatewayError> {
+    ) -> Result<(IdentityPage, i64)> {
         let sent_us = self.now_us();
         let page = node.read_identity(query, timeout).await?;
         let confirmed_us = sent_us.saturating_sub_unsigned(page.quorum_age_us);
@@ -287,7 +282,7 @@ impl IdentityReplica {
 }
 
 impl IdentitySource for IdentityReplica {
-    fn rights(&self, principal: &Arc<Principal>) -> Result<Arc<Rights>, GatewayError> {
+    fn rights(&self, principal: &Arc<Principal>) -> Result<Arc<Rights>> {
         self.check()?;
         let is_token = principal.claims.is_some();
         if is_token && let Some(rights) = self.cache.lock().of_token(principal) {
@@ -314,7 +309,7 @@ impl IdentitySource for IdentityReplica {
         Ok(rights)
     }
 
-    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>, GatewayError> {
+    fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>> {
         self.check()?;
         let directory = self.directory();
         Ok(directory.get(EntityType::User, username).map(|it| it.password_hash.phc.as_str().into()))
@@ -349,7 +344,7 @@ impl Gateway {
     pub(in crate::service) async fn with_directory<T>(
         &self,
         read: impl FnOnce(&Directory) -> T,
-    ) -> Result<T, GatewayError> {
+    ) -> Result<T> {
         let replica = self.identity_replica();
         replica.refresh(self.node(), 0, REQUEST_TIMEOUT_DEFAULT).await?;
         Ok(read(&replica.directory()))
@@ -359,7 +354,7 @@ impl Gateway {
     pub(in crate::service) async fn with_cached_directory<T>(
         &self,
         read: impl FnOnce(&Directory) -> T,
-    ) -> Result<T, GatewayError> {
+    ) -> Result<T> {
         let replica = self.identity_replica();
         if replica.options.get().is_none() {
             return self.with_directory(read).await;

@@ -17,7 +17,7 @@ use skep_protocol::{
 use super::directory::Directory;
 use super::manage::normalize;
 use super::resolve::Memberships;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{
     EXPLAINED_ITEMS_MAX, GENERATED_PASSWORD_BYTES, IDENTITY_POLL_INTERVAL, INITIALIZATION_ROWS_MAX,
     STORED_PASSWORD_BYTES_MAX,
@@ -40,7 +40,7 @@ impl Password {
     ///
     /// # Errors
     /// If it is blank or too long.
-    pub fn new(text: String) -> Result<Self, GatewayError> {
+    pub fn new(text: String) -> Result<Self> {
         if text.trim().is_empty() || text.len() > STORED_PASSWORD_BYTES_MAX {
             return Err(GatewayError::invalid(format!(
                 "Expected a password that is not blank and has at most {STORED_PASSWORD_BYTES_MAX} bytes"
@@ -53,7 +53,7 @@ impl Password {
     ///
     /// # Errors
     /// If the system has no source of randomness.
-    pub fn generate() -> Result<Self, GatewayError> {
+    pub fn generate() -> Result<Self> {
         let mut bytes = [0; GENERATED_PASSWORD_BYTES];
         SystemRandom::new().fill(&mut bytes).map_err(|_| {
             GatewayError::new(ErrorKind::Internal, "The system has no source of randomness")
@@ -68,7 +68,7 @@ impl Password {
         &self.0
     }
 
-    pub(super) async fn hash(self) -> Result<PasswordHash, GatewayError> {
+    pub(super) async fn hash(self) -> Result<PasswordHash> {
         Ok(PasswordHash { phc: password::hash(self.0).await? })
     }
 }
@@ -100,10 +100,7 @@ impl Initialization {
 
 impl Gateway {
     /// Repeats an idempotent request until the cluster answers it.
-    async fn retry<T, F: Future<Output = Result<T, GatewayError>>>(
-        &self,
-        request: impl Fn() -> F,
-    ) -> Result<T, GatewayError> {
+    async fn retry<T, F: Future<Output = Result<T>>>(&self, request: impl Fn() -> F) -> Result<T> {
         let (replica, mut attempts) = (self.identity_replica(), 0_u32);
         loop {
             let result = request().await;
@@ -137,7 +134,7 @@ impl Gateway {
         &self,
         intent: IdentitySetupIntent,
         rows: &[IdentityRecord],
-    ) -> Result<Payload, GatewayError> {
+    ) -> Result<Payload> {
         let record = IdentitySetupRecord { rows: rows.to_vec(), ..IdentitySetupRecord::default() };
         match self.node().submit_identity_setup(intent, record).await.map_err(|it| it.error)? {
             Response::Accepted { position, payload, .. } => {
@@ -155,10 +152,7 @@ impl Gateway {
     ///
     /// # Errors
     /// If the identity data cannot be read.
-    pub async fn without_unknown_members(
-        &self,
-        data: &Initialization,
-    ) -> Result<Initialization, GatewayError> {
+    pub async fn without_unknown_members(&self, data: &Initialization) -> Result<Initialization> {
         let entities = data.rows().filter(|row| !row.is_membership());
         let configured: BTreeSet<(EntityType, String)> =
             entities.map(|row| (row.entity_type(), row.id.clone())).collect();
@@ -196,7 +190,7 @@ impl Gateway {
     ///
     /// # Errors
     /// If the cluster rejects the command.
-    pub async fn initialize_identity(&self, data: &Initialization) -> Result<bool, GatewayError> {
+    pub async fn initialize_identity(&self, data: &Initialization) -> Result<bool> {
         let mut rows = Vec::new();
         for (row, password) in &data.rows {
             if row.entity_type() == EntityType::User && self.excludes_stored_users() {
@@ -239,11 +233,7 @@ impl Gateway {
     ///
     /// # Errors
     /// If the cluster rejects the command.
-    pub async fn create_administrator(
-        &self,
-        password: &Password,
-        is_reset: bool,
-    ) -> Result<(), GatewayError> {
+    pub async fn create_administrator(&self, password: &Password, is_reset: bool) -> Result<()> {
         let user = [IdentityRecord {
             name: "Administrator".to_owned(),
             password_hash: password.clone().hash().await?,
@@ -260,7 +250,7 @@ impl Gateway {
     ///
     /// # Errors
     /// If the password cannot be hashed.
-    pub async fn is_administrator_password(&self, text: &Password) -> Result<bool, GatewayError> {
+    pub async fn is_administrator_password(&self, text: &Password) -> Result<bool> {
         let stored = |directory: &Directory| {
             directory.get(EntityType::User, ADMIN_USERNAME).map(|it| it.password_hash.phc.clone())
         };
@@ -321,7 +311,7 @@ impl Gateway {
         &self,
         mut user: IdentityRecord,
         password: Password,
-    ) -> Result<IdentityRecord, GatewayError> {
+    ) -> Result<IdentityRecord> {
         // Checked here too, so that anonymous callers can neither make the gateway hash nor fill the log.
         let is_set_up = self.with_cached_directory(|directory| directory.is_set_up).await?;
         // A protected cluster gets its administrator from a broker, which a standalone gateway may not have seen yet.

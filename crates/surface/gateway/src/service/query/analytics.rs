@@ -7,13 +7,13 @@ use skep_view::analytics::{Analytics, AnalyticsQuery};
 
 use super::merge::gather;
 use super::not_found;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
 
 impl Scope {
     /// The analytics of a definition. One of another tenant is not found; one without the permission is forbidden.
-    pub(crate) async fn analytics(&self, query: AnalyticsQuery) -> Result<Analytics, GatewayError> {
+    pub(crate) async fn analytics(&self, query: AnalyticsQuery) -> Result<Analytics> {
         if let Some(analytics) = self.readable_analytics(query).await? {
             return Ok(analytics);
         }
@@ -30,10 +30,7 @@ impl Scope {
     }
 
     /// A partition that the deployment has not reached yet has no part, and no instances either.
-    async fn readable_analytics(
-        &self,
-        query: AnalyticsQuery,
-    ) -> Result<Option<Analytics>, GatewayError> {
+    async fn readable_analytics(&self, query: AnalyticsQuery) -> Result<Option<Analytics>> {
         let read = |partition| self.read_view(partition, ViewQuery::Analytics(query));
         let parts = gather((1..=self.gateway().partitions()?).collect(), read).await?;
         Ok(parts

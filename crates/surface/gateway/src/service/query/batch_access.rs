@@ -8,7 +8,7 @@ use skep_protocol::{BatchOperationType, Key, permission};
 use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
 use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
@@ -56,7 +56,7 @@ fn permissions(kind: BatchOperationType) -> (Permission, Permission) {
 impl Scope {
     /// Checks that the caller may create such an operation. The returned scope reads only the instances that the caller may
     /// both read and change in this way.
-    pub(super) fn selecting(&self, kind: BatchOperationType) -> Result<Self, GatewayError> {
+    pub(super) fn selecting(&self, kind: BatchOperationType) -> Result<Self> {
         let (of_kind, of_item) = permissions(kind);
         if self.ids(permission!(Batch: Create)) != Ids::All && self.ids(of_kind) != Ids::All {
             return Err(forbidden(of_kind));
@@ -77,10 +77,7 @@ impl Scope {
     }
 
     /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.
-    pub(super) async fn migration_tenant(
-        &self,
-        target: Key,
-    ) -> Result<Option<Value>, GatewayError> {
+    pub(super) async fn migration_tenant(&self, target: Key) -> Result<Option<Value>> {
         let Some(rights) = self.rights().filter(|it| !it.covers_all(&[UPDATE])) else {
             return Ok(None);
         };
@@ -99,7 +96,7 @@ impl Scope {
         &self,
         instance: i64,
         cause: Option<i64>,
-    ) -> Result<Vec<Key>, GatewayError> {
+    ) -> Result<Vec<Key>> {
         // Without a view, an unrestricted operation itself reports a missing instance.
         if let Err(error) = self.get(&PROCESS_INSTANCES, instance).await
             && (error.kind == ErrorKind::NotFound
@@ -118,10 +115,7 @@ impl Scope {
     ///
     /// An instance as an item includes all processes that it calls. If the caller has only some processes, the items are
     /// therefore the permitted incidents themselves.
-    pub(super) async fn resolvable(
-        &self,
-        mut instances: Vec<Key>,
-    ) -> Result<Vec<Key>, GatewayError> {
+    pub(super) async fn resolvable(&self, mut instances: Vec<Key>) -> Result<Vec<Key>> {
         if self.ids(self.granting(READ)) == Ids::All {
             return Ok(instances);
         }

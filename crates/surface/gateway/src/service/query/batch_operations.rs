@@ -11,7 +11,7 @@ use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 
 use super::request::Query;
 use super::{DELETED_WITH_HISTORY, Page, not_found};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, saturate, time};
 use crate::service::Scope;
 
@@ -50,10 +50,7 @@ fn json(operation: &BatchOperation) -> Json {
 
 impl Scope {
     /// One page of operations. There are few, so all are fetched unless the filter names keys.
-    pub(crate) async fn search_batches(
-        &self,
-        body: &serde_json::Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_batches(&self, body: &serde_json::Value) -> Result<Page> {
         let query = Query::read(body, FIELDS, 1)?;
         let by_key = query.conditions.iter().find(|it| {
             it.field == BatchOperationField::BatchOperationKey as i32 && it.test() == Test::In
@@ -65,17 +62,14 @@ impl Scope {
         Ok(Page::of_rows(&query, operations, json))
     }
 
-    pub(crate) async fn batch(&self, key: i64) -> Result<Json, GatewayError> {
+    pub(crate) async fn batch(&self, key: i64) -> Result<Json> {
         let found = self.operations_with(Some(vec![key.into()])).await?;
         let missing = || not_found("a batch operation", key.max(0), DELETED_WITH_HISTORY);
         found.last().map(json).ok_or_else(missing)
     }
 
     /// The operations with these keys, or all.
-    async fn operations_with(
-        &self,
-        keys: Option<Vec<Value>>,
-    ) -> Result<Vec<BatchOperation>, GatewayError> {
+    async fn operations_with(&self, keys: Option<Vec<Value>>) -> Result<Vec<BatchOperation>> {
         let by_key = keys.map(|operands| Condition {
             test: Test::In as i32,
             operands,
@@ -110,7 +104,7 @@ struct Part {
     actor_is_client: bool,
 }
 
-fn read_part(json: &str) -> Result<BatchOperation, GatewayError> {
+fn read_part(json: &str) -> Result<BatchOperation> {
     let part: Part = serde_json::from_str(json)
         .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
     Ok(BatchOperation {

@@ -5,7 +5,7 @@ use skep_protocol::{BatchOperationRecord, BatchOperationType, Key, NO_KEY};
 use skep_view::{Entity, entity};
 
 use super::ViewSearch;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::{Scope, validate};
 
@@ -18,7 +18,7 @@ impl Scope {
         kind: BatchOperationType,
         filter: &Value,
         plan: &BatchOperationRecord,
-    ) -> Result<Vec<Key>, GatewayError> {
+    ) -> Result<Vec<Key>> {
         let scope = self.selecting(kind)?;
         let tenant = match &plan.migration {
             Some(plan) => self.migration_tenant(plan.target_process_definition_key).await?,
@@ -82,7 +82,7 @@ impl Scope {
         &self,
         instances: Vec<Key>,
         cause: &Value,
-    ) -> Result<Vec<Key>, GatewayError> {
+    ) -> Result<Vec<Key>> {
         let filter = json!({"state": "ACTIVE", "causeHashCode": cause});
         let search = ViewSearch::of_keys(&entity::INCIDENTS, "processInstanceKey", instances)?
             .and(ViewSearch::of_filter(&entity::INCIDENTS, &filter)?);
@@ -117,7 +117,7 @@ fn eligible(kind: BatchOperationType) -> (&'static Entity, &'static str, Value) 
 }
 
 /// Rejects a condition that asks for an ended state.
-fn check_cancellable(state: &Value) -> Result<(), GatewayError> {
+fn check_cancellable(state: &Value) -> Result<()> {
     let listed = state["$in"].as_array().into_iter().flatten();
     let mut named = [state, &state["$eq"]].into_iter().chain(listed).filter_map(Value::as_str);
     match named.find(|it| ["COMPLETED", "TERMINATED"].contains(it)) {
@@ -144,7 +144,7 @@ fn is_set(value: &Value) -> bool {
     !value.is_null() && value.as_array().is_none_or(|items| !items.is_empty())
 }
 
-fn key_of(value: &Value) -> Result<Key, GatewayError> {
+fn key_of(value: &Value) -> Result<Key> {
     let key = match value {
         Value::String(text) => text.parse().ok(),
         // What clients before 8.8 send.

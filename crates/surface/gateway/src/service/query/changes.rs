@@ -18,7 +18,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, broadcast};
 use tokio::time::{Instant, sleep_until};
 
 use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{
     CHANGE_STREAMS_MAX, CHANGES_BEHIND_MAX, CHANGES_PAUSE, CHANGES_PAUSE_OF_ALL,
     CHANGES_SILENCE_MAX, KEYS_WATCHED_MAX, OPERATION_ITEMS_MAX,
@@ -111,7 +111,7 @@ impl Scope {
         feed: &ChangeFeed,
         instances: BTreeSet<Key>,
         definitions: BTreeSet<Key>,
-    ) -> Result<Subscription, GatewayError> {
+    ) -> Result<Subscription> {
         let _permit = feed.permits.clone().try_acquire_owned().map_err(|_| {
             let reason = format!(
                 "The limit of {CHANGE_STREAMS_MAX} console event streams is reached; further pages work without live updates"
@@ -252,7 +252,7 @@ impl Subscription {
 
 impl Scope {
     /// Whether a change is in a process whose instances the caller may read, or in an instance with a task that it may read.
-    async fn reads_any(&self, change: &Update) -> Result<bool, GatewayError> {
+    async fn reads_any(&self, change: &Update) -> Result<bool> {
         Ok(!self.readable_definitions(&change.definitions).await?.is_empty()
             // More than a subscriber may name are not worth a query.
             || change.instances.len() > KEYS_WATCHED_MAX
@@ -260,10 +260,7 @@ impl Scope {
     }
 
     /// A definition changes with its instances, so it takes the right to read those.
-    async fn readable_definitions(
-        &self,
-        keys: &BTreeSet<Key>,
-    ) -> Result<BTreeSet<Key>, GatewayError> {
+    async fn readable_definitions(&self, keys: &BTreeSet<Key>) -> Result<BTreeSet<Key>> {
         let processes = self.ids(PROCESS_INSTANCES.access.permission());
         let scope = self.with_permission(PROCESS_DEFINITIONS.access.permission(), processes);
         scope.readable_keys(&PROCESS_DEFINITIONS, "processDefinitionKey", keys).await
@@ -275,7 +272,7 @@ impl Scope {
         entity: &'static Entity,
         field: &str,
         keys: &BTreeSet<Key>,
-    ) -> Result<BTreeSet<Key>, GatewayError> {
+    ) -> Result<BTreeSet<Key>> {
         if keys.is_empty() {
             return Ok(BTreeSet::new());
         }

@@ -7,7 +7,7 @@ use skep_rest_model::connectors::Connector;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::workers::connected;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::Json;
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::Scope;
@@ -17,7 +17,7 @@ impl Scope {
     pub(in crate::service) async fn connector_usages(
         &self,
         definition_key: i64,
-    ) -> Result<(Value, Vec<Usage>), GatewayError> {
+    ) -> Result<(Value, Vec<Usage>)> {
         let definition: Value =
             serde_json::from_str(&self.get(&PROCESS_DEFINITIONS, definition_key).await?)
                 .unwrap_or_default();
@@ -32,7 +32,7 @@ impl Scope {
     }
 
     /// A type is served if a worker has polled for it lately. Skep's webhook listener polls for its type too.
-    pub(crate) async fn connectors(&self, definition_key: i64) -> Result<Json, GatewayError> {
+    pub(crate) async fn connectors(&self, definition_key: i64) -> Result<Json> {
         let (definition, usages) = self.connector_usages(definition_key).await?;
         let brokers = if usages.is_empty() {
             Default::default()

@@ -9,7 +9,7 @@ use skep_protocol::{Key, permission};
 use skep_view::entity::DECISION_INSTANCES;
 
 use super::ViewSearch;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
@@ -19,10 +19,7 @@ const DELETE: Permission = permission!(DecisionDefinition: DeleteDecisionInstanc
 
 impl Scope {
     /// The first row of an evaluation, if the caller may delete it.
-    pub(in crate::service) async fn deletable_evaluation(
-        &self,
-        key: i64,
-    ) -> Result<String, GatewayError> {
+    pub(in crate::service) async fn deletable_evaluation(&self, key: i64) -> Result<String> {
         let (_, key) = self.gateway().locate(key)?;
         let row =
             self.with_permission(READ, Ids::All).decision_instance(&format!("{key}-1")).await?;
@@ -33,10 +30,7 @@ impl Scope {
     }
 
     /// Those of these evaluations that the caller may delete. They have to be in the caller's tenants.
-    pub(super) async fn deletable_evaluations(
-        &self,
-        mut keys: Vec<Key>,
-    ) -> Result<Vec<Key>, GatewayError> {
+    pub(super) async fn deletable_evaluations(&self, mut keys: Vec<Key>) -> Result<Vec<Key>> {
         let permitted = match self.ids(DELETE) {
             Ids::All => return Ok(keys),
             Ids::None => return Ok(Vec::new()),

@@ -12,7 +12,7 @@ use skep_view::entity::{
 };
 
 use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 
@@ -24,7 +24,7 @@ impl Scope {
     pub(in crate::service) async fn describe_history(
         &self,
         deletion: &mut ResourceDeletionRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let key = deletion.resource_key.cast_signed();
         let (row, kind, id, permission) = if let Some(row) =
             self.definition_in_tenants(&PROCESS_DEFINITIONS, key).await?
@@ -80,11 +80,7 @@ impl Scope {
         Ok(())
     }
 
-    async fn definition_in_tenants(
-        &self,
-        entity: &Entity,
-        key: i64,
-    ) -> Result<Option<Value>, GatewayError> {
+    async fn definition_in_tenants(&self, entity: &Entity, key: i64) -> Result<Option<Value>> {
         match self.with_permission(entity.access.permission(), Ids::All).get(entity, key).await {
             Ok(row) => serde_json::from_str(&row)
                 .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string())),

@@ -5,16 +5,13 @@ use skep_view::Group;
 
 use super::statistics::reports::{CALL_HIERARCHY, SEQUENCE_FLOWS};
 use super::{DELETED_WITH_HISTORY, not_found};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{optional_key, tenant};
 use crate::service::Scope;
 
 impl Scope {
     /// An instance and its ancestors, root first.
-    pub(crate) async fn call_hierarchy(
-        &self,
-        key: i64,
-    ) -> Result<Vec<CallHierarchyEntry>, GatewayError> {
+    pub(crate) async fn call_hierarchy(&self, key: i64) -> Result<Vec<CallHierarchyEntry>> {
         let mut groups = self.aggregate_instance(&CALL_HIERARCHY, key).await?;
         if groups.is_empty() {
             return Err(not_found("a process instance", key, DELETED_WITH_HISTORY));
@@ -29,7 +26,7 @@ impl Scope {
     }
 
     /// Each sequence flow that an instance has taken.
-    pub(crate) async fn sequence_flows(&self, key: i64) -> Result<Vec<SequenceFlow>, GatewayError> {
+    pub(crate) async fn sequence_flows(&self, key: i64) -> Result<Vec<SequenceFlow>> {
         let groups = self.aggregate_instance(&SEQUENCE_FLOWS, key).await?;
         let flows = groups.iter().flat_map(|instance| {
             let taken = instance.text(1).split(' ').filter(|flow| !flow.is_empty());

@@ -10,7 +10,7 @@ use skep_search::{Cell, Field, FieldKind as Kind, Row};
 
 use super::Page;
 use super::request::Query;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty};
 use crate::service::Scope;
 use crate::service::access::Principal;
@@ -139,7 +139,7 @@ impl Row for Match {
     }
 }
 
-fn parse(request: &Value, mut fields: Vec<Field>) -> Result<Query, GatewayError> {
+fn parse(request: &Value, mut fields: Vec<Field>) -> Result<Query> {
     let mut request = request.clone();
     for field in fields.iter_mut().filter(|it| matches!(it.kind, Kind::All)) {
         field.kind = Kind::Text;
@@ -177,22 +177,14 @@ impl Scope {
         self.rights().is_none_or(|rights| rights.allows(read_permission(entity_type), id))
     }
 
-    pub(crate) async fn get_identity(
-        &self,
-        of: EntityType,
-        id: &str,
-    ) -> Result<Json, GatewayError> {
+    pub(crate) async fn get_identity(&self, of: EntityType, id: &str) -> Result<Json> {
         self.require(read_permission(of), id)?;
         let read = |directory: &Directory| directory.get(of, id).map(|row| entity_json(row));
         self.gateway().with_directory(read).await?.ok_or_else(|| not_found(of, id))
     }
 
     /// Searches the entities that the caller may read.
-    pub(crate) async fn search_identities(
-        &self,
-        of: EntityType,
-        request: &Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_identities(&self, of: EntityType, request: &Value) -> Result<Page> {
         let query = parse(request, fields(of))?;
         let mut rows: Rows =
             self.gateway().with_directory(|it| it.all(of).cloned().collect()).await?;
@@ -207,7 +199,7 @@ impl Scope {
         entity: Ref,
         of: EntityType,
         request: &Value,
-    ) -> Result<Page, GatewayError> {
+    ) -> Result<Page> {
         let query = parse(request, member_fields(of))?;
         if !self.may_read_identity(entity.0, &entity.1) {
             return Ok(page(&query, Vec::new(), id_json));
@@ -235,10 +227,7 @@ impl Scope {
     }
 
     /// Searches the authorizations of the caller and of all that it belongs to.
-    pub(crate) async fn search_own_authorizations(
-        &self,
-        request: &Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_own_authorizations(&self, request: &Value) -> Result<Page> {
         let query = parse(request, fields(EntityType::Authorization))?;
         let Some(principal) = self.principal() else {
             return Ok(page(&query, Vec::new(), entity_json));
@@ -251,7 +240,7 @@ impl Scope {
     }
 
     /// The caller with its groups, roles and tenants; `None` if the API is unprotected.
-    pub(crate) async fn profile(&self) -> Result<Option<Json>, GatewayError> {
+    pub(crate) async fn profile(&self) -> Result<Option<Json>> {
         let (Some(principal), Some(rights)) = (self.principal(), self.rights()) else {
             return Ok(None);
         };

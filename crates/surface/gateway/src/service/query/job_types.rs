@@ -9,7 +9,7 @@ use skep_protocol::permission;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::JOB_TYPE_DEFINITIONS_MAX;
 use crate::service::Scope;
 
@@ -26,7 +26,7 @@ fn internal(error: impl ToString) -> GatewayError {
 impl Scope {
     /// Looks for a job type in the named tenants, or in all of the caller's. If it is unused, `items` has all others.
     /// The caller has to see every process, because a hidden one might use it.
-    pub(crate) async fn job_type_usage(&self, job_type: &str) -> Result<Value, GatewayError> {
+    pub(crate) async fn job_type_usage(&self, job_type: &str) -> Result<Value> {
         self.require_on_all(PROCESS_DEFINITIONS.access.permission())?;
         let used = json!({"isUsed": true, "items": []});
         let listeners =

@@ -7,7 +7,7 @@ use skep_search::{Condition, Kind, Order, Row, Search, Test, Value, compare};
 use skep_view::{Found, Placed};
 
 use super::request::{Query, Start, cursor};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::{SEARCH_BYTES_MAX, SEARCH_WINDOW_MAX};
 
@@ -52,7 +52,7 @@ pub(super) fn candidates(
 }
 
 /// Queries partitions concurrently.
-async fn scatter<T, F: Future<Output = Result<T, GatewayError>>>(
+async fn scatter<T, F: Future<Output = Result<T>>>(
     partitions: Vec<PartitionId>,
     query: impl Fn(PartitionId) -> F,
 ) -> (Vec<T>, Missing) {
@@ -69,15 +69,15 @@ async fn scatter<T, F: Future<Output = Result<T, GatewayError>>>(
 }
 
 /// Queries partitions concurrently, and fails unless all respond.
-pub(super) async fn gather<T, F: Future<Output = Result<T, GatewayError>>>(
+pub(super) async fn gather<T, F: Future<Output = Result<T>>>(
     partitions: Vec<PartitionId>,
     query: impl Fn(PartitionId) -> F,
-) -> Result<Vec<T>, GatewayError> {
+) -> Result<Vec<T>> {
     let (parts, missing) = scatter(partitions, query).await;
     require_all(&missing).map(|()| parts)
 }
 
-fn require_all(missing: &Missing) -> Result<(), GatewayError> {
+fn require_all(missing: &Missing) -> Result<()> {
     let Some((_, first)) = missing.first() else { return Ok(()) };
     let numbers: Vec<String> = missing.iter().map(|(id, _)| id.to_string()).collect();
     let reason = format!(
@@ -89,12 +89,12 @@ fn require_all(missing: &Missing) -> Result<(), GatewayError> {
 }
 
 /// Fetches chunks from one partition until it has `limit` rows or `bytes_max` bytes.
-pub(super) async fn scan<F: Future<Output = Result<Chunk, GatewayError>>>(
+pub(super) async fn scan<F: Future<Output = Result<Chunk>>>(
     mut search: Search,
     limit: usize,
     bytes_max: usize,
     fetch: impl Fn(Search) -> F,
-) -> Result<Chunk, GatewayError> {
+) -> Result<Chunk> {
     let mut all = Chunk::default();
     loop {
         search.limit = u32::try_from(limit - all.rows.len()).unwrap_or(u32::MAX);
@@ -123,11 +123,11 @@ pub(super) fn keyed(order: &[Order], row: &impl Row, json: Json) -> Found {
 
 impl Page {
     /// Runs a search on partitions and merges the results.
-    pub(super) async fn merged<F: Future<Output = Result<Chunk, GatewayError>>>(
+    pub(super) async fn merged<F: Future<Output = Result<Chunk>>>(
         query: &Query,
         partitions: Vec<PartitionId>,
         fetch: impl Fn(PartitionId, Search) -> F + Copy,
-    ) -> Result<Self, GatewayError> {
+    ) -> Result<Self> {
         let (search, limit) = query.search();
         let bytes_max = SEARCH_BYTES_MAX / partitions.len().max(1);
         let search = &search;
@@ -186,7 +186,7 @@ impl Page {
     }
 
     /// Fails if a partition is missing from the result.
-    pub(crate) fn complete(self) -> Result<Self, GatewayError> {
+    pub(crate) fn complete(self) -> Result<Self> {
         require_all(&self.missing).map(|()| self)
     }
 

@@ -8,7 +8,7 @@ use skep_protocol::access::Ids;
 use skep_protocol::permission;
 use skep_view::entity::{PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::Scope;
 
 fn tenant_of(row: &str) -> Option<String> {
@@ -17,10 +17,7 @@ fn tenant_of(row: &str) -> Option<String> {
 
 impl Scope {
     /// `None` if the caller's tenants have no such instance. An ended one is found only in a view.
-    pub(in crate::service) async fn tenant_of_instance(
-        &self,
-        key: i64,
-    ) -> Result<Option<String>, GatewayError> {
+    pub(in crate::service) async fn tenant_of_instance(&self, key: i64) -> Result<Option<String>> {
         if key <= 0 {
             return Ok(None);
         }

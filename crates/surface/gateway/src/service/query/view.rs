@@ -11,7 +11,7 @@ use skep_view::{Entity, FileQuery, SearchQuery, Values, ViewQuery};
 use super::merge::{Chunk, Page, candidates, gather, scan};
 use super::request::Query;
 use super::{DELETED_WITH_HISTORY, not_found};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::access::reads::forbidden;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::validate::excerpt;
@@ -33,11 +33,7 @@ pub(crate) struct Snapshot {
 
 impl ViewSearch {
     /// Parses a request body.
-    pub(crate) fn read(
-        entity: &'static Entity,
-        body: &Json,
-        values: Values,
-    ) -> Result<Self, GatewayError> {
+    pub(crate) fn read(entity: &'static Entity, body: &Json, values: Values) -> Result<Self> {
         let query = Query::read(body, &entity.fields(), entity.keys())?;
         Ok(Self { entity, query, values })
     }
@@ -53,7 +49,7 @@ impl ViewSearch {
         entity: &'static Entity,
         name: &str,
         keys: impl IntoIterator<Item = Key>,
-    ) -> Result<Self, GatewayError> {
+    ) -> Result<Self> {
         let mut search = Self::read(entity, &Json::Null, Values::Cut)?;
         let unknown = || GatewayError::new(ErrorKind::Internal, format!("unknown field '{name}'"));
         let condition = key_condition(entity, name, 0).ok_or_else(unknown)?;
@@ -63,7 +59,7 @@ impl ViewSearch {
     }
 
     /// A search with this filter.
-    pub(crate) fn of_filter(entity: &'static Entity, filter: &Json) -> Result<Self, GatewayError> {
+    pub(crate) fn of_filter(entity: &'static Entity, filter: &Json) -> Result<Self> {
         Self::read(entity, &serde_json::json!({"filter": filter}), Values::Cut)
     }
 
@@ -97,7 +93,7 @@ impl Scope {
         &self,
         entity: &Entity,
         query: &Query,
-    ) -> Result<Vec<PartitionId>, GatewayError> {
+    ) -> Result<Vec<PartitionId>> {
         let partitions = self.gateway().partitions()?;
         if entity.is_everywhere {
             return Ok(vec![FIRST_PARTITION]);
@@ -110,7 +106,7 @@ impl Scope {
     }
 
     /// One page of matches. Partitions that fail are listed in [`Page::missing`].
-    pub(crate) async fn search_view(&self, search: &ViewSearch) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_view(&self, search: &ViewSearch) -> Result<Page> {
         let partitions = self.view_partitions(search.entity, &search.query)?;
         let fetch = |partition, next| self.view_chunk(partition, search.request(next));
         let page = Page::merged(&search.query, partitions, fetch).await?;
@@ -125,7 +121,7 @@ impl Scope {
         &self,
         entity: &'static Entity,
         conditions: Vec<Condition>,
-    ) -> Result<Vec<String>, GatewayError> {
+    ) -> Result<Vec<String>> {
         let mut search = ViewSearch::read(entity, &Json::Null, Values::Cut)?;
         search.query.conditions = conditions;
         let search = &search;
@@ -143,7 +139,7 @@ impl Scope {
         &self,
         instances: &[&Json],
         names: &[String],
-    ) -> Result<Vec<String>, GatewayError> {
+    ) -> Result<Vec<String>> {
         let filter = serde_json::json!({"scopeKey": {"$in": instances}, "name": {"$in": names}});
         self.all_matching(&VARIABLES, &filter).await
     }
@@ -153,16 +149,12 @@ impl Scope {
         &self,
         entity: &'static Entity,
         filter: &Json,
-    ) -> Result<Vec<String>, GatewayError> {
+    ) -> Result<Vec<String>> {
         self.all_in_view(entity, ViewSearch::of_filter(entity, filter)?.query.conditions).await
     }
 
     /// The keys of all matches; an error if there are more than `max`.
-    pub(super) async fn keys_in_view(
-        &self,
-        search: &ViewSearch,
-        max: usize,
-    ) -> Result<Vec<Key>, GatewayError> {
+    pub(super) async fn keys_in_view(&self, search: &ViewSearch, max: usize) -> Result<Vec<Key>> {
         let keys = self.some_keys_in_view(search, max + 1).await?;
         if keys.len() > max {
             return Err(GatewayError::invalid(format!(
@@ -179,7 +171,7 @@ impl Scope {
         &self,
         search: &ViewSearch,
         limit: usize,
-    ) -> Result<Vec<Key>, GatewayError> {
+    ) -> Result<Vec<Key>> {
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let query = ViewQuery::Keys(search.request(Search { limit, ..search.query.filter() }));
         let partitions = self.view_partitions(search.entity, &search.query)?;
@@ -188,28 +180,20 @@ impl Scope {
         Ok(parts.into_iter().flat_map(|part| part.keys).collect())
     }
 
-    async fn view_chunk(
-        &self,
-        partition: PartitionId,
-        request: SearchQuery,
-    ) -> Result<Chunk, GatewayError> {
+    async fn view_chunk(&self, partition: PartitionId, request: SearchQuery) -> Result<Chunk> {
         let result = self.read_view(partition, ViewQuery::Search(request)).await?;
         let bytes = result.rows.iter().map(|row| row.json.len()).sum();
         Ok(Chunk { rows: result.rows, total: result.total, bytes, truncated: result.is_cut })
     }
 
     /// The JSON of the row with this key.
-    pub(crate) async fn get(&self, entity: &Entity, key: i64) -> Result<String, GatewayError> {
+    pub(crate) async fn get(&self, entity: &Entity, key: i64) -> Result<String> {
         let (partition, _) = self.gateway().locate(key)?;
         Ok(self.lookup(partition, entity, Value::from(key), &key.to_string()).await?.json)
     }
 
     /// The row with this key. Later reads of its partition are at least as recent.
-    pub(crate) async fn snapshot(
-        &self,
-        entity: &Entity,
-        key: i64,
-    ) -> Result<Snapshot, GatewayError> {
+    pub(crate) async fn snapshot(&self, entity: &Entity, key: i64) -> Result<Snapshot> {
         let (partition, _) = self.gateway().locate(key)?;
         let snapshot = self.lookup(partition, entity, Value::from(key), &key.to_string()).await?;
         self.gateway().acknowledge(partition, snapshot.position);
@@ -217,7 +201,7 @@ impl Scope {
     }
 
     /// The JSON of a decision instance, whose key is `EVALUATION_KEY-NUMBER`.
-    pub(crate) async fn decision_instance(&self, key: &str) -> Result<String, GatewayError> {
+    pub(crate) async fn decision_instance(&self, key: &str) -> Result<String> {
         let parts = key.split_once('-');
         let evaluation = parts.filter(|(_, number)| number.parse::<u32>().is_ok());
         let evaluation = evaluation.and_then(|(evaluation, _)| evaluation.parse().ok());
@@ -234,7 +218,7 @@ impl Scope {
 
     /// The entity with the variables of this task: its snapshot, if it has one. Fails unless the caller may read the task or
     /// its instance.
-    pub(crate) async fn task_variables(&self, key: i64) -> Result<&'static Entity, GatewayError> {
+    pub(crate) async fn task_variables(&self, key: i64) -> Result<&'static Entity> {
         let task = match self.snapshot(&USER_TASKS, key).await {
             Err(error) if error.kind == ErrorKind::Forbidden => {
                 let processes = self.ids(permission!(ProcessDefinition: ReadProcessInstance));
@@ -249,11 +233,7 @@ impl Scope {
     }
 
     /// Fails if the row with this key is in the caller's tenants, but the caller lacks the permission.
-    pub(super) async fn check_permission(
-        &self,
-        entity: &Entity,
-        key: i64,
-    ) -> Result<(), GatewayError> {
+    pub(super) async fn check_permission(&self, entity: &Entity, key: i64) -> Result<()> {
         if self.restriction(entity.access).is_none() {
             return Ok(());
         }
@@ -271,7 +251,7 @@ impl Scope {
         entity: &Entity,
         value: Value,
         key: &str,
-    ) -> Result<Snapshot, GatewayError> {
+    ) -> Result<Snapshot> {
         if let Some(row) = self.find(partition, entity, value.clone()).await? {
             return Ok(row);
         }
@@ -293,7 +273,7 @@ impl Scope {
         partition: PartitionId,
         entity: &Entity,
         value: Value,
-    ) -> Result<Option<Snapshot>, GatewayError> {
+    ) -> Result<Option<Snapshot>> {
         let first = Order { field: 0, descending: false };
         let condition =
             Condition { test: Test::In as i32, operands: vec![value], ..Condition::default() };
@@ -311,11 +291,7 @@ impl Scope {
     }
 
     /// The XML of a definition.
-    pub(crate) async fn definition_file(
-        &self,
-        entity: &Entity,
-        key: i64,
-    ) -> Result<Bytes, GatewayError> {
+    pub(crate) async fn definition_file(&self, entity: &Entity, key: i64) -> Result<Bytes> {
         let (partition, key) = self.gateway().locate(key)?;
         let filed = FileQuery { entity: entity.name.to_owned(), key };
         let file = self.read_view(partition, ViewQuery::File(filed)).await?.file;

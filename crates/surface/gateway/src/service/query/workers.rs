@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::statistics::Aggregation;
 use super::statistics::reports::OPEN_JOBS;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, OPEN_JOBS_CACHE_FACTOR};
 use crate::service::Scope;
 
@@ -46,10 +46,7 @@ struct CachedCount {
 
 impl Scope {
     /// The open jobs of all types that the caller may read. Concurrent callers with the same rights share one count.
-    pub(crate) async fn all_open_jobs(
-        &self,
-        cache: &OpenJobsCache,
-    ) -> Result<Workloads, GatewayError> {
+    pub(crate) async fn all_open_jobs(&self, cache: &OpenJobsCache) -> Result<Workloads> {
         let restriction = self.restriction(statistic::OPEN_JOBS.over.access);
         let restriction = restriction.map(|rights| Rights { username: None, ..rights });
         let mut cached = cache.0.lock().await;
@@ -70,10 +67,7 @@ impl Scope {
     }
 
     /// The workers and open jobs of these types.
-    pub(crate) async fn workloads(
-        &self,
-        types: &BTreeSet<String>,
-    ) -> Result<Workloads, GatewayError> {
+    pub(crate) async fn workloads(&self, types: &BTreeSet<String>) -> Result<Workloads> {
         if types.is_empty() {
             return Ok(BTreeMap::new());
         }
@@ -93,7 +87,7 @@ impl Scope {
         Ok(types.iter().map(of_type).collect())
     }
 
-    async fn open_jobs(&self, filter: Value) -> Result<Workloads, GatewayError> {
+    async fn open_jobs(&self, filter: Value) -> Result<Workloads> {
         let request = Aggregation::read(&OPEN_JOBS, &json!({"filter": filter}))?;
         let groups = self.aggregate(&request).await?;
         let workloads = groups.iter().map(|group| {

@@ -14,7 +14,7 @@ use skep_rest_model::console::{
 };
 use skep_rest_model::management::exporters::{Exporter, ExporterPartition};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, saturate};
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
@@ -24,12 +24,12 @@ use crate::version::SKEP_VERSION;
 pub(super) async fn cluster(
     call: Call,
     Extension(cache): Extension<OpenJobsCache>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::ReadCluster, async |scope| read(&scope, &cache).await).await
 }
 
 /// Parts that time out, are partial or may be stale are listed in `missing`: this page is needed most during an outage.
-async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError> {
+async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json> {
     let node = scope.gateway().node();
     let exporters =
         tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, node.manage(ManageRequest::Exporters));

@@ -4,7 +4,7 @@ use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use skep_rest_model::console::FormQuery;
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::query::state::deployed::form_json;
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::Query;
@@ -12,7 +12,7 @@ use crate::transport::http::Query;
 pub(super) async fn latest(
     call: Call,
     Query(FormQuery { form_id, tenant_id }): Query<FormQuery>,
-) -> Result<Response, GatewayError> {
+) -> Result<Response> {
     let form = call.for_tenants(tenant_id).run(Operation::GetForm, async |scope| {
         validate::name("formId", &form_id)?;
         scope.latest_form(form_id).await

@@ -9,7 +9,7 @@ use skep_rest_model::console::{InstancePage, InstanceWaitStates, JobTypeDemand};
 use skep_rest_model::search::{self as model, SearchResult};
 use skep_view::{Entity, Values, entity};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, PAGE_ROWS_FEW, PAGE_ROWS_MANY};
 use crate::service::query::ViewSearch;
@@ -80,7 +80,7 @@ const LISTS: [List; 8] = [
 ];
 
 impl List {
-    async fn read(&self, scope: &Scope, key: i64) -> Result<SearchResult<Json>, GatewayError> {
+    async fn read(&self, scope: &Scope, key: i64) -> Result<SearchResult<Json>> {
         let sort = self.order.iter().map(|(field, order)| json!({"field": field, "order": order}));
         let body = json!({"sort": sort.collect::<Value>(), "page": {"limit": self.rows_max}});
         let search = ViewSearch::read(self.entity, &body, Values::Cut)?.with_key(self.of, key);
@@ -88,11 +88,11 @@ impl List {
     }
 }
 
-pub(super) async fn page(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+pub(super) async fn page(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::ReadInstancePage, async |scope| read(&scope, key).await).await
 }
 
-async fn read(scope: &Scope, key: i64) -> Result<Json, GatewayError> {
+async fn read(scope: &Scope, key: i64) -> Result<Json> {
     let instance = scope.snapshot(&entity::PROCESS_INSTANCES, key).await?;
     let lists = try_join_all(LISTS.iter().map(|list| list.read(scope, key)));
     let waits = async { Ok(waits(scope, key).await) };
@@ -139,7 +139,7 @@ async fn waits(scope: &Scope, key: i64) -> Waits {
     Waits { states, work: BTreeMap::new() }
 }
 
-async fn read_waits(scope: &Scope, key: i64) -> Result<Waits, GatewayError> {
+async fn read_waits(scope: &Scope, key: i64) -> Result<Waits> {
     let body = json!({
         "filter": {"processInstanceKey": key.to_string()}, "page": {"limit": PAGE_ROWS_FEW},
     });

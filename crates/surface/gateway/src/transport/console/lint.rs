@@ -5,7 +5,7 @@ use skep_rest_model::console::{LintFinding, LintReport, LintRequest};
 use tokio::sync::Semaphore;
 
 use super::Console;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, saturate};
 use crate::limits::{LINT_FINDINGS_MAX, LINT_WAIT_MAX, LINTS_MAX};
 use crate::service::{Call, Operation, validate};
@@ -21,7 +21,7 @@ pub(super) async fn lint(
     call: Call,
     Extension(console): Extension<Console>,
     Body(file): Body<LintRequest>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::LintResource, async |scope| {
         validate::name("the name of a resource", &file.name)?;
         let linter = console.linter.ok_or_else(|| {

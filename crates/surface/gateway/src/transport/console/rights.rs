@@ -3,7 +3,7 @@
 use skep_protocol::access::{Ids, Rights, WILDCARD};
 use skep_rest_model::console::{self, GrantedIds};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::{Call, Operation};
 
@@ -15,7 +15,7 @@ fn granted(ids: &Ids) -> GrantedIds {
     }
 }
 
-pub(super) async fn rights(call: Call) -> Result<Json, GatewayError> {
+pub(super) async fn rights(call: Call) -> Result<Json> {
     call.run(Operation::GetCaller, async |scope| {
         let rights = scope.rights().cloned().unwrap_or_else(|| Rights::unrestricted().into());
         let permissions = rights.permissions.iter();

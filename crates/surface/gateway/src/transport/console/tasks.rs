@@ -2,12 +2,12 @@
 
 use skep_rest_model::console::Documentation;
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::{Call, Operation};
 use crate::transport::http::PathKey;
 
-pub(super) async fn documentation(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+pub(super) async fn documentation(call: Call, PathKey(key): PathKey) -> Result<Json> {
     let text =
         call.run(Operation::GetUserTask, async |scope| scope.user_task_documentation(key).await);
     Ok(Json::of(&Documentation { text: text.await? }))

@@ -4,7 +4,7 @@ use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole, PartitionSta
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
 use skep_transcode as transcode;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::proto;
 use crate::proto::process_instance_creation_runtime_instruction::Instruction;
 use crate::service::{Address, validate};
@@ -37,7 +37,7 @@ pub(super) fn version_out(version: u32) -> i32 {
 pub(super) fn creation(
     request: proto::CreateProcessInstanceRequest,
     fetch_variables: Vec<String>,
-) -> Result<(u64, ProcessInstanceCreationRecord), GatewayError> {
+) -> Result<(u64, ProcessInstanceCreationRecord)> {
     validate::business_id(request.business_id.as_deref())?;
     let starts = request.start_instructions.into_iter();
     let ends = request.runtime_instructions.into_iter();
@@ -63,7 +63,7 @@ pub(super) fn creation(
 }
 
 /// A stored document as JSON text. A corrupt one is an internal error.
-pub(super) fn document_out(bytes: &[u8]) -> Result<String, GatewayError> {
+pub(super) fn document_out(bytes: &[u8]) -> Result<String> {
     transcode::msgpack_to_json(bytes)
         .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
 }

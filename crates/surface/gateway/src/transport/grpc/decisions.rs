@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 use super::convert::{key_out, tenant_out, version_out};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::proto;
 use crate::proto::deployment::Metadata;
 use crate::service::command::{Evaluated, value_out};
@@ -104,9 +104,7 @@ fn deployments(deployed: DeploymentRecord) -> Vec<proto::Deployment> {
 }
 
 #[expect(deprecated, reason = "clients before 8.8 read the old name of the evaluation's key")]
-pub(super) fn evaluation(
-    evaluated: Evaluated,
-) -> Result<proto::EvaluateDecisionResponse, GatewayError> {
+pub(super) fn evaluation(evaluated: Evaluated) -> Result<proto::EvaluateDecisionResponse> {
     let record = &evaluated.record;
     let decisions = record.evaluated_decisions.iter().enumerate();
     let evaluated_decisions = decisions
@@ -142,7 +140,7 @@ fn evaluated_decision(
     decision: &EvaluatedDecisionRecord,
     decision_evaluation_instance_key: String,
     tenant_id: &str,
-) -> Result<proto::EvaluatedDecision, GatewayError> {
+) -> Result<proto::EvaluatedDecision> {
     Ok(proto::EvaluatedDecision {
         decision_key: key_out(decision.decision_key),
         decision_id: decision.decision_id.clone(),
@@ -157,7 +155,7 @@ fn evaluated_decision(
     })
 }
 
-fn input(input: &EvaluatedInputRecord) -> Result<proto::EvaluatedDecisionInput, GatewayError> {
+fn input(input: &EvaluatedInputRecord) -> Result<proto::EvaluatedDecisionInput> {
     Ok(proto::EvaluatedDecisionInput {
         input_id: input.input_id.clone(),
         input_name: input.input_name.clone(),
@@ -165,7 +163,7 @@ fn input(input: &EvaluatedInputRecord) -> Result<proto::EvaluatedDecisionInput, 
     })
 }
 
-fn rule(rule: &MatchedRuleRecord) -> Result<proto::MatchedDecisionRule, GatewayError> {
+fn rule(rule: &MatchedRuleRecord) -> Result<proto::MatchedDecisionRule> {
     Ok(proto::MatchedDecisionRule {
         rule_id: rule.rule_id.clone(),
         rule_index: version_out(rule.rule_index),
@@ -173,7 +171,7 @@ fn rule(rule: &MatchedRuleRecord) -> Result<proto::MatchedDecisionRule, GatewayE
     })
 }
 
-fn output(output: &EvaluatedOutputRecord) -> Result<proto::EvaluatedDecisionOutput, GatewayError> {
+fn output(output: &EvaluatedOutputRecord) -> Result<proto::EvaluatedDecisionOutput> {
     Ok(proto::EvaluatedDecisionOutput {
         output_id: output.output_id.clone(),
         output_name: output.output_name.clone(),

@@ -14,7 +14,7 @@ use skep_transcode as transcode;
 
 use super::convert::{key_out, tenant_out, version_out};
 use crate::backend::Delivery;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::corrupt_document;
 use crate::limits::ANSWER_BYTES_MAX;
 use crate::proto;
@@ -28,11 +28,7 @@ fn some(text: &str) -> Option<String> {
 }
 
 /// The call of a worker, with the tenants that it selects.
-pub(super) fn worker(
-    call: Call,
-    filter: i32,
-    tenant_ids: Vec<String>,
-) -> Result<Call, GatewayError> {
+pub(super) fn worker(call: Call, filter: i32, tenant_ids: Vec<String>) -> Result<Call> {
     let filter = proto::TenantFilter::try_from(filter).map_err(|_| {
         GatewayError::invalid(format!(
             "Expected tenantFilter PROVIDED or ASSIGNED, but found {filter}"
@@ -44,7 +40,7 @@ pub(super) fn worker(
 pub(super) fn activated_job<'a>(
     activated: &'a ActivatedJob,
     cache: &mut JsonCache<'a>,
-) -> Result<proto::ActivatedJob, GatewayError> {
+) -> Result<proto::ActivatedJob> {
     let job = &activated.job;
     let headers = job.headers.iter().map(|header| (header.key.as_str(), header.value.as_str()));
     Ok(proto::ActivatedJob {
@@ -118,7 +114,7 @@ fn user_task(task: &UserTaskRecord) -> proto::UserTaskProperties {
 pub(super) fn poll_response(
     delivery: &dyn Delivery,
     ready: &mut VecDeque<proto::ActivateJobsResponse>,
-) -> Result<(), GatewayError> {
+) -> Result<()> {
     /// Bytes around a job in a message.
     const AROUND_BYTES: usize = 8;
     let mut answer = proto::ActivateJobsResponse::default();
@@ -141,7 +137,7 @@ pub(super) fn poll_response(
 pub(super) fn pushed_jobs(
     delivery: &dyn Delivery,
     ready: &mut VecDeque<proto::ActivatedJob>,
-) -> Result<(), GatewayError> {
+) -> Result<()> {
     let mut cache = JsonCache::new(delivery.jobs().len());
     for job in delivery.jobs() {
         ready.push_back(activated_job(job, &mut cache)?);
@@ -149,7 +145,7 @@ pub(super) fn pushed_jobs(
     Ok(())
 }
 
-pub(super) fn completion(request: proto::CompleteJobRequest) -> Result<JobRecord, GatewayError> {
+pub(super) fn completion(request: proto::CompleteJobRequest) -> Result<JobRecord> {
     validate::business_id(request.business_id.as_deref())?;
     Ok(JobRecord {
         business_id: request.business_id.unwrap_or_default(),
@@ -160,7 +156,7 @@ pub(super) fn completion(request: proto::CompleteJobRequest) -> Result<JobRecord
     })
 }
 
-fn result(result: proto::JobResult) -> Result<Option<Box<JobResultRecord>>, GatewayError> {
+fn result(result: proto::JobResult) -> Result<Option<Box<JobResultRecord>>> {
     let corrections = result.corrections.unwrap_or_default();
     let activate = |element: proto::JobResultActivateElement| {
         let variables = validate::document("the variables of an element", &element.variables)?;
@@ -182,7 +178,7 @@ fn result(result: proto::JobResult) -> Result<Option<Box<JobResultRecord>>, Gate
             .activate_elements
             .into_iter()
             .map(activate)
-            .collect::<Result<_, GatewayError>>()?,
+            .collect::<Result<_>>()?,
         completion_condition_fulfilled: result
             .is_completion_condition_fulfilled
             .unwrap_or_default(),
@@ -191,7 +187,7 @@ fn result(result: proto::JobResult) -> Result<Option<Box<JobResultRecord>>, Gate
     .record()
 }
 
-pub(super) fn failure(request: proto::FailJobRequest) -> Result<JobRecord, GatewayError> {
+pub(super) fn failure(request: proto::FailJobRequest) -> Result<JobRecord> {
     Ok(JobRecord {
         variables: validate::document("variables", &request.variables)?,
         retries: request.retries,
@@ -202,7 +198,7 @@ pub(super) fn failure(request: proto::FailJobRequest) -> Result<JobRecord, Gatew
     })
 }
 
-pub(super) fn thrown_error(request: proto::ThrowErrorRequest) -> Result<JobRecord, GatewayError> {
+pub(super) fn thrown_error(request: proto::ThrowErrorRequest) -> Result<JobRecord> {
     Ok(JobRecord {
         variables: validate::document("variables", &request.variables)?,
         error_code: request.error_code,
@@ -212,9 +208,7 @@ pub(super) fn thrown_error(request: proto::ThrowErrorRequest) -> Result<JobRecor
     })
 }
 
-pub(super) fn changed_priority(
-    request: proto::UpdateJobPriorityRequest,
-) -> Result<JobRecord, GatewayError> {
+pub(super) fn changed_priority(request: proto::UpdateJobPriorityRequest) -> Result<JobRecord> {
     let Some(priority) = request.priority else {
         return Err(GatewayError::invalid("Expected a priority, but found none"));
     };

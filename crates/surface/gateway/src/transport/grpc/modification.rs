@@ -7,7 +7,7 @@ use skep_protocol::{
 use tonic::Request;
 
 use super::convert::key_in;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::proto;
 use crate::proto::modify_process_instance_request as contract;
 use crate::service::command::{mapping, source};
@@ -17,7 +17,7 @@ use crate::service::validate;
 const DRY_RUN: &str = "skep-dry-run";
 
 /// Whether the request only checks that the change would be accepted.
-pub(super) fn is_dry_run<T>(request: &Request<T>) -> Result<bool, GatewayError> {
+pub(super) fn is_dry_run<T>(request: &Request<T>) -> Result<bool> {
     match request.metadata().get(DRY_RUN).map(|value| value.as_bytes()) {
         None | Some(b"false") => Ok(false),
         Some(b"true") => Ok(true),
@@ -31,7 +31,7 @@ pub(super) fn is_dry_run<T>(request: &Request<T>) -> Result<bool, GatewayError> 
 pub(super) fn modification(
     request: proto::ModifyProcessInstanceRequest,
     dry_run: bool,
-) -> Result<ProcessInstanceModificationRecord, GatewayError> {
+) -> Result<ProcessInstanceModificationRecord> {
     let activate = |it: contract::ActivateInstruction| {
         activation(it.element_id, it.ancestor_element_instance_key, it.variable_instructions)
     };
@@ -47,10 +47,7 @@ pub(super) fn modification(
     })
 }
 
-fn all<T, R>(
-    items: Vec<T>,
-    read: impl Fn(T) -> Result<R, GatewayError>,
-) -> Result<Vec<R>, GatewayError> {
+fn all<T, R>(items: Vec<T>, read: impl Fn(T) -> Result<R>) -> Result<Vec<R>> {
     items.into_iter().map(read).collect()
 }
 
@@ -58,7 +55,7 @@ fn activation(
     element_id: String,
     ancestor_element_instance_key: i64,
     variable_instructions: Vec<contract::VariableInstruction>,
-) -> Result<ActivateInstruction, GatewayError> {
+) -> Result<ActivateInstruction> {
     validate::name("the id of an element to activate", &element_id)?;
     let variables = |it: contract::VariableInstruction| {
         let variables = validate::document("the variables of an instruction", &it.variables)?;
@@ -71,7 +68,7 @@ fn activation(
     })
 }
 
-fn movement(it: contract::MoveInstruction) -> Result<MoveInstruction, GatewayError> {
+fn movement(it: contract::MoveInstruction) -> Result<MoveInstruction> {
     let ancestor = it.ancestor_element_instance_key;
     // A source's own scope is the first that is looked at when they are inferred.
     let infers_ancestor = it.infer_ancestor_scope_from_source_hierarchy
@@ -95,7 +92,7 @@ fn movement(it: contract::MoveInstruction) -> Result<MoveInstruction, GatewayErr
 pub(super) fn migration(
     plan: Option<proto::migrate_process_instance_request::MigrationPlan>,
     dry_run: bool,
-) -> Result<ProcessInstanceMigrationRecord, GatewayError> {
+) -> Result<ProcessInstanceMigrationRecord> {
     let Some(plan) = plan else {
         return Err(GatewayError::invalid("Expected a migration plan, but found none"));
     };

@@ -5,7 +5,7 @@ use skep_broker_api::read::{BufferedMessage, Element, Incident, Timer, UserTask,
 use skep_view::{Entity, Values};
 use tonic::{Request, Response, Status, async_trait};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::search_proto::search_server::Search;
 use crate::search_proto::{MissingPartition, SearchRequest, SearchResponse};
 use crate::service::query::{Page, ViewSearch};
@@ -53,7 +53,7 @@ fn operation(entity: &str) -> Option<Operation> {
     })
 }
 
-async fn search_view(scope: &Scope, request: &SearchRequest) -> Result<Page, GatewayError> {
+async fn search_view(scope: &Scope, request: &SearchRequest) -> Result<Page> {
     let entity = Entity::named(&request.entity).filter(|it| operation(it.name).is_some());
     let entity = entity.ok_or_else(|| {
         let known: Vec<_> = skep_view::entity::ALL.iter().map(|it| it.name).collect();
@@ -67,7 +67,7 @@ async fn search_view(scope: &Scope, request: &SearchRequest) -> Result<Page, Gat
     scope.search_view(&search).await
 }
 
-async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, GatewayError> {
+async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page> {
     let query = body(&request.query);
     match request.entity.as_str() {
         "element-instances" => scope.search_state::<Element>(&query?).await,
@@ -84,10 +84,7 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
 }
 
 /// The connectors of one process definition, without pages.
-async fn connectors(
-    scope: &Scope,
-    request: &SearchRequest,
-) -> Result<SearchResponse, GatewayError> {
+async fn connectors(scope: &Scope, request: &SearchRequest) -> Result<SearchResponse> {
     let key = body(&request.query)?["filter"]["processDefinitionKey"]
         .as_str()
         .and_then(|it| it.parse().ok());
@@ -97,7 +94,7 @@ async fn connectors(
 }
 
 /// Whether a deployed process has a job type.
-async fn job_types(call: Call, query: &str) -> Result<SearchResponse, GatewayError> {
+async fn job_types(call: Call, query: &str) -> Result<SearchResponse> {
     let filter = body(query).unwrap_or_default()["filter"].clone();
     let tenants = filter["tenantIds"].as_array().into_iter().flatten();
     let tenants: Vec<_> = tenants.filter_map(|it| Some(it.as_str()?.to_owned())).collect();
@@ -113,7 +110,7 @@ async fn job_types(call: Call, query: &str) -> Result<SearchResponse, GatewayErr
     Ok(SearchResponse { answer: usage.await?.to_string(), missing: Vec::new() })
 }
 
-fn body(query: &str) -> Result<Value, GatewayError> {
+fn body(query: &str) -> Result<Value> {
     match query.trim() {
         "" => Ok(Value::Null),
         query => serde_json::from_str(query)

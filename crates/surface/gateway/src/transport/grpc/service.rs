@@ -20,7 +20,7 @@ use super::jobs::{
 };
 use super::modification::{is_dry_run, migration, modification};
 use super::status::{MessageLimit, status};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::proto;
 use crate::service::activation::{ActivationRequest, Messages};
 use crate::service::command::{WAIT_FOR, WaitFor, created_instance};
@@ -49,7 +49,7 @@ impl GrpcService {
 }
 
 /// Runs a unary call.
-async fn unary<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
+async fn unary<T: Send, F: Future<Output = Result<T>> + Send>(
     call: Call,
     operation: Operation,
     request: impl FnOnce(Scope) -> F,
@@ -63,7 +63,7 @@ fn change_job<T: Default>(
     key: i64,
     operation_reference: Option<u64>,
     intent: JobIntent,
-    record: Result<JobRecord, GatewayError>,
+    record: Result<JobRecord>,
 ) -> impl Future<Output = Reply<T>> {
     let mut dispatched = call.change_job(key, operation_reference.unwrap_or(0), intent, record);
     async move {
@@ -75,7 +75,7 @@ fn change_job<T: Default>(
 async fn deploy(
     call: Call,
     resources: Vec<ResourceRecord>,
-    wait_for: Result<WaitFor, GatewayError>,
+    wait_for: Result<WaitFor>,
     limit: MessageLimit,
 ) -> Result<DeploymentRecord, Status> {
     let deployed =
@@ -83,7 +83,7 @@ async fn deploy(
     deployed.await.map_err(|error| status(error, limit))
 }
 
-fn wait_for<T>(request: &Request<T>) -> Result<WaitFor, GatewayError> {
+fn wait_for<T>(request: &Request<T>) -> Result<WaitFor> {
     WaitFor::read(request.metadata().get(WAIT_FOR).map(|value| value.as_bytes()))
 }
 

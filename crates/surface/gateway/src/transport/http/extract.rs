@@ -17,7 +17,7 @@ use skep_transcode::{self as transcode, EMPTY_DOCUMENT};
 use super::Problem;
 use super::route::JSON;
 use super::strict::Strict;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{IMPORT_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
 
 /// A required JSON body.
@@ -217,7 +217,7 @@ pub(crate) fn parse_key(text: &str) -> Option<i64> {
 }
 
 /// Transcodes variables. Absent ones are an empty object.
-pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, GatewayError> {
+pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes> {
     match json {
         None => Ok(Bytes::from_static(EMPTY_DOCUMENT)),
         Some(json) => {
@@ -229,18 +229,13 @@ pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, Gat
 }
 
 /// The precondition of a completion with these `expectedVariables`.
-pub(crate) fn precondition(
-    json: Option<&RawValue>,
-) -> Result<Option<Box<Precondition>>, GatewayError> {
+pub(crate) fn precondition(json: Option<&RawValue>) -> Result<Option<Box<Precondition>>> {
     let variables = json.map(|json| document("expectedVariables", Some(json))).transpose()?;
     Ok(variables.map(|variables| Box::new(Precondition { variables })))
 }
 
 /// The variables of a request from [`parse_with_variables`].
-pub(crate) fn variables(
-    transcoded: Option<Bytes>,
-    json: Option<&RawValue>,
-) -> Result<Bytes, GatewayError> {
+pub(crate) fn variables(transcoded: Option<Bytes>, json: Option<&RawValue>) -> Result<Bytes> {
     transcoded.map_or_else(|| document("variables", json), Ok)
 }
 

@@ -6,7 +6,7 @@ use cookie::{Cookie, SameSite};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, header};
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::access::Peer;
 use crate::service::authentication::{AuthenticationSettings, HttpUrl};
 use crate::transport::http::BasePath;
@@ -68,7 +68,7 @@ impl Browser<'_> {
     }
 
     /// The URL of the REST port as the browser sees it, without a trailing slash.
-    pub(crate) fn base_url(&self) -> Result<String, GatewayError> {
+    pub(crate) fn base_url(&self) -> Result<String> {
         if let Some(public) = &self.settings.public_url {
             let path = if public.path().is_empty() { self.base_path() } else { "" };
             return Ok(format!("{}{path}", public.as_str().trim_end_matches('/')));
@@ -86,7 +86,7 @@ impl Browser<'_> {
 
     /// Rejects a request that a page of another origin has made, because browsers attach cookies and certificates
     /// unasked. `server::origin` is not enough for that: it ignores ports, and accepts every trusted host.
-    pub(crate) fn check_same_origin(&self) -> Result<(), GatewayError> {
+    pub(crate) fn check_same_origin(&self) -> Result<()> {
         let headers = &self.request.headers;
         let is_same = match (headers.get("sec-fetch-site"), headers.get(header::ORIGIN)) {
             (Some(site), _) => site == "same-origin" || site == "none",

@@ -16,7 +16,7 @@ use skep_rest_model::console::{LoginProvider, Logout, Session, SessionUser};
 use url::form_urlencoded;
 
 use self::browser::{Browser, LOGIN_COOKIE, SESSION_COOKIE};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::Json;
 use crate::limits::{ANONYMOUS_BODY_TIMEOUT, CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
 use crate::service::Gateway;
@@ -56,7 +56,7 @@ fn callback_name(path: &str) -> Option<&str> {
     path.strip_prefix(CALLBACK_PATH)?.strip_prefix('/')
 }
 
-fn protected(request: &Parts) -> Result<(&Authenticator, Browser<'_>), GatewayError> {
+fn protected(request: &Parts) -> Result<(&Authenticator, Browser<'_>)> {
     let authenticator = request.extensions.get::<Authenticator>().ok_or_else(|| {
         let message = "This server has no login, because it was started without --auth";
         GatewayError::new(ErrorKind::NotFound, message)
@@ -107,7 +107,7 @@ fn providers(browser: &Browser<'_>) -> Vec<LoginProvider> {
     providers.collect()
 }
 
-async fn log_in(request: Request) -> Result<Response, GatewayError> {
+async fn log_in(request: Request) -> Result<Response> {
     let (request, body) = request.into_parts();
     let (authenticator, browser) = protected(&request)?;
     browser.check_same_origin()?;
@@ -141,7 +141,7 @@ async fn replace_session(
     (cookie, [NO_STORE], response).into_response()
 }
 
-async fn log_out(request: Request) -> Result<Response, GatewayError> {
+async fn log_out(request: Request) -> Result<Response> {
     let (request, _) = request.into_parts();
     let Ok((authenticator, browser)) = protected(&request) else {
         return Ok(StatusCode::NO_CONTENT.into_response());
@@ -155,7 +155,7 @@ async fn log_out(request: Request) -> Result<Response, GatewayError> {
     Ok(([browser.set_cookie(SESSION_COOKIE, "")], [NO_STORE], response).into_response())
 }
 
-async fn start(Path(provider): Path<String>, request: Request) -> Result<Response, GatewayError> {
+async fn start(Path(provider): Path<String>, request: Request) -> Result<Response> {
     let (request, _) = request.into_parts();
     let (authenticator, browser) = protected(&request)?;
     let next = parameter(&request, "next").unwrap_or_else(|| console_path(&request));
@@ -179,7 +179,7 @@ fn is_local_path(path: &str) -> bool {
         && path.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
-async fn callback(request: Request) -> Result<Response, GatewayError> {
+async fn callback(request: Request) -> Result<Response> {
     let (request, _) = request.into_parts();
     let (authenticator, browser) = protected(&request)?;
     let [state, code, error, issuer] =

@@ -8,7 +8,7 @@ use skep_protocol::Caller;
 use subtle::ConstantTimeEq;
 
 use super::Management;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Operation;
 use crate::service::access::Peer;
 
@@ -20,7 +20,7 @@ pub(super) fn admits(
     management: &Management,
     operation: Operation,
     request: &Request,
-) -> Result<bool, GatewayError> {
+) -> Result<bool> {
     let Some(given) = request.headers().get(HEADER) else { return Ok(false) };
     let peer = request.extensions().get::<Peer>().map(|it| it.address);
     let (address, caller) = (peer.map(|it| it.to_string()), Caller::authenticated("", false, peer));

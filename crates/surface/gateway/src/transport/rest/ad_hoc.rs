@@ -5,7 +5,7 @@ use skep_protocol::AdHocSubProcessInstructionRecord;
 use skep_rest_model::ad_hoc::Activation;
 
 use super::job_result::element_to_activate;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, PathKey};
 
@@ -13,7 +13,7 @@ pub(super) async fn activate(
     call: Call,
     PathKey(key): PathKey,
     Body(request): Body<Activation>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::ActivateAdHocElements, async |scope| {
         let elements = request.elements.into_iter().map(element_to_activate);
         let record = AdHocSubProcessInstructionRecord {

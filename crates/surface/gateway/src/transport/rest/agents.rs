@@ -9,7 +9,7 @@ use skep_view::Values;
 use skep_view::entity::{AGENT_DEFINITIONS, AGENT_HISTORY, AGENT_INSTANCES, HISTORY_OF_AGENT};
 
 use super::search::{listing, lookup, search};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::query::ViewSearch;
 use crate::service::{Call, Operation as Op};
@@ -45,7 +45,7 @@ fn created_history(record: AgentInstanceRecord) -> Vec<CreatedHistoryItem> {
     items.collect()
 }
 
-async fn create(call: Call, Body(request): Body<AgentCreation>) -> Result<Json, GatewayError> {
+async fn create(call: Call, Body(request): Body<AgentCreation>) -> Result<Json> {
     call.run(Op::CreateAgentInstance, async |scope| {
         let record = scope.create_agent(request).await?;
         let agent_instance_key = record.agent_instance_key.into();
@@ -61,7 +61,7 @@ async fn update(
     call: Call,
     PathKey(key): PathKey,
     Body(request): Body<AgentUpdate>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Op::UpdateAgentInstance, async |scope| {
         let record = scope.update_agent(key, request).await?;
         Ok(Json::of(&UpdatedAgentInstance { created_history: created_history(record) }))
@@ -73,7 +73,7 @@ async fn history(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Op::SearchAgentHistory, async |scope| {
         let mut search = ViewSearch::read(&AGENT_HISTORY, &request, Values::Cut)?;
         if !search.filters_by("commitStatus") {

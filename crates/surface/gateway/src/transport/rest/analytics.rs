@@ -9,7 +9,7 @@ use skep_view::analytics::{Analytics, AnalyticsQuery, Counts, Histogram};
 use skep_view::limits::{ANALYTICS_BUCKETS_MAX, ANALYTICS_RANGE_MAX_MS};
 
 use super::statistics::{round_step, step};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{self, Json};
 use crate::limits::SERIES_STEPS_WANTED;
 use crate::service::validate::excerpt;
@@ -19,7 +19,7 @@ use crate::transport::http::{PathKey, Query};
 const MINUTE_MS: i64 = 60_000;
 const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
 
-fn query(range: Range, definition: i64) -> Result<AnalyticsQuery, GatewayError> {
+fn query(range: Range, definition: i64) -> Result<AnalyticsQuery> {
     let (from_ms, to_ms) = (time("from", range.from.as_deref())?, time("to", range.to.as_deref())?);
     if from_ms >= to_ms {
         return Err(GatewayError::invalid(format!(
@@ -66,7 +66,7 @@ fn round_up(ms: i64, unit_ms: i64) -> i64 {
 }
 
 /// A parameter in epoch milliseconds.
-fn time(name: &str, text: Option<&str>) -> Result<i64, GatewayError> {
+fn time(name: &str, text: Option<&str>) -> Result<i64> {
     let time = text.and_then(|text| text.parse::<jiff::Timestamp>().ok());
     time.map(jiff::Timestamp::as_millisecond).filter(|ms| *ms >= 0).ok_or_else(|| {
         let found = text.map_or("nothing".to_owned(), |text| format!("'{}'", excerpt(text)));
@@ -81,7 +81,7 @@ pub(super) async fn of_definition(
     call: Call,
     PathKey(key): PathKey,
     Query(range): Query<Range>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::ReadStatistics, async |scope| {
         let query = query(range, key)?;
         Ok(Json::of(&response(&query, &scope.analytics(query).await?)))

@@ -15,13 +15,13 @@ use skep_rest_model::{OnlyReference, OperationReference};
 use super::incidents::variables;
 use super::jobs::job_update;
 use super::modification::migration;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::command::source;
 use crate::service::{Call, Operation, Scope, validate};
 use crate::transport::http::{BatchKey, Body, OptionalBody, PathKey, Query};
 
-fn move_instruction(request: Move) -> Result<MoveInstruction, GatewayError> {
+fn move_instruction(request: Move) -> Result<MoveInstruction> {
     validate::name("the id of an element to activate", &request.target_element_id)?;
     let target =
         ActivateInstruction { element_id: request.target_element_id, ..Default::default() };
@@ -38,8 +38,8 @@ async fn create(
     kind: BatchOperationType,
     (filter, rate): (Value, Rate),
     reference: OperationReference,
-    plan: Result<BatchOperationRecord, GatewayError>,
-) -> Result<Json, GatewayError> {
+    plan: Result<BatchOperationRecord>,
+) -> Result<Json> {
     call.run(Operation::CreateBatch, async |scope| {
         let mut record = plan?;
         record.item_keys = scope.batch_items(kind, &filter, &record).await?;
@@ -54,7 +54,7 @@ async fn submit(
     kind: BatchOperationType,
     reference: OperationReference,
     record: BatchOperationRecord,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let record = BatchOperationRecord { batch_operation_type: kind as i32, ..record };
     Ok(Json::of(&created(scope.create_batch(reference.0, record).await?, kind)))
 }
@@ -73,7 +73,7 @@ macro_rules! of_selection {
             call: Call,
             Query(rate): Query<Rate>,
             Body(request): Body<Selection>,
-        ) -> Result<Json, GatewayError> {
+        ) -> Result<Json> {
             let (kind, plan) = (BatchOperationType::$kind, Ok(BatchOperationRecord::default()));
             create(call, kind, (request.filter, rate), request.operation_reference, plan).await
         }
@@ -93,7 +93,7 @@ pub(super) async fn resolve_incidents(
     call: Call,
     Query(rate): Query<Rate>,
     Body(request): Body<Resolution>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let plan = variables(request.variables.as_deref())
         .map(|variables| BatchOperationRecord { variables, ..Default::default() });
     let kind = BatchOperationType::ResolveIncident;
@@ -105,7 +105,7 @@ pub(super) async fn resolve_incidents_of(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<InstanceResolution>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::ResolveInstanceIncidents, async |scope| {
         let variables = variables(request.variables.as_deref())?;
         let item_keys = scope.incident_items(key, request.incident_cause_hash_code).await?;
@@ -120,7 +120,7 @@ pub(super) async fn migrate_instances(
     call: Call,
     Query(rate): Query<Rate>,
     Body(request): Body<Migration>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let plan = migration(request.migration_plan)
         .map(|plan| BatchOperationRecord { migration: Some(Box::new(plan)), ..Default::default() });
     let kind = BatchOperationType::MigrateProcessInstance;
@@ -131,7 +131,7 @@ pub(super) async fn modify_instances(
     call: Call,
     Query(rate): Query<Rate>,
     Body(request): Body<Modification>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let moves: Result<_, _> = request.move_instructions.into_iter().map(move_instruction).collect();
     let plan = moves.map(|move_instructions| {
         let plan = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
@@ -145,7 +145,7 @@ pub(super) async fn update_jobs(
     call: Call,
     Query(rate): Query<Rate>,
     Body(request): Body<JobUpdate>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let plan = job_update(request.changeset)
         .map(|job| BatchOperationRecord { job: Some(Box::new(job)), ..Default::default() });
     let kind = BatchOperationType::UpdateJob;
@@ -158,7 +158,7 @@ macro_rules! changes {
             call: Call,
             BatchKey(key): BatchKey,
             OptionalBody(request): OptionalBody<OnlyReference>,
-        ) -> Result<StatusCode, GatewayError> {
+        ) -> Result<StatusCode> {
             let intent = BatchOperationLifecycleIntent::$intent;
             call.run(Operation::ChangeBatch, async |scope| {
                 scope.change_batch(key, request.operation_reference.0, intent).await

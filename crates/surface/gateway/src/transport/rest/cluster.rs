@@ -10,14 +10,14 @@ use skep_rest_model::cluster::{
 };
 use skep_rest_model::identity::{Caller, DefaultTenant};
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, saturate, time};
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::{Address, Call, Gateway, Operation, validate};
 use crate::transport::http::{Body, Problem};
 use crate::version::COMPATIBLE_VERSION;
 
-pub(super) async fn topology(call: Call) -> Result<Json, GatewayError> {
+pub(super) async fn topology(call: Call) -> Result<Json> {
     call.run(Operation::Topology, async |scope| Ok(Json::of(&topology_of(scope.gateway())))).await
 }
 
@@ -151,14 +151,11 @@ fn clock_time(gateway: &Gateway) -> Json {
     Json::of(&ClockTime { timestamp: time(gateway.node().now_ms()) })
 }
 
-pub(super) async fn clock(call: Call) -> Result<Json, GatewayError> {
+pub(super) async fn clock(call: Call) -> Result<Json> {
     call.run(Operation::ReadManagement, async |scope| Ok(clock_time(scope.gateway()))).await
 }
 
-pub(super) async fn advance_clock(
-    call: Call,
-    Body(request): Body<ClockOffset>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn advance_clock(call: Call, Body(request): Body<ClockOffset>) -> Result<Json> {
     call.run(Operation::ChangeClock, async |scope| {
         scope.gateway().advance_clock(validate::duration_ms("offset", &request.offset)?).await?;
         Ok(clock_time(scope.gateway()))
@@ -166,10 +163,7 @@ pub(super) async fn advance_clock(
     .await
 }
 
-pub(super) async fn pin_clock(
-    call: Call,
-    Body(request): Body<ClockPin>,
-) -> Result<StatusCode, GatewayError> {
+pub(super) async fn pin_clock(call: Call, Body(request): Body<ClockPin>) -> Result<StatusCode> {
     call.run(Operation::ChangeClock, async |scope| {
         scope.gateway().pin_clock(request.timestamp).await
     })
@@ -177,7 +171,7 @@ pub(super) async fn pin_clock(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn reset_clock(call: Call) -> Result<StatusCode, GatewayError> {
+pub(super) async fn reset_clock(call: Call) -> Result<StatusCode> {
     call.run(Operation::ChangeClock, async |scope| scope.gateway().reset_clock().await).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -13,7 +13,7 @@ use skep_rest_model::search::Truncation;
 use skep_transcode::value_to_msgpack;
 
 use super::search::values;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::CLUSTER_VARIABLE_METADATA_MAX;
 use crate::service::query::state::StateEntity;
@@ -30,7 +30,7 @@ pub(super) struct Target {
 }
 
 impl Target {
-    fn resolve(self, call: Call) -> Result<(Call, ClusterVariableRecord), GatewayError> {
+    fn resolve(self, call: Call) -> Result<(Call, ClusterVariableRecord)> {
         let call = match &self.tenant_id {
             Some(id) => validate::name("tenantId", id).map(|()| call.for_tenant_settings(id))?,
             None => call,
@@ -40,10 +40,7 @@ impl Target {
     }
 }
 
-fn fill(
-    update: Update,
-    record: ClusterVariableRecord,
-) -> Result<ClusterVariableRecord, GatewayError> {
+fn fill(update: Update, record: ClusterVariableRecord) -> Result<ClusterVariableRecord> {
     if update.value.get() == "null" {
         return Err(GatewayError::invalid(
             "Expected a value, but it is null: delete the variable instead",
@@ -69,7 +66,7 @@ pub(super) async fn create(
     call: Call,
     Path(target): Path<Target>,
     Body(request): Body<Creation>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let Creation { name, value, metadata, kind } = request;
     let (call, record) = Target { name, ..target }.resolve(call)?;
     call.run(Operation::CreateClusterVariable, async |scope| {
@@ -94,7 +91,7 @@ pub(super) async fn update(
     call: Call,
     Path(target): Path<Target>,
     Body(request): Body<Update>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let (call, record) = target.resolve(call)?;
     call.run(Operation::UpdateClusterVariable, async |scope| {
         Ok(scope.change_cluster_variable(Intent::Update, fill(request, record)?).await?.json())
@@ -102,10 +99,7 @@ pub(super) async fn update(
     .await
 }
 
-pub(super) async fn delete(
-    call: Call,
-    Path(target): Path<Target>,
-) -> Result<StatusCode, GatewayError> {
+pub(super) async fn delete(call: Call, Path(target): Path<Target>) -> Result<StatusCode> {
     let (call, record) = target.resolve(call)?;
     call.run(Operation::DeleteClusterVariable, async |scope| {
         scope.change_cluster_variable(Intent::Delete, record).await
@@ -114,7 +108,7 @@ pub(super) async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn get(call: Call, Path(target): Path<Target>) -> Result<Response, GatewayError> {
+pub(super) async fn get(call: Call, Path(target): Path<Target>) -> Result<Response> {
     let (call, record) = target.resolve(call)?;
     let found = call
         .run(Operation::GetClusterVariable, async |scope| scope.cluster_variable(&record).await);
@@ -125,7 +119,7 @@ pub(super) async fn search(
     call: Call,
     Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchClusterVariables, async |scope| {
         Ok(scope.search_cluster_variables(request, values(&truncation)).await?.json())
     })

@@ -3,15 +3,12 @@
 use skep_protocol::{Key, NO_KEY};
 use skep_rest_model::conditionals::{ConditionalEvaluation, Evaluation, ProcessInstanceReference};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, tenant};
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, document};
 
-pub(super) async fn evaluate(
-    call: Call,
-    Body(request): Body<Evaluation>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::EvaluateConditionals, async |scope| {
             let variables = document("variables", Some(&request.variables))?;

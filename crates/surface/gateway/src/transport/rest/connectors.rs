@@ -3,12 +3,12 @@
 use http::StatusCode;
 use skep_rest_model::connectors::{Assignment, Claim, Report, StoredToken, Swap};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, PathKey};
 
-pub(super) async fn claim_path(call: Call, Body(claim): Body<Claim>) -> Result<Json, GatewayError> {
+pub(super) async fn claim_path(call: Call, Body(claim): Body<Claim>) -> Result<Json> {
     call.run(Operation::ClaimWebhookPath, async |scope| {
         let key = claim.process_definition_key.as_deref().map(str::parse).transpose();
         let key =
@@ -21,7 +21,7 @@ pub(super) async fn claim_path(call: Call, Body(claim): Body<Claim>) -> Result<J
 pub(super) async fn assign_path(
     call: Call,
     Body(assignment): Body<Assignment>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::AssignWebhookPath, async |scope| {
         scope.assign_webhook_path(&assignment.path, &assignment.tenant_id).await
     })
@@ -33,7 +33,7 @@ pub(super) async fn report_problems(
     call: Call,
     PathKey(key): PathKey,
     Body(report): Body<Report>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::ReportWebhookProblems, async |scope| {
         scope.report_webhook_problems(key, &report.problems).await
     })
@@ -41,7 +41,7 @@ pub(super) async fn report_problems(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn swap_token(call: Call, Body(swap): Body<Swap>) -> Result<Json, GatewayError> {
+pub(super) async fn swap_token(call: Call, Body(swap): Body<Swap>) -> Result<Json> {
     let Swap { id, tenant_id, process_definition_id, expected, value } = swap;
     call.for_tenants(tenant_id)
         .run(Operation::SwapConnectorToken, async |scope| {

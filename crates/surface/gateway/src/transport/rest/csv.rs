@@ -20,7 +20,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::csv_variables::VariableColumns;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::limits::{REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
 use crate::service::{Call, Gateway, Operation, Protocol, Scope};
 use crate::transport::http::route::{LinkedSearch, Route};
@@ -230,7 +230,7 @@ impl Download {
     }
 
     /// The rows of the page with their variables, up to the first that has a long one.
-    async fn take_rows(&mut self) -> Result<Vec<Map<String, Value>>, GatewayError> {
+    async fn take_rows(&mut self) -> Result<Vec<Map<String, Value>>> {
         let mut count = self.page.items.len();
         if let Some(scope) = &self.scope {
             for (index, row) in self.page.items.iter_mut().enumerate() {

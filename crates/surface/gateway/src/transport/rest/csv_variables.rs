@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use skep_rest_model::Key;
 use skep_view::entity::VARIABLES;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{CSV_PAGE_ROWS, CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
 use crate::service::{Scope, validate};
 use crate::transport::http::route::LinkedVariables;
@@ -75,7 +75,7 @@ impl VariableColumns {
     }
 
     /// Reads the variables of a page.
-    pub(super) async fn load(&mut self, scope: &Scope, page: &[Row]) -> Result<(), GatewayError> {
+    pub(super) async fn load(&mut self, scope: &Scope, page: &[Row]) -> Result<()> {
         self.by_instance.clear();
         if self.names.is_empty() || page.is_empty() {
             return Ok(());
@@ -89,11 +89,7 @@ impl VariableColumns {
     }
 
     /// Adds its variables to a row of the page. Returns whether one was long, so that the row should be sent at once.
-    pub(super) async fn fill(
-        &mut self,
-        scope: &Scope,
-        row: &mut Row,
-    ) -> Result<bool, GatewayError> {
+    pub(super) async fn fill(&mut self, scope: &Scope, row: &mut Row) -> Result<bool> {
         let instance = row.get(INSTANCE_KEY).and_then(Value::as_str);
         let variables = instance.and_then(|key| self.by_instance.remove(key)).unwrap_or_default();
         let mut is_long = false;
@@ -112,7 +108,7 @@ fn header(name: &str) -> String {
     format!("variables.{name}")
 }
 
-fn parse(json: &str) -> Result<Variable, GatewayError> {
+fn parse(json: &str) -> Result<Variable> {
     serde_json::from_str(json).map_err(|it| GatewayError::new(ErrorKind::Internal, it.to_string()))
 }
 

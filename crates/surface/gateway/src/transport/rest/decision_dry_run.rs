@@ -2,14 +2,14 @@
 
 use skep_rest_model::decision_dry_run::{DecisionDryRun, DryRun, DryRunCase};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::decision_dry_run::{Case, evaluate};
 use crate::service::validate::excerpt;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, document};
 
-pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json, GatewayError> {
+pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json> {
     call.run(Operation::DryRunDecisions, async |scope| {
         let now_ms = scope.gateway().node().now_ms();
         let cases =
@@ -20,7 +20,7 @@ pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json,
     .await
 }
 
-fn case(index: usize, case: DryRunCase, now_ms: i64) -> Result<Case, GatewayError> {
+fn case(index: usize, case: DryRunCase, now_ms: i64) -> Result<Case> {
     let time = |text: &str| {
         text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
             GatewayError::invalid(format!(

@@ -7,16 +7,13 @@ use skep_rest_model::OnlyReference;
 use skep_rest_model::decisions::{DecisionEvaluation, EvaluatedDecision, Evaluation};
 use skep_view::trace;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::service::command::{Evaluated, value_out};
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, OptionalBody, PathKey, document};
 
-pub(super) async fn evaluate(
-    call: Call,
-    Body(request): Body<Evaluation>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::EvaluateDecision, async |scope| {
             let variables = document("variables", request.variables.as_deref())?;
@@ -35,7 +32,7 @@ pub(super) async fn evaluate(
         .await
 }
 
-fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
+fn evaluation_json(evaluated: &Evaluated) -> Result<Json> {
     let record = &evaluated.record;
     let decisions = record.evaluated_decisions.iter().enumerate().map(|(index, decision)| {
         evaluated_decision(decision, evaluated.instance_key(index), &record.tenant_id)
@@ -61,7 +58,7 @@ fn evaluated_decision(
     decision: &EvaluatedDecisionRecord,
     instance_key: String,
     tenant_id: &str,
-) -> Result<EvaluatedDecision<Json, Json>, GatewayError> {
+) -> Result<EvaluatedDecision<Json, Json>> {
     let broken = |error: MsgpackError| GatewayError::new(ErrorKind::Internal, error.to_string());
     Ok(EvaluatedDecision {
         decision_definition_id: decision.decision_id.clone(),
@@ -81,7 +78,7 @@ pub(super) async fn delete_instance(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Option<OnlyReference>>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let reference = request.unwrap_or_default().operation_reference.0;
     call.run(Operation::DeleteDecisionInstance, async |scope| {
         scope.delete_decision_evaluation(key, reference).await

@@ -4,15 +4,12 @@ use skep_rest_model::expression::{
     Evaluation, ExpressionEvaluation, ExpressionWarning, ReferencedSecret,
 };
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, MessagePack};
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, document};
 
-pub(super) async fn evaluate(
-    call: Call,
-    Body(request): Body<Evaluation>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
     // Without a tenant it reads global cluster variables, and its scope, which has its own check.
     let call = match request.tenant_id {
         Some(tenant_id) => call.for_tenants([tenant_id]),

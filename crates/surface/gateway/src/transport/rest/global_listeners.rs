@@ -7,7 +7,7 @@ use serde_json::Value;
 use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord};
 use skep_rest_model::global_listeners::{Creation, Update};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::LISTENER_ID_CHARS_MAX;
 use crate::service::global_listeners::{ALL_EVENTS, LISTENER_EVENTS};
@@ -21,7 +21,7 @@ const RETRIES_DEFAULT: i32 = 3;
 /// The documented default priority.
 const PRIORITY_DEFAULT: i32 = 50;
 
-fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
+fn record(listener: Creation) -> Result<GlobalListenerRecord> {
     validate::name("the id of a listener", &listener.id)?;
     validate::name("a job type", &listener.job_type)?;
     let mut event_types = Vec::new();
@@ -54,7 +54,7 @@ fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
 }
 
 /// Clients cannot read a listener whose id is outside the contract. One that exists already can still be changed and deleted.
-fn check_id(id: &str) -> Result<(), GatewayError> {
+fn check_id(id: &str) -> Result<()> {
     let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_~@.+-".contains(it);
     if id.len() <= LISTENER_ID_CHARS_MAX && id.chars().all(is_allowed) {
         return Ok(());
@@ -69,8 +69,8 @@ fn check_id(id: &str) -> Result<(), GatewayError> {
 async fn change(
     call: Call,
     intent: GlobalListenerIntent,
-    record: Result<GlobalListenerRecord, GatewayError>,
-) -> Result<Json, GatewayError> {
+    record: Result<GlobalListenerRecord>,
+) -> Result<Json> {
     let operation = match intent {
         GlobalListenerIntent::Create => Operation::CreateGlobalListener,
         GlobalListenerIntent::Delete => Operation::DeleteGlobalListener,
@@ -85,7 +85,7 @@ async fn change(
 pub(super) async fn create(
     call: Call,
     Body(request): Body<Creation>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let record = check_id(&request.id).and_then(|()| record(request));
     let created = change(call, GlobalListenerIntent::Create, record).await?;
     Ok((StatusCode::CREATED, created))
@@ -95,28 +95,25 @@ pub(super) async fn update(
     call: Call,
     Path(id): Path<String>,
     Body(request): Body<Update>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let Update { job_type, event_types, retries, after_non_global, priority } = request;
     let request = Creation { id, job_type, event_types, retries, after_non_global, priority };
     change(call, GlobalListenerIntent::Update, record(request)).await
 }
 
-pub(super) async fn delete(call: Call, Path(id): Path<String>) -> Result<StatusCode, GatewayError> {
+pub(super) async fn delete(call: Call, Path(id): Path<String>) -> Result<StatusCode> {
     let record = Ok(GlobalListenerRecord { id, ..GlobalListenerRecord::default() });
     change(call, GlobalListenerIntent::Delete, record).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn get(call: Call, Path(id): Path<String>) -> Result<Response, GatewayError> {
+pub(super) async fn get(call: Call, Path(id): Path<String>) -> Result<Response> {
     let listener =
         call.run(Operation::GetGlobalListener, async |scope| scope.global_listener(&id).await);
     listener.await.map(json_response)
 }
 
-pub(super) async fn search(
-    call: Call,
-    OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn search(call: Call, OptionalBody(request): OptionalBody<Value>) -> Result<Json> {
     call.run(Operation::SearchGlobalListeners, async |scope| {
         Ok(scope.search_global_listeners(&request).await?.json())
     })

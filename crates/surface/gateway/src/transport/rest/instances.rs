@@ -8,7 +8,7 @@ use skep_rest_model::instances::{
     BusinessId, CreatedProcessInstance, Creation, RuntimeInstruction, SetVariables,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, MessagePack, non_empty, tenant};
 use crate::service::command::created_instance;
 use crate::service::{Call, Dispatched, Operation, validate};
@@ -18,7 +18,7 @@ use crate::transport::http::{Body, OptionalBody, PathKey, document, variables};
 const TERMINATE: &str = "TERMINATE_PROCESS_INSTANCE";
 
 /// The element after which the instance terminates.
-fn last_element(instruction: RuntimeInstruction) -> Result<String, GatewayError> {
+fn last_element(instruction: RuntimeInstruction) -> Result<String> {
     match instruction.r#type {
         Some(other) if !other.eq_ignore_ascii_case(TERMINATE) => {
             Err(GatewayError::invalid(format!(
@@ -31,7 +31,7 @@ fn last_element(instruction: RuntimeInstruction) -> Result<String, GatewayError>
 }
 
 /// The definition to start: exactly one of id and key.
-fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
+fn definition(request: &mut Creation) -> Result<(String, Key)> {
     match (request.process_definition_id.take(), request.process_definition_key.map(|key| key.0)) {
         (Some(id), None) => {
             validate::name("processDefinitionId", &id)?;
@@ -53,7 +53,7 @@ fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
 }
 
 /// The version tag, which goes only with an id and without a version.
-fn version_tag(request: &mut Creation, has_id: bool) -> Result<String, GatewayError> {
+fn version_tag(request: &mut Creation, has_id: bool) -> Result<String> {
     let Some(tag) = request.process_definition_version_tag.take() else { return Ok(String::new()) };
     validate::name("processDefinitionVersionTag", &tag)?;
     if !has_id || request.process_definition_version.is_some_and(|version| version != -1) {
@@ -68,7 +68,7 @@ fn version_tag(request: &mut Creation, has_id: bool) -> Result<String, GatewayEr
 fn creation(
     request: &mut Creation,
     transcoded: Option<Bytes>,
-) -> Result<ProcessInstanceCreationRecord, GatewayError> {
+) -> Result<ProcessInstanceCreationRecord> {
     let (bpmn_process_id, process_definition_key) = definition(request)?;
     validate::business_id(request.business_id.as_deref())?;
     let starts = request.start_instructions.take().unwrap_or_default().into_iter();
@@ -88,10 +88,7 @@ fn creation(
     })
 }
 
-pub(super) async fn create(
-    call: Call,
-    Body(request): Body<Creation>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn create(call: Call, Body(request): Body<Creation>) -> Result<Json> {
     if request.await_completion.unwrap_or(false) {
         return Box::pin(create_with_result(call, request, None)).await;
     }
@@ -102,7 +99,7 @@ pub(super) async fn create_with_result(
     call: Call,
     mut request: Creation,
     transcoded: Option<Bytes>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let operation_reference = request.operation_reference.0;
     let tenant_id = request.tenant_id.take();
     call.for_tenants(tenant_id)
@@ -136,7 +133,7 @@ pub(super) fn dispatch_creation(
 }
 
 /// The response to [`dispatch_creation`].
-pub(super) async fn created(dispatched: &mut Dispatched) -> Result<Json, GatewayError> {
+pub(super) async fn created(dispatched: &mut Dispatched) -> Result<Json> {
     dispatched
         .respond(|_, _, event| {
             let created = &*created_instance(event)?;
@@ -160,7 +157,7 @@ macro_rules! lifecycle {
             call: Call,
             PathKey(key): PathKey,
             OptionalBody(request): OptionalBody<OnlyReference>,
-        ) -> Result<StatusCode, GatewayError> {
+        ) -> Result<StatusCode> {
             let (reference, intent) = (request.operation_reference.0, ProcessInstanceIntent::$intent);
             call.run(Operation::$operation, async |scope| {
                 scope.change_instance(key, reference, intent).await
@@ -182,7 +179,7 @@ pub(super) async fn delete(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<OnlyReference>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let reference = request.operation_reference.0;
     call.run(Operation::DeleteInstance, async |scope| scope.delete_instance(key, reference).await)
         .await?;
@@ -194,7 +191,7 @@ pub(super) async fn assign_business_id(
     call: Call,
     PathKey(key): PathKey,
     Body(request): Body<BusinessId>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::AssignBusinessId, async |scope| {
         scope.assign_business_id(key, request.business_id).await
     })
@@ -206,7 +203,7 @@ pub(super) async fn set_variables(
     call: Call,
     PathKey(element_instance_key): PathKey,
     Body(request): Body<SetVariables>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::SetVariables, async |scope| {
         let variables = document("variables", Some(&request.variables))?;
         let reference = request.operation_reference.0;

@@ -6,17 +6,13 @@ use skep_protocol::{JobLimitIntent as Intent, JobLimitRecord};
 use skep_rest_model::Items;
 use skep_rest_model::job_limits::{JobLimitPage, JobLimitTenant, JobLimitUpdate};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Body, OptionalBody, Query};
 
 /// The call for the tenant that the query string or the body names.
-fn in_tenant(
-    call: Call,
-    query: JobLimitTenant,
-    body: Option<String>,
-) -> Result<Call, GatewayError> {
+fn in_tenant(call: Call, query: JobLimitTenant, body: Option<String>) -> Result<Call> {
     match (query.tenant_id, body) {
         (Some(one), Some(other)) if one != other => Err(GatewayError::invalid(
             "Expected one tenantId, but the query string and the body name different ones",
@@ -30,7 +26,7 @@ fn named(job_type: String) -> JobLimitRecord {
 }
 
 /// An optional number of jobs; 0 if it is absent.
-fn job_count(name: &str, given: Option<i64>) -> Result<u32, GatewayError> {
+fn job_count(name: &str, given: Option<i64>) -> Result<u32> {
     let Some(given) = given else { return Ok(0) };
     u32::try_from(given).ok().filter(|it| *it > 0).ok_or_else(|| {
         GatewayError::invalid(format!(
@@ -40,7 +36,7 @@ fn job_count(name: &str, given: Option<i64>) -> Result<u32, GatewayError> {
     })
 }
 
-fn record_of(job_type: String, update: JobLimitUpdate) -> Result<JobLimitRecord, GatewayError> {
+fn record_of(job_type: String, update: JobLimitUpdate) -> Result<JobLimitRecord> {
     if let Some(header) = &update.per_header {
         validate::name("perHeader", header)?;
     }
@@ -53,7 +49,7 @@ fn record_of(job_type: String, update: JobLimitUpdate) -> Result<JobLimitRecord,
     })
 }
 
-pub(super) async fn list(call: Call) -> Result<Json, GatewayError> {
+pub(super) async fn list(call: Call) -> Result<Json> {
     call.run(Operation::ListJobLimits, async |scope| {
         Ok(Json::of(&Items { items: scope.job_limits().await? }))
     })
@@ -64,7 +60,7 @@ pub(super) async fn get(
     call: Call,
     Path(job_type): Path<String>,
     Query(page): Query<JobLimitPage>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let from = page.from.unwrap_or_default();
     call.for_tenants(page.tenant_id)
         .run(Operation::GetJobLimit, async |scope| {
@@ -78,7 +74,7 @@ pub(super) async fn set(
     Path(job_type): Path<String>,
     Query(query): Query<JobLimitTenant>,
     Body(update): Body<JobLimitUpdate>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     in_tenant(call, query, update.tenant_id.clone())?
         .run(Operation::SetJobLimit, async |scope| {
             let stored =
@@ -93,7 +89,7 @@ pub(super) async fn pause(
     Path(job_type): Path<String>,
     Query(query): Query<JobLimitTenant>,
     OptionalBody(body): OptionalBody<JobLimitTenant>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     in_tenant(call, query, body.tenant_id)?
         .run(Operation::PauseJobType, async |scope| {
             let stored = scope.change_job_limit(Intent::Pause, named(job_type)).await?;
@@ -107,7 +103,7 @@ pub(super) async fn resume(
     Path(job_type): Path<String>,
     Query(query): Query<JobLimitTenant>,
     OptionalBody(body): OptionalBody<JobLimitTenant>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     in_tenant(call, query, body.tenant_id)?
         .run(Operation::ResumeJobType, async |scope| {
             scope.change_job_limit(Intent::Resume, named(job_type)).await
@@ -121,7 +117,7 @@ pub(super) async fn delete(
     Path(job_type): Path<String>,
     Query(query): Query<JobLimitTenant>,
     OptionalBody(body): OptionalBody<JobLimitTenant>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     in_tenant(call, query, body.tenant_id)?
         .run(Operation::DeleteJobLimit, async |scope| {
             scope.change_job_limit(Intent::Delete, named(job_type)).await

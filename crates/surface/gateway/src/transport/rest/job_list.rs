@@ -9,7 +9,7 @@ use skep_protocol::{NO_KEY, UserTaskRecord, tenant_or_default};
 use skep_rest_model::Key;
 use skep_rest_model::jobs::JobUserTask;
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, corrupt_document, non_empty, optional_key};
 
 const START: &str = r#"{"jobs":["#;
@@ -23,7 +23,7 @@ pub(super) struct JobList(Vec<u8>);
 
 impl JobList {
     /// Fails if stored variables are corrupt.
-    pub(super) fn extend(&mut self, jobs: &[Job]) -> Result<(), GatewayError> {
+    pub(super) fn extend(&mut self, jobs: &[Job]) -> Result<()> {
         // Variables grow by about a quarter.
         self.0.reserve(jobs.iter().map(|it| FIELDS_BYTES + it.variables.len() / 4 * 5).sum());
         let mut cache = JsonCache::new(jobs.len());

@@ -3,11 +3,11 @@
 use skep_protocol::{ActivateElement, JobResultRecord};
 use skep_rest_model::jobs::{ElementToActivate, JobResult};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::validate;
 use crate::transport::http::document;
 
-pub(super) fn job_result(result: JobResult) -> Result<Option<Box<JobResultRecord>>, GatewayError> {
+pub(super) fn job_result(result: JobResult) -> Result<Option<Box<JobResultRecord>>> {
     let elements = result.activate_elements.unwrap_or_default().into_iter();
     crate::service::command::JobResult {
         kind: result.r#type.unwrap_or_default(),
@@ -23,9 +23,7 @@ pub(super) fn job_result(result: JobResult) -> Result<Option<Box<JobResultRecord
     .record()
 }
 
-pub(super) fn element_to_activate(
-    element: ElementToActivate,
-) -> Result<ActivateElement, GatewayError> {
+pub(super) fn element_to_activate(element: ElementToActivate) -> Result<ActivateElement> {
     validate::name("elementId", &element.element_id)?;
     let variables = document("the variables of an element", element.variables.as_deref())?;
     Ok(ActivateElement { element_id: element.element_id, variables })

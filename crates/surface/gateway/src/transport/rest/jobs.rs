@@ -13,7 +13,7 @@ use skep_rest_model::jobs::{Activation, Changeset, Completion, Failure, ThrownEr
 use super::job_list::JobList;
 use super::job_result::job_result;
 use crate::backend::Delivery;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Dispatched, Operation, validate};
@@ -91,7 +91,7 @@ pub(super) async fn complete(
     call: Call,
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Completion>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     changed(&mut dispatch_completion(call, job_key, request, None)).await
 }
 
@@ -116,7 +116,7 @@ pub(super) fn dispatch_completion(
 }
 
 /// The response to a command on a job.
-pub(super) async fn changed(dispatched: &mut Dispatched) -> Result<StatusCode, GatewayError> {
+pub(super) async fn changed(dispatched: &mut Dispatched) -> Result<StatusCode> {
     dispatched.respond(|_, _, _| Ok(StatusCode::NO_CONTENT)).await
 }
 
@@ -124,7 +124,7 @@ pub(super) async fn fail(
     call: Call,
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Failure>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         Ok(JobRecord {
             variables: document("variables", request.variables.as_deref())?,
@@ -142,7 +142,7 @@ pub(super) async fn throw_error(
     call: Call,
     PathKey(job_key): PathKey,
     Body(request): Body<ThrownError>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         validate::name("errorCode", &request.error_code)?;
         Ok(JobRecord {
@@ -157,7 +157,7 @@ pub(super) async fn throw_error(
 }
 
 /// The record of the update.
-pub(super) fn job_update(changeset: Changeset) -> Result<JobRecord, GatewayError> {
+pub(super) fn job_update(changeset: Changeset) -> Result<JobRecord> {
     let Changeset { retries, timeout, priority } = changeset;
     if retries.is_none() && timeout.is_none() && priority.is_none() {
         return Err(GatewayError::invalid(
@@ -182,7 +182,7 @@ pub(super) async fn update(
     call: Call,
     PathKey(job_key): PathKey,
     Body(request): Body<Update>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         let lease_token = request.job_lease_token.unwrap_or_default();
         Ok(JobRecord { lease_token, ..job_update(request.changeset)? })

@@ -6,15 +6,12 @@ use skep_rest_model::messages::{
     Broadcast, BroadcastSignal, CorrelatedMessage, Correlation, Publication, PublishedMessage,
 };
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, tenant};
 use crate::service::{Call, Dispatched, Operation, validate};
 use crate::transport::http::{Body, document, variables};
 
-pub(super) async fn publish(
-    call: Call,
-    Body(request): Body<Publication>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn publish(call: Call, Body(request): Body<Publication>) -> Result<Json> {
     published(&mut dispatch_publication(call, request, None)).await
 }
 
@@ -38,7 +35,7 @@ pub(super) fn dispatch_publication(
 }
 
 /// The response to [`dispatch_publication`].
-pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json, GatewayError> {
+pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json> {
     dispatched
         .respond(|scope, key, _| {
             let tenant_id = tenant(&scope.record_tenant());
@@ -47,10 +44,7 @@ pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json, Gatew
         .await
 }
 
-pub(super) async fn correlate(
-    call: Call,
-    Body(request): Body<Correlation>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn correlate(call: Call, Body(request): Body<Correlation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::CorrelateMessage, async |scope| {
             validate::business_id(request.business_id.as_deref())?;
@@ -72,10 +66,7 @@ pub(super) async fn correlate(
         .await
 }
 
-pub(super) async fn broadcast(
-    call: Call,
-    Body(request): Body<Broadcast>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn broadcast(call: Call, Body(request): Body<Broadcast>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::BroadcastSignal, async |scope| {
             let record = SignalRecord {

@@ -11,15 +11,12 @@ use skep_rest_model::modification::{
     DryRun, Mapping, Migration, MigrationPlan, Modification, Move, Source, Terminate, Variables,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::command::{mapping, source};
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Body, PathKey, Query, document};
 
-fn all<T, R>(
-    items: Option<Vec<T>>,
-    read: impl Fn(T) -> Result<R, GatewayError>,
-) -> Result<Vec<R>, GatewayError> {
+fn all<T, R>(items: Option<Vec<T>>, read: impl Fn(T) -> Result<R>) -> Result<Vec<R>> {
     items.unwrap_or_default().into_iter().map(read).collect()
 }
 
@@ -27,7 +24,7 @@ fn activation(
     element_id: String,
     ancestor: Option<Key>,
     variables: Option<Vec<Variables>>,
-) -> Result<ActivateInstruction, GatewayError> {
+) -> Result<ActivateInstruction> {
     validate::name("the id of an element to activate", &element_id)?;
     let read = |it: Variables| {
         let variables = document("the variables of an instruction", Some(&it.variables))?;
@@ -45,12 +42,12 @@ fn key_in(key: Option<Key>) -> u64 {
     key.map_or(NO_KEY, |Key(key)| u64::try_from(key).unwrap_or(NO_KEY))
 }
 
-fn termination(request: Terminate) -> Result<TerminateInstruction, GatewayError> {
+fn termination(request: Terminate) -> Result<TerminateInstruction> {
     let key = request.element_instance_key.map(|Key(key)| key);
     source("a terminate instruction", key, request.element_id.unwrap_or_default())
 }
 
-fn move_source(request: Source) -> Result<TerminateInstruction, GatewayError> {
+fn move_source(request: Source) -> Result<TerminateInstruction> {
     let named = match request.source_element_id {
         Some(_) => "byId",
         None => "byKey",
@@ -67,7 +64,7 @@ fn move_source(request: Source) -> Result<TerminateInstruction, GatewayError> {
     source("the source of a move", key, request.source_element_id.unwrap_or_default())
 }
 
-fn move_instruction(request: Move) -> Result<MoveInstruction, GatewayError> {
+fn move_instruction(request: Move) -> Result<MoveInstruction> {
     let (kind, key) = match request.ancestor_scope_instruction {
         Some(it) => (it.ancestor_scope_type, it.ancestor_element_instance_key),
         None => (String::new(), None),
@@ -97,7 +94,7 @@ pub(super) async fn modify(
     PathKey(process_instance_key): PathKey,
     Query(query): Query<DryRun>,
     Body(request): Body<Modification>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::ModifyInstance, async |scope| {
         let record = ProcessInstanceModificationRecord {
             activate_instructions: all(request.activate_instructions, |it| {
@@ -116,9 +113,7 @@ pub(super) async fn modify(
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) fn migration(
-    plan: MigrationPlan,
-) -> Result<ProcessInstanceMigrationRecord, GatewayError> {
+pub(super) fn migration(plan: MigrationPlan) -> Result<ProcessInstanceMigrationRecord> {
     let read = |it: Mapping| mapping(it.source_element_id, it.target_element_id);
     let mapping_instructions: Vec<MappingInstruction> = all(Some(plan.mapping_instructions), read)?;
     Ok(ProcessInstanceMigrationRecord {
@@ -133,7 +128,7 @@ pub(super) async fn migrate(
     PathKey(process_instance_key): PathKey,
     Query(query): Query<DryRun>,
     Body(request): Body<Migration>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     call.run(Operation::MigrateInstance, async |scope| {
         let plan = MigrationPlan {
             target_process_definition_key: request.target_process_definition_key,

@@ -10,7 +10,7 @@ use skep_rest_model::resources::{
 };
 
 use super::batch_operations::created;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, tenant};
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::command::{WAIT_FOR, WaitFor};
@@ -140,7 +140,7 @@ pub(super) async fn delete(
     call: Call,
     PathKey(resource_key): PathKey,
     OptionalBody(request): OptionalBody<Deletion>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::DeleteResource, async |scope| {
         let (reference, history) = (request.operation_reference.0, request.delete_history);
         let operation =

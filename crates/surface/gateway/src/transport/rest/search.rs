@@ -10,7 +10,7 @@ use skep_rest_model::search::Truncation;
 use skep_rest_model::statistics::WaitCount;
 use skep_view::{Entity, Values, entity};
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, Result};
 use crate::json::{Json, saturate};
 use crate::service::query::ViewSearch;
 use crate::service::{Call, Operation, Scope};
@@ -21,14 +21,14 @@ use crate::transport::http::{BatchKey, OptionalBody, PathKey, Query, json_respon
 pub(super) async fn wait_states(
     call: Call,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchWaitStates, async |scope| {
         Ok(scope.search_state::<WaitState>(&request).await?.complete()?.json())
     })
     .await
 }
 
-async fn page(scope: &Scope, search: ViewSearch) -> Result<Json, GatewayError> {
+async fn page(scope: &Scope, search: ViewSearch) -> Result<Json> {
     Ok(scope.search_view(&search).await?.complete()?.json())
 }
 
@@ -79,10 +79,7 @@ pub(super) fn xml(
     route(endpoint, summary, handler).serves("text/xml")
 }
 
-pub(super) async fn decision_instance(
-    call: Call,
-    Path(key): Path<String>,
-) -> Result<Response, GatewayError> {
+pub(super) async fn decision_instance(call: Call, Path(key): Path<String>) -> Result<Response> {
     call.run(Operation::GetDecisionInstance, async |scope| {
         Ok(json_response(scope.decision_instance(&key).await?))
     })
@@ -93,7 +90,7 @@ pub(super) async fn all_variables(
     call: Call,
     Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let search = ViewSearch::read(&entity::VARIABLES, &request, values(&truncation));
     call.run(Operation::SearchVariables, async |scope| page(&scope, search?).await).await
 }
@@ -103,7 +100,7 @@ pub(super) async fn incidents_of_instance(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchIncidents, async |scope| {
         let search = ViewSearch::read(&entity::INCIDENTS, &request, Values::Cut)?;
         scope.get(&entity::PROCESS_INSTANCES, key).await?;
@@ -117,7 +114,7 @@ pub(super) async fn incidents_of_element(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchIncidents, async |scope| {
         let search = ViewSearch::read(&entity::INCIDENTS, &request, Values::Cut)?;
         match scope.get(&entity::ELEMENT_INSTANCES, key).await {
@@ -134,7 +131,7 @@ pub(super) async fn incidents_of_element(
 }
 
 /// How many instances of each element of a process instance wait.
-pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::CountWaitStates, async |scope| {
         let counts = scope.wait_counts(key).await?;
         let items = counts.elements.into_iter().map(|it| WaitCount {
@@ -149,17 +146,14 @@ pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Jso
 pub(super) async fn batch_operations(
     call: Call,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchBatches, async |scope| {
         Ok(scope.search_batches(&request).await?.json())
     })
     .await
 }
 
-pub(super) async fn batch_operation(
-    call: Call,
-    BatchKey(key): BatchKey,
-) -> Result<Json, GatewayError> {
+pub(super) async fn batch_operation(call: Call, BatchKey(key): BatchKey) -> Result<Json> {
     call.run(Operation::GetBatch, async |scope| scope.batch(key).await).await
 }
 
@@ -167,7 +161,7 @@ pub(super) fn values(truncation: &Truncation) -> Values {
     if truncation.truncate_values == Some(false) { Values::Whole } else { Values::Cut }
 }
 
-pub(super) async fn connectors(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+pub(super) async fn connectors(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::GetProcessDefinition, async |scope| scope.connectors(key).await).await
 }
 
@@ -175,7 +169,7 @@ pub(super) async fn user_task_audit_log(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchUserTaskAuditLog, async |scope| {
         let search = ViewSearch::read(&entity::AUDIT_LOG, &request, Values::Cut)?;
         scope.get(&entity::USER_TASKS, key).await?;
@@ -189,7 +183,7 @@ pub(super) async fn user_task_variables(
     PathKey(key): PathKey,
     Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     variables_of_task(call, key, &truncation, entity::VISIBLE_TO_TASK, &request).await
 }
 
@@ -198,7 +192,7 @@ pub(super) async fn user_task_effective_variables(
     PathKey(key): PathKey,
     Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     variables_of_task(call, key, &truncation, entity::EFFECTIVE_FOR_TASK, &request).await
 }
 
@@ -208,7 +202,7 @@ async fn variables_of_task(
     truncation: &Truncation,
     relation: &str,
     request: &Value,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchUserTaskVariables, async |scope| {
         // A malformed request is 400 whatever the task, and a missing task is 404, not an empty page.
         let entity = scope.task_variables(key).await;

@@ -4,7 +4,7 @@ use skep_rest_model::secrets::{
     ResolvedSecrets, SecretListing, SecretReferences, SecretResolution,
 };
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::{Call, Operation};
 use crate::transport::http::route::{Route, route};
@@ -19,7 +19,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Json, GatewayError> {
+async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::ResolveSecrets, async |scope| {
             Ok(Json::of(&scope.resolve_secrets(request.references).await?))
@@ -27,10 +27,7 @@ async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Js
         .await
 }
 
-async fn list(
-    call: Call,
-    OptionalBody(request): OptionalBody<SecretListing>,
-) -> Result<Json, GatewayError> {
+async fn list(call: Call, OptionalBody(request): OptionalBody<SecretListing>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
         .run(Operation::ListSecrets, async |scope| {
             Ok(Json::of(&SecretReferences { references: scope.secret_references().await? }))

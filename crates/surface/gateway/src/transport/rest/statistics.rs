@@ -7,7 +7,7 @@ use skep_rest_model::statistics::{
 };
 use skep_view::{Group, statistic};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate};
 use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
 use crate::service::query::statistics::{Aggregation, Report, activity, reports};
@@ -44,10 +44,7 @@ fn elements(groups: Vec<Group>) -> Json {
     Json::of(&Items { items: items.collect() })
 }
 
-pub(super) async fn elements_of_instance(
-    call: Call,
-    PathKey(key): PathKey,
-) -> Result<Json, GatewayError> {
+pub(super) async fn elements_of_instance(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::ReadStatistics, async |scope| {
         scope.aggregate_instance(&reports::ELEMENTS, key).await.map(elements)
     })
@@ -58,7 +55,7 @@ pub(super) async fn elements_of_definition(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::ReadStatistics, async |scope| {
         let request = Aggregation::read(&reports::ELEMENTS, &request)?;
         scope.aggregate(&request.with_key("processDefinitionKey", key)).await.map(elements)
@@ -66,20 +63,14 @@ pub(super) async fn elements_of_definition(
     .await
 }
 
-pub(super) async fn sequence_flows(
-    call: Call,
-    PathKey(key): PathKey,
-) -> Result<Json, GatewayError> {
+pub(super) async fn sequence_flows(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::GetProcessInstance, async |scope| {
         Ok(Json::of(&Items { items: scope.sequence_flows(key).await? }))
     })
     .await
 }
 
-pub(super) async fn call_hierarchy(
-    call: Call,
-    PathKey(key): PathKey,
-) -> Result<Json, GatewayError> {
+pub(super) async fn call_hierarchy(call: Call, PathKey(key): PathKey) -> Result<Json> {
     let instances = call
         .run(Operation::GetProcessInstance, async |scope| scope.call_hierarchy(key).await)
         .await?;
@@ -90,7 +81,7 @@ pub(super) async fn variable_names(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::ReadStatistics, async |scope| {
         let request = Aggregation::read(&reports::VARIABLE_NAMES, &request)?;
         Ok(scope.report(&request.with_key(statistic::OF_DEFINITION, key)).await?.json())
@@ -101,7 +92,7 @@ pub(super) async fn variable_names(
 pub(super) async fn time_series(
     call: Call,
     OptionalBody(mut request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let resolution = request.get_mut("filter").and_then(Value::as_object_mut);
     let resolution = resolution.and_then(|filter| filter.remove("resolution"));
     call.run(Operation::ReadJobMetrics, async |scope| {
@@ -129,7 +120,7 @@ pub(super) fn round_step(time: i64) -> i64 {
 }
 
 /// An ISO 8601 duration in milliseconds.
-pub(super) fn step(resolution: &Value) -> Result<i64, GatewayError> {
+pub(super) fn step(resolution: &Value) -> Result<i64> {
     let span = resolution.as_str().and_then(|text| text.parse::<jiff::Span>().ok());
     let span =
         span.and_then(|span| span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok());
@@ -144,7 +135,7 @@ pub(super) fn step(resolution: &Value) -> Result<i64, GatewayError> {
 pub(super) async fn job_totals(
     call: Call,
     Query(JobWindow { from, to, job_type }): Query<JobWindow>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let request = json!({"filter": {"from": from, "to": to, "jobType": job_type}});
     call.run(Operation::ReadJobMetrics, async |scope| {
         let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
@@ -155,10 +146,7 @@ pub(super) async fn job_totals(
     .await
 }
 
-pub(super) async fn usage(
-    call: Call,
-    Query(window): Query<UsageWindow>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn usage(call: Call, Query(window): Query<UsageWindow>) -> Result<Json> {
     let request = json!({"filter": {"startTime": window.start_time, "endTime": window.end_time}});
     // Without a tenant, the usage is that of all the caller's tenants.
     let call = match window.tenant_id {

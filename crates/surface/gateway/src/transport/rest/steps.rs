@@ -5,7 +5,7 @@ use skep_rest_model::search::Truncation;
 use skep_view::entity::{INSTANCE_STEPS, PROCESS_INSTANCES, STEP_OF_INSTANCE};
 
 use super::search::values;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::query::ViewSearch;
 use crate::service::{Call, Operation};
@@ -16,7 +16,7 @@ pub(super) async fn search(
     PathKey(key): PathKey,
     Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchInstanceSteps, async |scope| {
         let search = ViewSearch::read(&INSTANCE_STEPS, &request, values(&truncation))?;
         scope.get(&PROCESS_INSTANCES, key).await?;

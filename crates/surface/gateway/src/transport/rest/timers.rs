@@ -5,23 +5,20 @@ use skep_broker_api::read::Timer;
 use skep_rest_model::OnlyReference;
 use skep_rest_model::timers::{FiredTimer, TimerUpdate, UpdatedTimer};
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, time};
 use crate::service::query::state::StateEntity;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, OptionalBody, PathKey};
 
-pub(super) async fn search(
-    call: Call,
-    OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn search(call: Call, OptionalBody(request): OptionalBody<Value>) -> Result<Json> {
     call.run(Operation::SearchTimers, async |scope| {
         Ok(scope.search_state::<Timer>(&request).await?.complete()?.json())
     })
     .await
 }
 
-pub(super) async fn get(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+pub(super) async fn get(call: Call, PathKey(key): PathKey) -> Result<Json> {
     call.run(Operation::GetTimer, async |scope| Ok(scope.timer(key).await?.json())).await
 }
 
@@ -29,7 +26,7 @@ pub(super) async fn update(
     call: Call,
     PathKey(key): PathKey,
     Body(request): Body<TimerUpdate>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::UpdateTimer, async |scope| {
         let timer = scope.update_timer(key, &request).await?;
         let timer_key = skep_rest_model::Key(key);
@@ -42,7 +39,7 @@ pub(super) async fn fire(
     call: Call,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<OnlyReference>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::FireTimer, async |scope| {
         let timer = scope.fire_timer(key, request.operation_reference.0).await?;
         let timer_key = skep_rest_model::Key(key);

@@ -4,7 +4,7 @@ use http::StatusCode;
 use skep_protocol::{UserTaskIntent, UserTaskRecord};
 use skep_rest_model::user_tasks::{Assignment, Completion, TaskAttributes, Unassignment, Update};
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::command::changed_task;
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{OptionalBody, PathKey, Query, document, precondition};
@@ -13,8 +13,8 @@ async fn command(
     call: Call,
     operation: Operation,
     key: i64,
-    record: Result<(UserTaskIntent, UserTaskRecord), GatewayError>,
-) -> Result<StatusCode, GatewayError> {
+    record: Result<(UserTaskIntent, UserTaskRecord)>,
+) -> Result<StatusCode> {
     call.run(operation, async |scope| {
         let (intent, record) = record?;
         scope.change_user_task(key, intent, record).await
@@ -27,7 +27,7 @@ pub(super) async fn complete(
     call: Call,
     PathKey(user_task_key): PathKey,
     OptionalBody(request): OptionalBody<Completion>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         let record = UserTaskRecord {
             variables: document("variables", request.variables.as_deref())?,
@@ -45,7 +45,7 @@ pub(super) async fn assign(
     call: Call,
     PathKey(user_task_key): PathKey,
     OptionalBody(request): OptionalBody<Assignment>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         let assignee = request.assignee.unwrap_or_default();
         validate::name("an assignee", &assignee)?;
@@ -68,7 +68,7 @@ pub(super) async fn unassign(
     call: Call,
     PathKey(user_task_key): PathKey,
     Query(Unassignment { expected_assignee }): Query<Unassignment>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = UserTaskRecord { expected_assignee, ..UserTaskRecord::default() };
     command(call, Operation::AssignUserTask, user_task_key, Ok((UserTaskIntent::Assign, record)))
         .await
@@ -78,7 +78,7 @@ pub(super) async fn update(
     call: Call,
     PathKey(user_task_key): PathKey,
     OptionalBody(request): OptionalBody<Update>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let record = || {
         let changeset = request.changeset.unwrap_or_default();
         if changeset.assignee.is_some() {

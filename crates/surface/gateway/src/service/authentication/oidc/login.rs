@@ -14,7 +14,7 @@ use subtle::ConstantTimeEq;
 use super::Provider;
 use super::grant::{Grant, error_code};
 use super::provider::has_issuer;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::OIDC_LOGIN_TIMEOUT;
 use crate::service::access::Principal;
 use crate::service::authentication::digest::{base64url, random_token, sha256};
@@ -57,7 +57,7 @@ impl Authenticator {
         next: String,
         secret: Option<String>,
         address: Option<IpAddr>,
-    ) -> Result<(String, String), GatewayError> {
+    ) -> Result<(String, String)> {
         let Some((provider, login)) = self.login_provider(provider_id) else {
             let message = format!("No OIDC provider '{}' offers a login", excerpt(provider_id));
             return Err(GatewayError::new(ErrorKind::NotFound, message));
@@ -100,7 +100,7 @@ impl Authenticator {
         callback: &Callback,
         secret: Option<&str>,
         address: Option<IpAddr>,
-    ) -> Result<(String, String), GatewayError> {
+    ) -> Result<(String, String)> {
         let attempt = Attempt { method: Method::Oidc, address };
         let redeemed = self.redeem(callback, secret.unwrap_or_default()).await;
         let (user, grant, next) = redeemed.map_err(|it| self.fail(None, attempt, it))?;

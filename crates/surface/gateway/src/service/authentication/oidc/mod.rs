@@ -26,7 +26,7 @@ pub(super) use self::provider::{Provider, provider_unavailable};
 use self::token::Unverified;
 use super::digest::{Digest, sha256};
 use super::{Attempt, Authenticator, Rejection};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::service::access::Principal;
 
 impl Authenticator {
@@ -35,7 +35,7 @@ impl Authenticator {
         &self,
         token: &[u8],
         attempt: Attempt,
-    ) -> Result<Arc<Principal>, GatewayError> {
+    ) -> Result<Arc<Principal>> {
         let digest = sha256(token);
         if let Some(principal) = self.verified_token(&digest) {
             return Ok(principal);

@@ -20,7 +20,7 @@ use skep_view::{Entity, Values};
 
 use super::ViewSearch;
 use super::state::buffered_messages::row;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{non_empty, optional_key, saturate, tenant};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_WINDOW_MAX};
 use crate::service::Scope;
@@ -61,10 +61,7 @@ fn process(message: &MessageRecord, bpmn_process_id: &str) -> Recipient {
 
 impl Scope {
     /// Explains the message with this key, from what the caller may read.
-    pub(crate) async fn explain_message(
-        &self,
-        key: i64,
-    ) -> Result<MessageExplanation, GatewayError> {
+    pub(crate) async fn explain_message(&self, key: i64) -> Result<MessageExplanation> {
         let diagnosis = *self.diagnose_message(key).await?;
         let (mut deliveries, mut reasons) = (diagnosis.deliveries, diagnosis.reasons);
         let mut problems = Vec::new();
@@ -110,7 +107,7 @@ impl Scope {
         deliveries: &Deliveries,
         reasons: &mut Reasons,
         problems: &mut Vec<String>,
-    ) -> Result<bool, GatewayError> {
+    ) -> Result<bool> {
         let partitions = 1..=self.gateway().partitions()?;
         let mut pending = Vec::new();
         for partition in partitions.clone() {
@@ -132,7 +129,7 @@ impl Scope {
     }
 
     /// The correlations of a message, each with whether its instance is suspended.
-    async fn receivers(&self, key: i64) -> Result<Vec<(HistoryRow, bool)>, GatewayError> {
+    async fn receivers(&self, key: i64) -> Result<Vec<(HistoryRow, bool)>> {
         let page = json!({"limit": SEARCH_WINDOW_MAX});
         let request = json!({"filter": {"messageKey": key.to_string()}, "page": page});
         let correlations = self.history_rows(&MESSAGE_CORRELATIONS, &request).await?;
@@ -151,10 +148,7 @@ impl Scope {
     }
 
     /// The last subscription that would have taken the message.
-    async fn closed_subscription(
-        &self,
-        message: &MessageRecord,
-    ) -> Result<Option<HistoryRow>, GatewayError> {
+    async fn closed_subscription(&self, message: &MessageRecord) -> Result<Option<HistoryRow>> {
         if message.correlation_key.is_empty() {
             return Ok(None);
         }
@@ -175,7 +169,7 @@ impl Scope {
         &self,
         entity: &'static Entity,
         request: &Value,
-    ) -> Result<Vec<HistoryRow>, GatewayError> {
+    ) -> Result<Vec<HistoryRow>> {
         let search = ViewSearch::read(entity, request, Values::Cut)?;
         let page = self.search_view(&search).await?.complete()?;
         let rows: Result<Vec<HistoryRow>, _> = page.items().map(serde_json::from_str).collect();

@@ -17,7 +17,7 @@ use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Searc
 pub(crate) use self::filter::supported_operators;
 use self::page::PageRequest;
 pub(super) use self::page::Start;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::SEARCH_WINDOW_MAX;
 
 /// A parsed search request.
@@ -56,7 +56,7 @@ impl Query {
     }
 
     /// Parses a request body. The first `keys` fields identify a row.
-    pub(super) fn read(body: &Value, fields: &[Field], keys: usize) -> Result<Self, GatewayError> {
+    pub(super) fn read(body: &Value, fields: &[Field], keys: usize) -> Result<Self> {
         let mut problems = Vec::new();
         for (name, _) in members(body, "the request", &mut problems) {
             if !["filter", "sort", "page"].contains(&name.as_str()) {

@@ -3,11 +3,11 @@
 use serde_json::Value as Json;
 
 use super::OR;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{FILTER_ALTERNATIVES_MAX, FILTER_CONDITIONS_MAX, FILTER_VALUES_MAX};
 
 /// Rejects a filter with lists that are too long, before it is read.
-pub(super) fn check_lists(filter: &Json) -> Result<(), GatewayError> {
+pub(super) fn check_lists(filter: &Json) -> Result<()> {
     let alternatives = filter[OR].as_array().map_or(0, Vec::len);
     let remedy = "list the values of one field with $in, or send several requests";
     within(alternatives, FILTER_ALTERNATIVES_MAX, "alternatives in $or", remedy)?;
@@ -16,12 +16,12 @@ pub(super) fn check_lists(filter: &Json) -> Result<(), GatewayError> {
 }
 
 /// Rejects a filter with too many conditions.
-pub(super) fn check_conditions(count: usize) -> Result<(), GatewayError> {
+pub(super) fn check_conditions(count: usize) -> Result<()> {
     let what = "conditions in a filter and its alternatives";
     within(count, FILTER_CONDITIONS_MAX, what, "send several requests")
 }
 
-fn within(count: usize, limit: usize, what: &str, remedy: &str) -> Result<(), GatewayError> {
+fn within(count: usize, limit: usize, what: &str, remedy: &str) -> Result<()> {
     if count <= limit {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use skep_rest_model::buffered_messages as model;
 use skep_search::{Field, FieldKind as Kind};
 
 use super::{StateEntity, queried_as};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, MessagePack, non_empty, tenant, time};
 use crate::limits::{CLOCK_MS_MAX, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::Scope;
@@ -67,17 +67,14 @@ pub(in crate::service) fn row<V: Default>(
 
 impl Scope {
     /// The message with this key, with its variables.
-    pub(crate) async fn buffered_message(&self, key: i64) -> Result<Json, GatewayError> {
+    pub(crate) async fn buffered_message(&self, key: i64) -> Result<Json> {
         let diagnosis = self.diagnose_message(key).await?;
         let variables = Some(MessagePack(&diagnosis.variables));
         Json::transcoding(&row(&diagnosis.deliveries.message, variables))
     }
 
     /// What the partition of a message knows about it.
-    pub(in crate::service) async fn diagnose_message(
-        &self,
-        key: i64,
-    ) -> Result<Box<Diagnosis>, GatewayError> {
+    pub(in crate::service) async fn diagnose_message(&self, key: i64) -> Result<Box<Diagnosis>> {
         const GONE: &str =
             "it may have expired or been deleted, and one without a time to live is never buffered";
         let (partition, key) = self.gateway().locate(key)?;

@@ -9,7 +9,7 @@ use skep_protocol::{
 use skep_rest_model::resources::{Form, ResourceMetadata};
 use skep_view::entity::{PROCESS_DEFINITIONS, USER_TASKS};
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -32,12 +32,12 @@ fn internal(error: impl std::fmt::Display) -> GatewayError {
 }
 
 impl Scope {
-    async fn task(&self, key: i64) -> Result<Task, GatewayError> {
+    async fn task(&self, key: i64) -> Result<Task> {
         serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(internal)
     }
 
     /// The documentation of a user task's element. The right to read the task includes it.
-    pub(crate) async fn user_task_documentation(&self, key: i64) -> Result<String, GatewayError> {
+    pub(crate) async fn user_task_documentation(&self, key: i64) -> Result<String> {
         let task = self.task(key).await?;
         let scope =
             self.with_permission(permission!(ProcessDefinition: ReadProcessDefinition), Ids::All);
@@ -51,16 +51,13 @@ impl Scope {
     }
 
     /// The form with this key.
-    pub(crate) async fn form(&self, key: i64) -> Result<FormRecord, GatewayError> {
+    pub(crate) async fn form(&self, key: i64) -> Result<FormRecord> {
         let (_, key) = self.gateway().locate(key)?;
         self.form_of(key, key).await
     }
 
     /// The latest version of a form in the request's tenant, if it is deployed.
-    pub(crate) async fn latest_form(
-        &self,
-        form_id: String,
-    ) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn latest_form(&self, form_id: String) -> Result<Option<FormRecord>> {
         let query = StateQuery::LatestForm(FormId { tenant_id: self.record_tenant(), form_id });
         match self.read_state(FIRST_PARTITION, query, REQUEST_TIMEOUT_DEFAULT).await? {
             StateResult::Form(form) => Ok(Some(form).filter(|it| it.form_key != NO_KEY)),
@@ -69,10 +66,7 @@ impl Scope {
     }
 
     /// The form of a user task, if it has a deployed one.
-    pub(crate) async fn user_task_form(
-        &self,
-        user_task_key: i64,
-    ) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn user_task_form(&self, user_task_key: i64) -> Result<Option<FormRecord>> {
         let (_, near) = self.gateway().locate(user_task_key)?;
         let task = self.task(user_task_key).await?;
         let form_key = task.form_key.and_then(|key| key.parse().ok());
@@ -87,7 +81,7 @@ impl Scope {
     }
 
     /// Reads a form from the partition of the key `near`.
-    async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord, GatewayError> {
+    async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord> {
         let query = StateQuery::Form(key);
         match self.read_state(partition_of(near), query, REQUEST_TIMEOUT_DEFAULT).await? {
             StateResult::Form(form) if form.form_key == key => Ok(form),
@@ -97,7 +91,7 @@ impl Scope {
     }
 
     /// The form of the start event of a process, if it has one.
-    pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>> {
         let (partition, key) = self.gateway().locate(key)?;
         let query = StateQuery::StartForm(key);
         // The right to start a process includes its start form.
@@ -131,7 +125,7 @@ impl Scope {
     }
 
     /// The file with this key that is neither process, decision nor form.
-    pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord, GatewayError> {
+    pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord> {
         let (partition, key) = self.gateway().locate(key)?;
         let query = StateQuery::Resource(key);
         match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use skep_broker_api::read::{Evaluated, Evaluation, StateQuery, StateResult};
 use skep_protocol::NO_KEY;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::query::not_found;
@@ -16,7 +16,7 @@ impl Scope {
         expression: &str,
         scope: Option<i64>,
         variables: Bytes,
-    ) -> Result<Evaluated, GatewayError> {
+    ) -> Result<Evaluated> {
         let random_seed = self.gateway().node().next_awaited();
         let (partition, scope_key) = match scope {
             Some(scope) => self.gateway().locate(scope)?,

@@ -21,7 +21,7 @@ use skep_view::Entity;
 
 use super::merge::{Chunk, Page, candidates, keyed};
 use super::request::Query;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::Json;
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -98,7 +98,7 @@ fn declared<E: StateEntity, F: TryFrom<i32> + Into<i32> + Copy + Debug>(
 }
 
 /// Rejects a filter for ended rows: an empty result would be misleading.
-fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<(), GatewayError> {
+fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<()> {
     let state = fields.iter().find(|field| field.name == "state").map(|field| field.number);
     let alternatives = query.any.iter().flat_map(|group| &group.conditions);
     let conditions = query.conditions.iter().chain(alternatives);
@@ -131,10 +131,7 @@ fn fold_constants(query: &mut Query, constants: &[(&str, Cell<'_>)]) -> bool {
 
 impl Scope {
     /// One page of matches. Partitions that fail are listed in [`Page::missing`].
-    pub(crate) async fn search_state<E: StateEntity>(
-        &self,
-        body: &Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_state<E: StateEntity>(&self, body: &Value) -> Result<Page> {
         self.search_state_as(body, E::json).await
     }
 
@@ -143,7 +140,7 @@ impl Scope {
         &self,
         body: &Value,
         json: fn(&E) -> Json,
-    ) -> Result<Page, GatewayError> {
+    ) -> Result<Page> {
         let fields = E::fields();
         let mut query = Query::read(body, &fields, E::KEYS)?;
         reject_ended::<E>(&query, &fields)?;
@@ -167,7 +164,7 @@ impl Scope {
         partition: PartitionId,
         search: Search,
         json: fn(&E) -> Json,
-    ) -> Result<Chunk, GatewayError> {
+    ) -> Result<Chunk> {
         let (order, limit) = (search.order.clone(), search.limit as usize);
         let result = self.read_state(partition, E::query(search), REQUEST_TIMEOUT_DEFAULT).await?;
         let page = E::rows(result).ok_or_else(|| GatewayError::unexpected_response("a search"))?;

@@ -7,7 +7,7 @@ use skep_rest_model::timers as model;
 use skep_search::{Condition, Field, FieldKind as Kind, Order, Search, Test, Value};
 
 use super::{StateEntity, queried_as};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, optional_key, tenant, time};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -77,7 +77,7 @@ impl StateEntity for Timer {
 
 impl Scope {
     /// The timer with this key.
-    pub(crate) async fn timer(&self, key: i64) -> Result<Timer, GatewayError> {
+    pub(crate) async fn timer(&self, key: i64) -> Result<Timer> {
         let timer = self.find_timer(key).await?;
         let timer =
             timer.ok_or_else(|| not_found("a timer", key, "it may have fired or been canceled"))?;
@@ -89,12 +89,12 @@ impl Scope {
     }
 
     /// The element instance under which the engine stores a timer; 0 for a start event, or if there is no such timer.
-    pub(in crate::service) async fn element_of_timer(&self, key: i64) -> Result<Key, GatewayError> {
+    pub(in crate::service) async fn element_of_timer(&self, key: i64) -> Result<Key> {
         Ok(self.find_timer(key).await?.map(|it| it.record.element_instance_key).unwrap_or_default())
     }
 
     /// Searches the caller's tenants, whatever its permissions.
-    async fn find_timer(&self, key: i64) -> Result<Option<Timer>, GatewayError> {
+    async fn find_timer(&self, key: i64) -> Result<Option<Timer>> {
         let (partition, _) = self.gateway().locate(key)?;
         let field = Of::TimerKey as i32;
         let operands = vec![Value::from(key)];

@@ -10,7 +10,7 @@ use skep_search::{Field, FieldKind as Kind};
 use skep_view::entity::ELEMENT_TYPES;
 
 use super::{StateEntity, queried_as};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, optional_key, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -103,7 +103,7 @@ fn details(state: &WaitState) -> model::WaitDetails<'_> {
 
 impl Scope {
     /// How many instances of each element of a process instance wait.
-    pub(crate) async fn wait_counts(&self, key: i64) -> Result<WaitCounts, GatewayError> {
+    pub(crate) async fn wait_counts(&self, key: i64) -> Result<WaitCounts> {
         let (partition, key) = match self.gateway().locate(key) {
             // As for any other instance that does not exist: the contract has no 404 here.
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(WaitCounts::default()),

@@ -13,7 +13,7 @@ use skep_view::{Group, Statistic, StatisticQuery, ViewQuery};
 use super::merge::{Page, gather};
 use super::request::Query;
 use super::view::key_condition;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, time};
 use crate::service::Scope;
 
@@ -121,7 +121,7 @@ pub(crate) struct Aggregation {
 
 impl Aggregation {
     /// Parses a request body.
-    pub(crate) fn read(report: &'static Report, body: &Value) -> Result<Self, GatewayError> {
+    pub(crate) fn read(report: &'static Report, body: &Value) -> Result<Self> {
         let query = Query::read(body, &report.fields(), report.keys())?;
         let aggregation = Self { report, query, step_ms: 0 };
         let lacks = |name: &&&str| aggregation.single_value(name).is_none();
@@ -170,10 +170,7 @@ impl Aggregation {
 
 impl Scope {
     /// All groups of a report, merged over the partitions.
-    pub(crate) async fn aggregate(
-        &self,
-        request: &Aggregation,
-    ) -> Result<Vec<Group>, GatewayError> {
+    pub(crate) async fn aggregate(&self, request: &Aggregation) -> Result<Vec<Group>> {
         let statistic = request.report.statistic;
         let partitions = self.view_partitions(statistic.over, &request.query)?;
         let query = ViewQuery::Count(StatisticQuery {
@@ -187,7 +184,7 @@ impl Scope {
     }
 
     /// The requested page of a report.
-    pub(crate) async fn report(&self, request: &Aggregation) -> Result<Page, GatewayError> {
+    pub(crate) async fn report(&self, request: &Aggregation) -> Result<Page> {
         let groups = self.aggregate(request).await?;
         Ok(Page::of_rows(&request.query, groups, |group| Json::of(&Item(request.report, group))))
     }
@@ -197,7 +194,7 @@ impl Scope {
         &self,
         report: &'static Report,
         key: i64,
-    ) -> Result<Vec<Group>, GatewayError> {
+    ) -> Result<Vec<Group>> {
         let request = Aggregation::read(report, &Value::Null)?.with_key("processInstanceKey", key);
         let groups = self.aggregate(&request).await?;
         if groups.is_empty() {

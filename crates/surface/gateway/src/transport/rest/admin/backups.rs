@@ -14,7 +14,7 @@ use skep_rest_model::backups::{
 };
 
 use super::{default_tenant, is_cluster_wide};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, time};
 use crate::service::admin::backup_id;
 use crate::service::validate::excerpt;
@@ -22,12 +22,12 @@ use crate::service::{Call, Operation, Scope, physical_tenant};
 use crate::transport::http::{OptionalBody, Query};
 
 /// Runs a request whose physical tenant exists.
-pub(super) async fn run<T: Send, F: Future<Output = Result<T, GatewayError>> + Send>(
+pub(super) async fn run<T: Send, F: Future<Output = Result<T>> + Send>(
     call: Call,
     operation: Operation,
     tenant: Option<String>,
     request: impl FnOnce(Scope) -> F + Send,
-) -> Result<T, GatewayError> {
+) -> Result<T> {
     call.run(operation, |scope| async move {
         physical_tenant::check(tenant.as_deref())?;
         request(scope).await
@@ -35,7 +35,7 @@ pub(super) async fn run<T: Send, F: Future<Output = Result<T, GatewayError>> + S
     .await
 }
 
-fn id_in_path(text: &str) -> Result<BackupId, GatewayError> {
+fn id_in_path(text: &str) -> Result<BackupId> {
     backup_id(text.parse().map_err(|_| {
         GatewayError::invalid(format!("Expected a backup id, but found '{}'", excerpt(text)))
     })?)
@@ -45,7 +45,7 @@ fn id_in_path(text: &str) -> Result<BackupId, GatewayError> {
 pub(super) async fn matching(
     call: Call,
     BackupListing { prefix, physical_tenant_id, .. }: BackupListing,
-) -> Result<Vec<BackupStatus>, GatewayError> {
+) -> Result<Vec<BackupStatus>> {
     run(call, Operation::ReadBackups, physical_tenant_id, async |scope| {
         let prefix = prefix.as_deref().unwrap_or("*");
         let digits = prefix.strip_suffix('*').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
@@ -68,11 +68,7 @@ pub(super) async fn matching(
     .await
 }
 
-pub(super) async fn find(
-    call: Call,
-    id: String,
-    tenant: PhysicalTenant,
-) -> Result<BackupStatus, GatewayError> {
+pub(super) async fn find(call: Call, id: String, tenant: PhysicalTenant) -> Result<BackupStatus> {
     run(call, Operation::ReadBackups, tenant.physical_tenant_id, async |scope| {
         scope.backups(BackupCall::Get { id: id_in_path(&id)? }).await
     })
@@ -85,7 +81,7 @@ pub(super) async fn remove(
     id: String,
     tenant: PhysicalTenant,
     half: BackupHalf,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     run(call, Operation::DeleteBackup, tenant.physical_tenant_id, async |scope| {
         match scope.backups::<()>(BackupCall::Delete { id: id_in_path(&id)? }).await {
             Err(error) if error.kind == ErrorKind::NotFound && half == BackupHalf::Runtime => {
@@ -103,7 +99,7 @@ pub(crate) async fn take(
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
     OptionalBody(request): OptionalBody<RuntimeBackupRequest>,
-) -> Result<Response, GatewayError> {
+) -> Result<Response> {
     let taken = run(call, Operation::TakeBackup, tenant.physical_tenant_id, async |scope| {
         let id = request.backup_id.map(backup_id).transpose()?;
         scope.backups(BackupCall::TakeHalf { id, half: BackupHalf::Runtime }).await
@@ -135,7 +131,7 @@ pub(crate) async fn list(
     call: Call,
     path: MatchedPath,
     Query(listing): Query<BackupListing>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let backups = matching(call, listing).await?;
     Ok(Json::of(&backups.iter().map(|it| response(it, &path)).collect::<Vec<_>>()))
 }
@@ -145,7 +141,7 @@ pub(crate) async fn get(
     path: MatchedPath,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     Ok(response(&find(call, id, tenant).await?, &path))
 }
 
@@ -153,7 +149,7 @@ pub(crate) async fn delete(
     call: Call,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     remove(call, id, tenant, BackupHalf::Runtime).await
 }
 
@@ -192,7 +188,7 @@ pub(crate) async fn state(
     call: Call,
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     run(call, Operation::ReadBackups, tenant.physical_tenant_id, |scope| read_state(scope, path))
         .await
 }
@@ -202,7 +198,7 @@ pub(crate) async fn sync_state(
     call: Call,
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     run(call, Operation::SyncBackupState, tenant.physical_tenant_id, |scope| {
         read_state(scope, path)
     })
@@ -212,13 +208,13 @@ pub(crate) async fn sync_state(
 pub(crate) async fn reset_state(
     call: Call,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     let reset = async |scope: Scope| scope.backups::<()>(BackupCall::Reset).await;
     run(call, Operation::ResetBackupState, tenant.physical_tenant_id, reset).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn read_state(scope: Scope, path: MatchedPath) -> Result<Json, GatewayError> {
+async fn read_state(scope: Scope, path: MatchedPath) -> Result<Json> {
     let backups: Vec<BackupStatus> = scope.backups(BackupCall::SinceReset).await?;
     let windows: Vec<RestoreRange> = scope.backups(BackupCall::Ranges).await?;
     let backup_states: Vec<_> = backups.last().into_iter().flat_map(checkpoints).collect();

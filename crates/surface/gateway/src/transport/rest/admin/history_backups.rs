@@ -12,7 +12,7 @@ use skep_rest_model::backups::{
 
 use super::backups::{find, matching, remove, run};
 use super::{default_tenant, is_cluster_wide};
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::{Json, time};
 use crate::service::admin::backup_id;
 use crate::service::{Call, Operation};
@@ -30,7 +30,7 @@ pub(crate) async fn take(
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
     Body(request): Body<HistoryBackupRequest>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let (backup_id, partitions) =
         run(call, Operation::TakeBackup, tenant.physical_tenant_id, async |scope| {
             let id = scope.take_history_backup(backup_id(request.backup_id)?).await?;
@@ -54,7 +54,7 @@ pub(crate) async fn list(
     call: Call,
     path: MatchedPath,
     Query(listing): Query<BackupListing>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     let backups = matching(call, listing).await?;
     Ok(Json::of(&backups.iter().map(|it| response(it, &path)).collect::<Vec<_>>()))
 }
@@ -64,7 +64,7 @@ pub(crate) async fn get(
     path: MatchedPath,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     Ok(response(&find(call, id, tenant).await?, &path))
 }
 
@@ -72,7 +72,7 @@ pub(crate) async fn delete(
     call: Call,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     remove(call, id, tenant, BackupHalf::History).await
 }
 

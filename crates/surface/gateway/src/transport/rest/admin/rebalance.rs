@@ -11,12 +11,12 @@ use skep_rest_model::cluster_admin::{
 };
 
 use super::default_tenant;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, time};
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{OptionalBody, Query};
 
-pub(crate) async fn status(call: Call) -> Result<Json, GatewayError> {
+pub(crate) async fn status(call: Call) -> Result<Json> {
     call.run(Operation::ReadManagement, async |scope| {
         Ok(response(&scope.rebalance(RebalanceCall::Status).await?, false))
     })
@@ -27,7 +27,7 @@ pub(crate) async fn start(
     call: Call,
     Query(flags): Query<RebalanceFlags>,
     OptionalBody(request): OptionalBody<RebalanceRequest>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let dry_run = flags.dry_run.unwrap_or_default();
     let operation = if dry_run { Operation::PlanRebalance } else { Operation::ChangeCluster };
     call.run(operation, async |scope| {
@@ -37,7 +37,7 @@ pub(crate) async fn start(
     .await
 }
 
-pub(crate) async fn cancel(call: Call) -> Result<Json, GatewayError> {
+pub(crate) async fn cancel(call: Call) -> Result<Json> {
     call.run(Operation::ChangeCluster, async |scope| {
         let was_running = scope.rebalance(RebalanceCall::Cancel).await?;
         Ok(Json::of(&RebalanceCancellation { was_running }))
@@ -45,7 +45,7 @@ pub(crate) async fn cancel(call: Call) -> Result<Json, GatewayError> {
     .await
 }
 
-fn settings(request: &RebalanceRequest) -> Result<RebalanceSettings, GatewayError> {
+fn settings(request: &RebalanceRequest) -> Result<RebalanceSettings> {
     let timeout = |name: &str, text: &Option<String>| {
         let Some(text) = text else { return Ok(None) };
         match u64::try_from(validate::duration_ms(name, text)?) {

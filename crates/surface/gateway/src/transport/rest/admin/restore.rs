@@ -11,7 +11,7 @@ use skep_rest_model::restore::{
 };
 
 use super::default_tenant;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate, time};
 use crate::service::admin::backup_id;
 use crate::service::admin::restore::{BrokerProgress, PartitionProgress};
@@ -26,7 +26,7 @@ fn change_id(plan: &RecoveryPlan) -> String {
     plan.change_id.map_or_else(|| "-1".to_owned(), |id| id.to_string())
 }
 
-fn mode_of(name: &str) -> Result<Mode, GatewayError> {
+fn mode_of(name: &str) -> Result<Mode> {
     let mut modes = [Mode::Processing, Mode::Recovering].into_iter();
     modes.find(|it| it.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
         let found = excerpt(name);
@@ -36,10 +36,7 @@ fn mode_of(name: &str) -> Result<Mode, GatewayError> {
     })
 }
 
-pub(crate) async fn change_mode(
-    call: Call,
-    Query(change): Query<ModeChange>,
-) -> Result<Json, GatewayError> {
+pub(crate) async fn change_mode(call: Call, Query(change): Query<ModeChange>) -> Result<Json> {
     let dry_run = change.dry_run.unwrap_or_default();
     let operation = if dry_run { Operation::PlanModeChange } else { Operation::ChangeMode };
     call.run(operation, async |scope| {
@@ -62,7 +59,7 @@ fn planned_mode_change(plan: &RecoveryPlan, mode: Mode) -> PlannedModeChange {
     PlannedModeChange { change_id: change_id(plan), planned_changes: change.into_iter().collect() }
 }
 
-pub(crate) async fn status(call: Call) -> Result<Json, GatewayError> {
+pub(crate) async fn status(call: Call) -> Result<Json> {
     let progress =
         call.run(Operation::PlanRestore, async |scope| scope.restore_progress().await).await?;
     let restore = &progress.restore;
@@ -114,7 +111,7 @@ pub(crate) async fn start(
     call: Call,
     Query(flags): Query<RestoreFlags>,
     OptionalBody(request): OptionalBody<RestoreRequest>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let dry_run = flags.dry_run.unwrap_or_default();
     call.run(if dry_run { Operation::PlanRestore } else { Operation::Restore }, async |scope| {
         let selection = select(request, flags.physical_tenant_id.as_deref())?;
@@ -151,7 +148,7 @@ fn planned_restore(plan: &RecoveryPlan) -> PlannedRestore {
     }
 }
 
-fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, GatewayError> {
+fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection> {
     let RestoreRequest { from, to, backup_ids, overrides } = request;
     physical_tenant::check(tenant)?;
     let mut selection = RestoreSelection { from, to, backup_ids };
@@ -185,7 +182,7 @@ fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, Ga
     Err(GatewayError::invalid(problem))
 }
 
-fn instant(name: &str, text: Option<String>) -> Result<Option<i64>, GatewayError> {
+fn instant(name: &str, text: Option<String>) -> Result<Option<i64>> {
     let parse = |text: String| {
         text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
             GatewayError::invalid(format!(

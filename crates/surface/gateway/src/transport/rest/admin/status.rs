@@ -9,7 +9,7 @@ use skep_rest_model::cluster_admin::{
 };
 
 use super::default_tenant;
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::admin::{Health, is_upgraded};
 use crate::service::{Call, Gateway, Operation};
@@ -33,7 +33,7 @@ pub(crate) async fn upgrade(State(gateway): State<Gateway>) -> Json {
     Json::of(&UpgradeReadiness { status: status.to_owned() })
 }
 
-pub(crate) async fn topology(call: Call) -> Result<Json, GatewayError> {
+pub(crate) async fn topology(call: Call) -> Result<Json> {
     let topology =
         call.run(Operation::ReadManagement, async |scope| Ok(topology_of(scope.gateway()))).await?;
     let split = |Broker { broker_id, host, port, partitions, version, .. }| {

@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use skep_rest_model::documents::{DocumentLink, Lifetime, Signed, Source};
 
 use super::{check_store_id, in_tenant};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, time};
 use crate::limits::DOCUMENT_LINK_MS_DEFAULT;
 use crate::service::access::Peer;
@@ -59,7 +59,7 @@ pub(crate) async fn get(
     call: Call,
     Path(id): Path<String>,
     Query(source): Query<Source>,
-) -> Result<Download, GatewayError> {
+) -> Result<Download> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::GetDocument, async |scope| {
             check_store_id(source.store_id.as_deref())?;
@@ -72,7 +72,7 @@ pub(crate) async fn delete(
     call: Call,
     Path(id): Path<String>,
     Query(source): Query<Source>,
-) -> Result<StatusCode, GatewayError> {
+) -> Result<StatusCode> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::DeleteDocument, async |scope| {
             check_store_id(source.store_id.as_deref())?;
@@ -89,10 +89,7 @@ impl Extractor for BaseUrl {}
 impl FromRequestParts<Gateway> for BaseUrl {
     type Rejection = GatewayError;
 
-    async fn from_request_parts(
-        request: &mut Parts,
-        gateway: &Gateway,
-    ) -> Result<Self, GatewayError> {
+    async fn from_request_parts(request: &mut Parts, gateway: &Gateway) -> Result<Self> {
         let path = request.extensions.get::<BasePath>().map_or("", BasePath::as_str);
         if let Some(public) = &gateway.document_store()?.settings.public_url {
             let path = if public.path().is_empty() { path } else { public.path() };
@@ -117,7 +114,7 @@ pub(crate) async fn link(
     Path(id): Path<String>,
     Query(source): Query<Source>,
     OptionalBody(request): OptionalBody<Lifetime>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::CreateDocumentLink, async |scope| {
             check_store_id(source.store_id.as_deref())?;
@@ -135,6 +132,6 @@ pub(crate) async fn get_linked(
     State(gateway): State<Gateway>,
     Path(id): Path<String>,
     Query(link): Query<Signed>,
-) -> Result<Download, GatewayError> {
+) -> Result<Download> {
     gateway.linked_document(id, link.expires, &link.signature).await
 }

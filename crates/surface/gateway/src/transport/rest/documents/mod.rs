@@ -6,12 +6,12 @@ mod upload;
 
 pub(super) use self::download::{delete, get, get_linked, link};
 pub(super) use self::upload::{create, create_batch};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::Call;
 use crate::service::documents::STORE_ID;
 use crate::service::validate::excerpt;
 
-fn check_store_id(store_id: Option<&str>) -> Result<(), GatewayError> {
+fn check_store_id(store_id: Option<&str>) -> Result<()> {
     match store_id {
         None | Some("" | STORE_ID) => Ok(()),
         Some(other) => Err(GatewayError::invalid(format!(

@@ -11,14 +11,14 @@ use skep_rest_model::documents::{
 
 use super::parts::{BATCH, File, Form, Parts, SINGLE};
 use super::{check_store_id, in_tenant};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{self, Json};
 use crate::service::documents::STORE_ID;
 use crate::service::validate::excerpt;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Problem, Query, document, parse};
 
-fn complete(given: Given, file: &File) -> Result<Metadata, GatewayError> {
+fn complete(given: Given, file: &File) -> Result<Metadata> {
     let time = |text: String| {
         text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
             GatewayError::invalid(format!(

@@ -13,7 +13,7 @@ use skep_rest_model::identity::{NewUser, OwnAuthorizations, PermissionCheck, Per
 use self::requests::{Draft, new_user};
 pub(super) use self::routes::routes;
 use super::cluster;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::identity::{PermissionQuery, access_of};
 use crate::service::query::identity::entity_json;
@@ -21,7 +21,7 @@ use crate::service::{Call, Gateway, Operation};
 use crate::transport::http::{Body, OptionalBody};
 
 /// The id in a path. An authorization's is a key.
-fn path_id(of: EntityType, text: String) -> Result<String, GatewayError> {
+fn path_id(of: EntityType, text: String) -> Result<String> {
     if of != EntityType::Authorization {
         return Ok(text);
     }
@@ -34,8 +34,8 @@ async fn change(
     call: Call,
     (of, id): (EntityType, Option<String>),
     intent: IdentityIntent,
-    draft: Result<Draft, GatewayError>,
-) -> Result<IdentityRecord, GatewayError> {
+    draft: Result<Draft>,
+) -> Result<IdentityRecord> {
     call.run(access_of(of).operation(intent), async |scope| {
         let (mut row, password) = draft?;
         row.set_entity_type(of);
@@ -48,7 +48,7 @@ async fn change(
 }
 
 /// Responds with the caller; without authentication, with the same anonymous user for all.
-pub(super) async fn me(call: Call) -> Result<Json, GatewayError> {
+pub(super) async fn me(call: Call) -> Result<Json> {
     let profile = call.run(Operation::GetCaller, async |scope| scope.profile().await).await?;
     Ok(profile.unwrap_or_else(cluster::anonymous))
 }
@@ -56,7 +56,7 @@ pub(super) async fn me(call: Call) -> Result<Json, GatewayError> {
 async fn own_authorizations(
     call: Call,
     OptionalBody(request): OptionalBody<Value>,
-) -> Result<Json, GatewayError> {
+) -> Result<Json> {
     call.run(Operation::SearchOwnAuthorizations, async |scope| {
         let found = scope.search_own_authorizations(&request).await?.result();
         let authorizations_enabled = scope.gateway().policy().authorizes;
@@ -65,7 +65,7 @@ async fn own_authorizations(
     .await
 }
 
-async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json, GatewayError> {
+async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json> {
     call.run(Operation::CheckPermission, async |scope| {
         let PermissionCheck { username, client_id, groups, permission, resource_id, tenant_id } =
             request;
@@ -95,7 +95,7 @@ async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json,
 async fn set_up(
     State(gateway): State<Gateway>,
     Body(request): Body<NewUser>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let (user, password) = new_user(request)?;
     Ok((StatusCode::CREATED, entity_json(&gateway.set_up(user, password).await?)))
 }

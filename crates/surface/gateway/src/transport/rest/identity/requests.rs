@@ -8,7 +8,7 @@ use skep_rest_model::identity::{
     NewTenant, NewUser, UserUpdate,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::identity::Password;
 use crate::service::validate::excerpt;
 
@@ -16,14 +16,14 @@ use crate::service::validate::excerpt;
 pub(super) type Draft = (IdentityRecord, Option<Password>);
 
 pub(super) trait Request: DeserializeOwned + JsonSchema + Send + 'static {
-    fn draft(self) -> Result<Draft, GatewayError>;
+    fn draft(self) -> Result<Draft>;
 }
 
 /// Implements [`Request`] for bodies whose fields are copied to the row.
 macro_rules! copied {
     ($($name:ident { $($column:ident: $field:ident),* })*) => {$(
         impl Request for $name {
-            fn draft(self) -> Result<Draft, GatewayError> {
+            fn draft(self) -> Result<Draft> {
                 let row = IdentityRecord {
                     $($column: Option::<String>::from(self.$field).unwrap_or_default(),)*
                     ..IdentityRecord::default()
@@ -43,7 +43,7 @@ copied! {
     MappingRuleUpdate { name: name, claim_name: claim_name, claim_value: claim_value }
 }
 
-pub(super) fn new_user(request: NewUser) -> Result<(IdentityRecord, Password), GatewayError> {
+pub(super) fn new_user(request: NewUser) -> Result<(IdentityRecord, Password)> {
     let user = IdentityRecord {
         name: request.name.unwrap_or_default(),
         email: request.email.unwrap_or_default(),
@@ -53,13 +53,13 @@ pub(super) fn new_user(request: NewUser) -> Result<(IdentityRecord, Password), G
 }
 
 impl Request for NewUser {
-    fn draft(self) -> Result<Draft, GatewayError> {
+    fn draft(self) -> Result<Draft> {
         new_user(self).map(|(user, password)| (user, Some(password)))
     }
 }
 
 impl Request for UserUpdate {
-    fn draft(self) -> Result<Draft, GatewayError> {
+    fn draft(self) -> Result<Draft> {
         let row = IdentityRecord {
             keeps_name: self.name.is_none(),
             keeps_email: self.email.is_none(),
@@ -73,7 +73,7 @@ impl Request for UserUpdate {
 }
 
 impl Request for AuthorizationRequest {
-    fn draft(self) -> Result<Draft, GatewayError> {
+    fn draft(self) -> Result<Draft> {
         let is_named = |it: &EntityType| it.name().eq_ignore_ascii_case(&self.owner_type);
         let owner_type = EntityType::OWNERS.into_iter().find(is_named).ok_or_else(|| {
             GatewayError::invalid(format!(
