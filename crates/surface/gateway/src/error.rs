@@ -136,6 +136,22 @@ impl GatewayError {
         Self::new(ErrorKind::InvalidArgument, message)
     }
 
+    pub(crate) fn not_found(message: impl Into<String>) -> Self {
+        Self::new(ErrorKind::NotFound, message)
+    }
+
+    pub(crate) fn forbidden(message: impl Into<String>) -> Self {
+        Self::new(ErrorKind::Forbidden, message)
+    }
+
+    pub(crate) fn unavailable(message: impl Into<String>) -> Self {
+        Self::new(ErrorKind::Unavailable, message)
+    }
+
+    pub(crate) fn internal(cause: impl ToString) -> Self {
+        Self::new(ErrorKind::Internal, cause.to_string())
+    }
+
     /// The server stops while the client waits; `advice` is a sentence on what to do.
     #[must_use]
     pub fn stopping(advice: &str) -> Self {
@@ -145,10 +161,7 @@ impl GatewayError {
     /// The engine answered with something that the command cannot have as an answer.
     #[must_use]
     pub fn unexpected_response(command: &str) -> Self {
-        Self::new(
-            ErrorKind::Internal,
-            format!("unexpected response type for {command}; please report this bug"),
-        )
+        Self::internal(format!("unexpected response type for {command}; please report this bug"))
     }
 
     /// A command that the engine refused.

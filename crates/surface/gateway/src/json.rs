@@ -11,7 +11,7 @@ use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
 use skep_transcode::msgpack_to_json;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
 #[derive(Default)]
@@ -29,7 +29,7 @@ impl Json {
 
     /// Serializes a value. It fails if stored [`MessagePack`] is corrupt.
     pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self> {
-        serializer::to_vec(value).map(Self).map_err(corrupt)
+        serializer::to_vec(value).map(Self).map_err(GatewayError::internal)
     }
 
     pub(crate) fn into_bytes(self) -> Vec<u8> {
@@ -43,11 +43,7 @@ impl Json {
 
 /// The error for stored variables that are not valid MessagePack.
 pub(crate) fn corrupt_document(error: skep_feel::MsgpackError) -> GatewayError {
-    corrupt(skep_transcode::corrupt(error))
-}
-
-fn corrupt(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, error.to_string())
+    GatewayError::internal(skep_transcode::corrupt(error))
 }
 
 /// Text that is already valid JSON.

@@ -16,7 +16,7 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 
 use super::endpoint::Purpose;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::ANONYMOUS_BODY_TIMEOUT;
 use crate::service::Gateway;
 use crate::service::access::{Peer, Principal};
@@ -110,7 +110,7 @@ impl Port {
             if is_management && !authenticator.uses_oidc() && browser.check_same_origin().is_err() {
                 let message = "Cross-origin request rejected: a page of another origin cannot use a password on the \
                                management port. Open the URL directly, or use a client such as curl";
-                return Err(GatewayError::new(ErrorKind::Forbidden, message));
+                return Err(GatewayError::forbidden(message));
             }
             return authenticator.authenticate(header, browser.address()).await.map(Some);
         }

@@ -18,7 +18,7 @@ use super::accept::accept;
 use super::connections::Connections;
 use super::endpoint::Endpoint;
 use super::tls::is_probe;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::GatewayError;
 use crate::limits::STARTUP_REQUEST_WAIT;
 use crate::transport::http::problem;
 use crate::transport::management::probe_while_starting;
@@ -78,7 +78,7 @@ async fn respond(mut routes: watch::Receiver<Option<Router>>, request: Request) 
         None if is_probe => probe_while_starting(request.uri().path()),
         None => {
             let message = "This node is starting; retry when /startup returns 200";
-            let error = GatewayError::new(ErrorKind::Unavailable, message);
+            let error = GatewayError::unavailable(message);
             problem::write(error.into_response(), request.uri().path())
         }
     }

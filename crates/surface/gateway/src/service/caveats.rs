@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use skep_protocol::PartitionId;
 use skep_view::ViewResponse;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 
 tokio::task_local! {
     static CAVEATS: RefCell<Caveats>;
@@ -48,13 +48,10 @@ impl Caveats {
 }
 
 pub(super) fn unconfirmed(partition: PartitionId) -> GatewayError {
-    GatewayError::new(
-        ErrorKind::Unavailable,
-        format!(
-            "partition {partition} has no confirmed leader, so this node cannot tell whether it has the latest data; \
+    GatewayError::unavailable(format!(
+        "partition {partition} has no confirmed leader, so this node cannot tell whether it has the latest data; \
              try again"
-        ),
-    )
+    ))
 }
 
 /// Notes the caveats of a result. A stale one is an error unless the response can say so.
@@ -75,6 +72,7 @@ pub(super) fn check_confirmed() -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ErrorKind;
 
     #[tokio::test]
     async fn a_stale_result_is_reported_or_is_an_error() {

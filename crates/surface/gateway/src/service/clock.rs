@@ -7,7 +7,7 @@ use skep_rest_model::console::ChangedClock;
 
 use super::Gateway;
 use crate::backend::{ClockControl, command_error};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::CLOCK_MS_MAX;
 
 /// The last change of the virtual clock. All changes go through this module, and none outlives the process.
@@ -32,8 +32,7 @@ impl Gateway {
     /// The virtual clock; FORBIDDEN if the server runs on the wall clock.
     pub(crate) fn virtual_clock(&self) -> Result<Arc<dyn ClockControl>> {
         self.node().clock().ok_or_else(|| {
-            GatewayError::new(
-                ErrorKind::Forbidden,
+            GatewayError::forbidden(
                 "Expected a virtual clock, but the server uses the wall clock; \
              start it with --virtual-time",
             )

@@ -16,8 +16,9 @@ use super::command::FIRST_PARTITION;
 use super::query::Page;
 use super::query::state::{StateEntity, queried_as};
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty};
+use crate::service::validate;
 
 const FIELDS: &[Field] = &[
     Field::new("name", Of::Name as i32, Kind::Text),
@@ -109,10 +110,7 @@ impl Scope {
     pub(crate) async fn cluster_variable(&self, like: &ClusterVariableRecord) -> Result<String> {
         self.require(permission!(ClusterVariable: Read), &like.name)?;
         self.find_cluster_variable(&like.tenant_id, &like.name).await?.ok_or_else(|| {
-            GatewayError::new(
-                ErrorKind::NotFound,
-                format!("Expected a {}, but there is none", like.description()),
-            )
+            GatewayError::not_found(format!("Expected a {}, but there is none", like.description()))
         })
     }
 
@@ -134,7 +132,7 @@ impl Scope {
 
 fn no_tenant(id: &str) -> GatewayError {
     let reason = format!("Expected a tenant '{}', but there is none: create it first", excerpt(id));
-    GatewayError::new(ErrorKind::NotFound, reason)
+    GatewayError::not_found(reason)
 }
 
 fn check_name(name: &str) -> Result<()> {
@@ -146,9 +144,11 @@ fn check_name(name: &str) -> Result<()> {
     {
         return Ok(());
     }
-    Err(GatewayError::invalid(format!(
-        "Expected the name of a cluster variable to have 1 to {CLUSTER_VARIABLE_NAME_CHARS_MAX} ASCII letters, \
-         digits and _~@.+-, but found '{}'",
-        excerpt(name)
-    )))
+    Err(validate::mismatch(
+        format!(
+            "the name of a cluster variable to have 1 to {CLUSTER_VARIABLE_NAME_CHARS_MAX} ASCII letters, \
+         digits and _~@.+-"
+        ),
+        name,
+    ))
 }

@@ -184,7 +184,7 @@ impl Scope {
             return Ok(());
         }
         let reason = "Another request has changed it at the same time; retry";
-        Err(GatewayError::new(ErrorKind::Unavailable, reason))
+        Err(GatewayError::unavailable(reason))
     }
 
     /// Writes `value` if `expected` is stored, and returns what is stored afterwards.

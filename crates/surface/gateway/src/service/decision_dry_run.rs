@@ -9,7 +9,7 @@ use skep_feel::{Environment, Value, Variables};
 use skep_rest_model::decision_dry_run::DryRunResult;
 use tokio::sync::Semaphore;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::{DRY_RUN_BYTES_MAX, DRY_RUN_CASES_MAX, DRY_RUN_STEPS_MAX, DRY_RUNS_MAX};
 use crate::service::command::value_out;
 use crate::service::validate::excerpt;
@@ -102,5 +102,5 @@ impl Variables for Tracked {
 }
 
 fn internal(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, format!("The dry run failed: {error}"))
+    GatewayError::internal(format!("The dry run failed: {error}"))
 }

@@ -11,7 +11,7 @@ use super::command::FIRST_PARTITION;
 use super::query::Page;
 use super::query::state::{StateEntity, queried_as};
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 
 /// The event types, as records name them.
@@ -95,7 +95,7 @@ impl Scope {
         found.items().next().map(str::to_owned).ok_or_else(|| {
             let reason =
                 format!("Expected a global task listener '{}', but found none", excerpt(id));
-            GatewayError::new(ErrorKind::NotFound, reason)
+            GatewayError::not_found(reason)
         })
     }
 }

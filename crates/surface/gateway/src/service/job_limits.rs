@@ -14,7 +14,7 @@ use skep_rest_model::job_limits::{JobLimit, JobLimitValue, JobRate};
 use super::Scope;
 use super::command::FIRST_PARTITION;
 use super::validate::{self, excerpt};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::non_empty;
 use crate::limits::{JOB_LIMIT_READ_TIMEOUT, JOB_LIMIT_VALUES_LISTED, JOB_LIMIT_VALUES_MAX};
 
@@ -59,7 +59,7 @@ impl Scope {
         let query =
             JobLimitQuery { job_type, tenant_id, from_value, values_max: JOB_LIMIT_VALUES_MAX };
         let found = self.sum_job_limits(query).await?.pop();
-        found.ok_or_else(|| GatewayError::new(ErrorKind::NotFound, missing))
+        found.ok_or_else(|| GatewayError::not_found(missing))
     }
 
     /// All limits that the caller may read, by tenant and job type.

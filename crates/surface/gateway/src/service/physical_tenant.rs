@@ -1,7 +1,7 @@
 //! Physical tenants, which Camunda isolates within one cluster. A cluster of Skep is the tenant `default`.
 
 use super::validate::excerpt;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 
 pub(crate) const DEFAULT: &str = "default";
 
@@ -13,5 +13,5 @@ pub(crate) fn check(id: Option<&str>) -> Result<()> {
          physical tenant, or use logical tenants (--multi-tenancy)",
         excerpt(id)
     );
-    Err(GatewayError::new(ErrorKind::NotFound, reason))
+    Err(GatewayError::not_found(reason))
 }

@@ -10,7 +10,7 @@ use skep_rest_model::secrets::{ResolvedSecret, ResolvedSecrets, UnresolvedSecret
 use skep_secrets::Secrets;
 
 use super::{Gateway, Scope};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::{SECRET_READ_TIMEOUT, SECRETS_PER_REQUEST_MAX};
 
 /// The process that reads the store, in messages.
@@ -40,7 +40,7 @@ impl Gateway {
                 "Expected to read the folder of --secrets-dir within {SECRET_READ_TIMEOUT:?}, but it did not \
                  respond; retry with backoff"
             );
-            GatewayError::new(ErrorKind::Unavailable, reason)
+            GatewayError::unavailable(reason)
         })
     }
 }
@@ -118,7 +118,7 @@ impl Scope {
         let tenant = self.record_tenant();
         let names =
             self.gateway().read_secrets(move |it| it.names(tenant_or_default(&tenant))).await?;
-        let names = names.map_err(|reason| GatewayError::new(ErrorKind::Unavailable, reason))?;
+        let names = names.map_err(GatewayError::unavailable)?;
         let references = names.iter().map(|name| format!("{SECRET_PREFIX}{name}"));
         Ok(references
             .filter(|it| name_of(it).is_some() && self.require(READ, it).is_ok())

@@ -1,5 +1,7 @@
 //! Request validation that all transports share.
 
+use std::fmt::Display;
+
 use bytes::Bytes;
 use skep_transcode as transcode;
 
@@ -15,6 +17,16 @@ pub(crate) fn excerpt(text: &str) -> String {
         Some((end, _)) => format!("{}...", text.get(..end).unwrap_or_default()),
         None => text.to_owned(),
     }
+}
+
+/// The error for a value that is not the `expected` one. It quotes the start of the value.
+pub(crate) fn mismatch(expected: impl Display, found: &str) -> GatewayError {
+    GatewayError::invalid(format!("Expected {expected}, but found '{}'", excerpt(found)))
+}
+
+/// An RFC 3339 timestamp in epoch milliseconds.
+pub(crate) fn timestamp_ms(expected: impl Display, text: &str) -> Result<i64> {
+    text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| mismatch(expected, text))
 }
 
 /// A required name.
@@ -83,10 +95,10 @@ pub(crate) fn tags(given: &[String]) -> Result<Vec<String>> {
         let goes_on =
             symbols.all(|symbol| symbol.is_ascii_alphanumeric() || "_-:.".contains(symbol));
         if !starts || !goes_on || tag.chars().count() > TAG_CHARS_MAX {
-            return Err(GatewayError::invalid(format!(
-                "Expected a tag of a letter and up to 99 letters, digits or _-:. after it, but found '{}'",
-                excerpt(tag)
-            )));
+            return Err(mismatch(
+                "a tag of a letter and up to 99 letters, digits or _-:. after it",
+                tag,
+            ));
         }
     }
     Ok(tags)
@@ -109,12 +121,10 @@ pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64> {
     let span = jiff::fmt::temporal::SpanParser::new().parse_span(text).ok();
     let days = jiff::SpanRelativeTo::days_are_24_hours();
     let ms = span.and_then(|it| i64::try_from(it.to_duration(days).ok()?.as_millis()).ok());
-    ms.ok_or_else(|| {
-        GatewayError::invalid(format!(
-            "Expected an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, and shorter than 10 000 years, but found '{}'",
-            excerpt(text)
-        ))
-    })
+    let expected = format_args!(
+        "an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, and shorter than 10 000 years"
+    );
+    ms.ok_or_else(|| mismatch(expected, text))
 }
 
 #[cfg(test)]

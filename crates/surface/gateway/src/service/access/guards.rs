@@ -4,7 +4,7 @@ use skep_protocol::access::{Ids, Permission};
 use skep_protocol::permission;
 
 use super::{Call, Operation, Scope};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::service::Gateway;
 
 impl Call {
@@ -34,7 +34,7 @@ impl Scope {
         if self.rights().is_none_or(|rights| *rights.ids(permission) == Ids::All) {
             return Ok(());
         }
-        Err(GatewayError::new(ErrorKind::Forbidden, permission.denial(None)))
+        Err(GatewayError::forbidden(permission.denial(None)))
     }
 }
 

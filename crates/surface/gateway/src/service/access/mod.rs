@@ -43,6 +43,7 @@ pub use self::rate_limit::TenantRateLimits;
 use super::Gateway;
 use super::validate::excerpt;
 use crate::error::{ErrorKind, GatewayError, Result};
+use crate::service::validate;
 
 /// The tenants of most requests.
 static ONLY_DEFAULT_TENANT: LazyLock<[String; 1]> = LazyLock::new(|| [DEFAULT_TENANT.to_owned()]);
@@ -214,7 +215,7 @@ impl Scope {
         if self.rights().is_none_or(|rights| rights.allows(permission, id)) {
             return Ok(());
         }
-        Err(GatewayError::new(ErrorKind::Forbidden, permission.denial(Some(&excerpt(id)))))
+        Err(GatewayError::forbidden(permission.denial(Some(&excerpt(id)))))
     }
 
     /// The caller of this operation's commands, with the rights that the engine has to check.
@@ -235,17 +236,17 @@ impl Scope {
     fn check_tenants(&self) -> Result<()> {
         for id in self.tenant_ids() {
             if !self.gateway().policy().has_tenants && id != DEFAULT_TENANT {
-                return Err(GatewayError::invalid(format!(
-                    "Expected the tenant '{DEFAULT_TENANT}' or none, because multi-tenancy is off, but found '{}'",
-                    excerpt(id)
-                )));
+                return Err(validate::mismatch(
+                    format!("the tenant '{DEFAULT_TENANT}' or none, because multi-tenancy is off"),
+                    id,
+                ));
             }
             if self.rights().is_some_and(|rights| !rights.has_tenant(id)) {
                 let reason = format!(
                     "Expected to perform the operation for tenant '{}', but the caller is not assigned to this tenant",
                     excerpt(id)
                 );
-                return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+                return Err(GatewayError::forbidden(reason));
             }
         }
         Ok(())
@@ -260,7 +261,7 @@ impl Scope {
             return Ok(());
         }
         let reason = permissions.first().map(|it| it.denial(None));
-        Err(GatewayError::new(ErrorKind::Forbidden, reason.unwrap_or_default()))
+        Err(GatewayError::forbidden(reason.unwrap_or_default()))
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use argon2::{Argon2, PasswordHasher, PasswordVerifier};
 use tokio::sync::Semaphore;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::PASSWORD_HASHES_MAX;
 
 static HASHING: Semaphore = Semaphore::const_new(PASSWORD_HASHES_MAX);
@@ -28,7 +28,7 @@ async fn bounded<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
 }
 
 fn failed(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, format!("Password hashing failed: {error}"))
+    GatewayError::internal(format!("Password hashing failed: {error}"))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use skep_broker_api::Protection;
 use skep_protocol::access::ResourceType;
 
 use super::{AccessPolicy, Operation};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::service::Gateway;
 
 impl AccessPolicy {
@@ -51,7 +51,7 @@ impl Gateway {
     pub(crate) fn check_protection(&self) -> Result<()> {
         self.policy().refusal(self.node().protection()).map_or(Ok(()), |reason| {
             let reason = format!("This node refuses requests: {reason}");
-            Err(GatewayError::new(ErrorKind::Unavailable, reason))
+            Err(GatewayError::unavailable(reason))
         })
     }
 
@@ -66,7 +66,7 @@ impl Gateway {
         {
             let reason = "This node has not joined its cluster yet, and does not know whether that requires \
                           authentication; retry with backoff";
-            return Err(GatewayError::new(ErrorKind::Unavailable, reason));
+            return Err(GatewayError::unavailable(reason));
         }
         Ok(())
     }
@@ -95,6 +95,7 @@ mod tests {
 
     use super::*;
     use crate::Address;
+    use crate::error::ErrorKind;
     use crate::service::{Call, Protocol};
     use crate::testing::FakeBroker;
 

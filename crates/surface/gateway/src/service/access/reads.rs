@@ -11,7 +11,7 @@ use skep_protocol::permission;
 use skep_view::{Access, Restricted as RestrictedView, ViewQuery};
 
 use super::{Operation, Scope};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::READ_RIGHTS_RECHECK_PAUSE;
 
 impl Scope {
@@ -133,14 +133,11 @@ impl Scope {
 
 /// The error for a read without its permission. It names no resource id, which the caller may not know.
 pub(in crate::service) fn forbidden(permission: Permission) -> GatewayError {
-    GatewayError::new(ErrorKind::Forbidden, permission.denial(None))
+    GatewayError::forbidden(permission.denial(None))
 }
 
 fn no_rule() -> GatewayError {
-    GatewayError::new(
-        ErrorKind::Forbidden,
-        "The query has no access rule, so it is denied; please report this bug",
-    )
+    GatewayError::forbidden("The query has no access rule, so it is denied; please report this bug")
 }
 
 fn is_subset(part: &Ids, whole: &Ids) -> bool {

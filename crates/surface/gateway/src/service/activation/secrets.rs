@@ -15,7 +15,7 @@ use skep_protocol::{
 use skep_secrets::Secrets;
 
 use crate::backend::Delivery;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::Gateway;
 use crate::service::secrets::READER;
@@ -68,7 +68,7 @@ impl Gateway {
                 "Cannot hand back a job whose secrets are not available: {}",
                 refused.error.message
             );
-            GatewayError::new(ErrorKind::Unavailable, reason)
+            GatewayError::unavailable(reason)
         })?;
         let mut original = Some(delivery);
         if let Some(done) = original.take_if(|_| jobs.is_empty()) {

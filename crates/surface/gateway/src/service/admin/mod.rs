@@ -44,7 +44,7 @@ impl Scope {
         })?;
         serde_json::from_value(response).map_err(|error| {
             let reason = format!("incompatible response from a node of another version: {error}");
-            GatewayError::new(ErrorKind::Internal, reason)
+            GatewayError::internal(reason)
         })
     }
 
@@ -62,7 +62,7 @@ impl Scope {
         if !reports.is_empty() && reports.values().all(has_no_view) {
             let reason =
                 "The brokers run with --view off, so there is no history; take a runtime backup";
-            return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+            return Err(GatewayError::forbidden(reason));
         }
         self.backups(BackupCall::TakeHalf { id: Some(id), half: BackupHalf::History }).await
     }

@@ -7,7 +7,7 @@ use skep_broker_api::{
 };
 use skep_protocol::PartitionId;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::BROKER_REPORT_TIMEOUT;
 use crate::service::{Gateway, Scope};
 
@@ -66,7 +66,7 @@ impl Scope {
         let reports = node.broker_reports(BROKER_REPORT_TIMEOUT).await;
         let unknown = || {
             let reason = "Too few brokers have reported whether a restore is in progress; retry with backoff";
-            GatewayError::new(ErrorKind::Unavailable, reason)
+            GatewayError::unavailable(reason)
         };
         let config = node.cluster_config().ok_or_else(unknown)?;
         progress(&config, &reports).ok_or_else(|| {
@@ -74,7 +74,7 @@ impl Scope {
             if !reports.is_empty() && reports.values().flatten().count() * 2 <= reports.len() {
                 return unknown();
             }
-            GatewayError::new(ErrorKind::NotFound, "No restore is in progress")
+            GatewayError::not_found("No restore is in progress")
         })
     }
 }

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use super::digest::Digest;
 use super::hash_queue::{HashQueue, Ticket};
 use super::{Attempt, Authenticator, Method, Rejection, Verified};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::service::access::{Principal, password};
 
 /// A hash that no password has, with the cost of a real one: an unknown user takes as long as a known one.
@@ -173,7 +173,7 @@ impl Authenticator {
             this.0.passwords.in_flight.lock().remove(&digest);
             result
         });
-        let aborted = |_| Err(GatewayError::new(ErrorKind::Internal, "The password check failed"));
+        let aborted = |_| Err(GatewayError::internal("The password check failed"));
         async move { task.await.unwrap_or_else(aborted) }.boxed().shared()
     }
 }

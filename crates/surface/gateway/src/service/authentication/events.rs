@@ -63,7 +63,7 @@ impl Rejection {
     /// The credentials cannot be checked now.
     pub(super) fn unavailable(cause: &'static str, message: &str) -> Self {
         let message = format!("{message}; retry with backoff");
-        let error = GatewayError::new(ErrorKind::Unavailable, message);
+        let error = GatewayError::unavailable(message);
         Self { cause, error, advice: String::new() }
     }
 

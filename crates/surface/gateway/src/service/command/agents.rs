@@ -12,7 +12,7 @@ use skep_transcode::value_to_msgpack;
 use crate::error::{GatewayError, Result};
 use crate::limits::{HISTORY_ITEM_ID_CHARS_MAX, HISTORY_ITEMS_PER_REQUEST_MAX};
 use crate::service::Scope;
-use crate::service::validate::{self, excerpt};
+use crate::service::validate;
 
 /// The statuses that a worker may set.
 const REPORTED: [AgentStatus; 4] = [
@@ -96,10 +96,7 @@ fn choice<T: Copy>(
 ) -> Result<T> {
     choices.into_iter().find(|it| name(*it).eq_ignore_ascii_case(given)).ok_or_else(|| {
         let names = choices.map(name).join(", ");
-        GatewayError::invalid(format!(
-            "Expected {what} to be one of {names}, but found '{}'",
-            excerpt(given)
-        ))
+        validate::mismatch(format!("{what} to be one of {names}"), given)
     })
 }
 
@@ -142,12 +139,8 @@ fn item(mut item: HistoryItem) -> Result<AgentHistoryRecord> {
     )?;
     validate::positive("loopIteration", item.loop_iteration.into())?;
     let role = choice("role", &item.role, ROLES, AgentRole::name)?;
-    let produced = item.produced_at.0.parse::<jiff::Timestamp>().map_err(|_| {
-        let found = excerpt(&item.produced_at.0);
-        GatewayError::invalid(format!(
-            "Expected producedAt as in 2026-10-01T12:00:00Z, but found '{found}'"
-        ))
-    })?;
+    let produced_ms =
+        validate::timestamp_ms("producedAt as in 2026-10-01T12:00:00Z", &item.produced_at.0)?;
     let calls = item.tool_calls.take().unwrap_or_default();
     for arguments in calls.iter().filter_map(|call| call.arguments.as_deref()) {
         require(
@@ -165,7 +158,7 @@ fn item(mut item: HistoryItem) -> Result<AgentHistoryRecord> {
         tool_calls: json(&calls)?,
         tool_call_count: u32::try_from(calls.len()).unwrap_or(u32::MAX),
         usage: item.metrics.map(usage).transpose()?,
-        produced_ms: produced.as_millisecond(),
+        produced_ms,
         ..AgentHistoryRecord::default()
     })
 }

@@ -7,7 +7,7 @@ use skep_protocol::{
 };
 use skep_transcode as transcode;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::{Scope, validate};
 
@@ -79,6 +79,5 @@ pub(crate) fn value_out(bytes: &[u8]) -> Result<String> {
     if bytes.is_empty() {
         return Ok("null".to_owned());
     }
-    transcode::msgpack_to_json(bytes)
-        .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
+    transcode::msgpack_to_json(bytes).map_err(GatewayError::internal)
 }

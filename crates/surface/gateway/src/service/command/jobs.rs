@@ -56,10 +56,10 @@ impl JobResult {
             || self.cancel_remaining_instances;
         let is = |kind: &str| self.kind.eq_ignore_ascii_case(kind);
         if !(self.kind.is_empty() || is("userTask") || is("adHocSubProcess")) {
-            return Err(GatewayError::invalid(format!(
-                "Expected a job result of type userTask or adHocSubProcess, but found '{}'",
-                validate::excerpt(&self.kind)
-            )));
+            return Err(validate::mismatch(
+                "a job result of type userTask or adHocSubProcess",
+                &self.kind,
+            ));
         }
         if of_user_task && (of_ad_hoc || is("adHocSubProcess")) || of_ad_hoc && is("userTask") {
             return Err(GatewayError::invalid(

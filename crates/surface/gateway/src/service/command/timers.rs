@@ -48,15 +48,11 @@ impl Scope {
 
 fn due_date_ms(update: &TimerUpdate, now_ms: i64) -> Result<i64> {
     let due_ms = match (&update.due_date, &update.due_in) {
-        (Some(date), None) => match date.0.parse::<jiff::Timestamp>() {
-            Ok(timestamp) => timestamp.as_millisecond(),
-            Err(_) => {
-                return Err(GatewayError::invalid(format!(
-                    "Expected an RFC 3339 timestamp with an offset for dueDate, like 2026-01-31T12:00:00Z, on a day that exists and before 9999-12-30, but found '{}'",
-                    validate::excerpt(&date.0)
-                )));
-            }
-        },
+        (Some(date), None) => validate::timestamp_ms(
+            "an RFC 3339 timestamp with an offset for dueDate, like 2026-01-31T12:00:00Z, on a day \
+             that exists and before 9999-12-30",
+            &date.0,
+        )?,
         (None, Some(duration)) => now_ms.saturating_add(validate::duration_ms("dueIn", duration)?),
         _ => return Err(GatewayError::invalid("Expected exactly one of dueDate and dueIn")),
     };

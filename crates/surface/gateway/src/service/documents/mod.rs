@@ -71,9 +71,7 @@ impl Store {
             let _permit = permit;
             call(&store)
         });
-        Ok(result
-            .await
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))??)
+        Ok(result.await.map_err(GatewayError::internal)??)
     }
 
     async fn chunk(&self, mut stored: Stored) -> Result<(Bytes, Stored)> {
@@ -199,8 +197,7 @@ impl Gateway {
                 error.kind,
                 "The document store is unavailable; retry with backoff",
             )),
-            _ => Err(GatewayError::new(
-                ErrorKind::NotFound,
+            _ => Err(GatewayError::not_found(
                 "The link is invalid or has expired: ask for a new one",
             )),
         }

@@ -15,7 +15,7 @@ use skep_protocol::access::Ids;
 use skep_protocol::{DEFAULT_TENANT, EntityType, Feature, FeatureLevel};
 use subtle::ConstantTimeEq;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::service::Scope;
 
 fn has_hash(header: &Header, hash: Option<&str>) -> bool {
@@ -78,8 +78,7 @@ impl Scope {
         if self.membership().tenants.is_none_or(|it| !it.is_empty()) {
             return Ok(());
         }
-        Err(GatewayError::new(
-            ErrorKind::Forbidden,
+        Err(GatewayError::forbidden(
             "Expected a tenant for the document, but the caller is not assigned to any: assign it to the tenants that \
              use its documents",
         ))

@@ -5,11 +5,11 @@ use skep_protocol::{EntityType, Key, permission};
 
 use super::directory::{Directory, Ref, grants};
 use super::resolve::Memberships;
-use crate::error::{GatewayError, Result};
+use crate::error::Result;
 use crate::limits::EXPLAINED_ITEMS_MAX;
 use crate::service::access::Principal;
 use crate::service::validate::excerpt;
-use crate::service::{AccessPolicy, Scope};
+use crate::service::{AccessPolicy, Scope, validate};
 
 /// Whether a user or client has a permission on a resource.
 pub(crate) struct PermissionQuery {
@@ -51,7 +51,7 @@ fn parse_permission(text: &str) -> Result<Permission> {
         ),
         _ => format!("one of {}", names(&mut found.iter().copied())),
     };
-    Err(GatewayError::invalid(format!("Expected {expected}, but found '{}'", excerpt(text))))
+    Err(validate::mismatch(expected, text))
 }
 
 fn named((entity_type, id): &Ref) -> String {

@@ -5,7 +5,7 @@ use skep_protocol::{EntityType, IdentityIntent, IdentityRecord, Payload};
 
 use super::Password;
 use super::directory::claim_path;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::{Gateway, Operation, Scope};
@@ -99,7 +99,7 @@ impl Scope {
         {
             let reason = "Expected to create a user, but with OIDC a stored user locks out the person of that name. \
                           Create the user at the identity provider, and assign roles to the username";
-            return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+            return Err(GatewayError::forbidden(reason));
         }
         if let Some(password) = password {
             row.password_hash = password.hash().await?;

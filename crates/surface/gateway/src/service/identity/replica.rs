@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use super::directory::Directory;
 use super::resolve::{self, Subject};
 use super::rights_cache::RightsCache;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::{IDENTITY_POLL_INTERVAL, IDENTITY_POLL_TIMEOUT_MIN, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::access::{IdentitySource, Node, Principal};
 use crate::service::{AccessPolicy, Gateway};
@@ -73,12 +73,8 @@ struct Progress {
     changed_us: i64,
 }
 
-fn unavailable(reason: impl Into<String>) -> GatewayError {
-    GatewayError::new(ErrorKind::Unavailable, reason)
-}
-
 fn changed_leader() -> GatewayError {
-    unavailable(
+    GatewayError::unavailable(
         "Expected current identity data, but partition 1 is changing its leader; retry with backoff",
     )
 }
@@ -122,15 +118,17 @@ impl IdentityReplica {
         let confirmed_us = self.confirmed_us.load(Ordering::Acquire);
         if confirmed_us == NEVER || self.is_initializing.load(Ordering::Acquire) {
             if let Some(reason) = &*self.level_too_low.lock() {
-                return Err(unavailable(format!("This gateway cannot check access: {reason}")));
+                return Err(GatewayError::unavailable(format!(
+                    "This gateway cannot check access: {reason}"
+                )));
             }
-            return Err(unavailable(
+            return Err(GatewayError::unavailable(
                 "This gateway has not loaded the users and authorizations yet; retry with backoff",
             ));
         }
         let age_us = u64::try_from(self.now_us().saturating_sub(confirmed_us)).unwrap_or(0);
         if Duration::from_micros(age_us) > *max_age {
-            return Err(unavailable(format!(
+            return Err(GatewayError::unavailable(format!(
                 "This gateway cannot check access: the leader of partition 1 has not confirmed the users and \
                  authorizations for more than {max_age:?}; retry with backoff, or use another gateway"
             )));

@@ -55,9 +55,9 @@ impl Password {
     /// If the system has no source of randomness.
     pub fn generate() -> Result<Self> {
         let mut bytes = [0; GENERATED_PASSWORD_BYTES];
-        SystemRandom::new().fill(&mut bytes).map_err(|_| {
-            GatewayError::new(ErrorKind::Internal, "The system has no source of randomness")
-        })?;
+        SystemRandom::new()
+            .fill(&mut bytes)
+            .map_err(|_| GatewayError::internal("The system has no source of randomness"))?;
         // A leading hyphen would read as an option on a command line.
         Ok(Self(URL_SAFE_NO_PAD.encode(bytes).replace('-', "_")))
     }
@@ -318,7 +318,7 @@ impl Gateway {
         if is_set_up || self.policy().authenticates {
             let reason = "Expected to create the first administrator, but the setup has been completed, or \
                           authentication is on: then a broker creates it";
-            return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+            return Err(GatewayError::forbidden(reason));
         }
         normalize(&mut user).map_err(GatewayError::invalid)?;
         user.password_hash = password.hash().await?;

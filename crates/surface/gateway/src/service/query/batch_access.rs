@@ -83,8 +83,7 @@ impl Scope {
         };
         let scope = self.with_permission(PROCESS_DEFINITIONS.access.permission(), Ids::All);
         let target = scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?;
-        let target: Value = serde_json::from_str(&target)
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let target: Value = serde_json::from_str(&target).map_err(GatewayError::internal)?;
         if !target["processDefinitionId"].as_str().is_some_and(|id| rights.allows(UPDATE, id)) {
             return Err(forbidden(UPDATE));
         }

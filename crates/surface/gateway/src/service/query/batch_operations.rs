@@ -11,7 +11,7 @@ use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 
 use super::request::Query;
 use super::{DELETED_WITH_HISTORY, Page, not_found};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, saturate, time};
 use crate::service::Scope;
 
@@ -105,8 +105,7 @@ struct Part {
 }
 
 fn read_part(json: &str) -> Result<BatchOperation> {
-    let part: Part = serde_json::from_str(json)
-        .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+    let part: Part = serde_json::from_str(json).map_err(GatewayError::internal)?;
     Ok(BatchOperation {
         key: part.key,
         operation_type: part.operation_type,

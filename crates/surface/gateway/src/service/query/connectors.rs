@@ -7,7 +7,7 @@ use skep_rest_model::connectors::Connector;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::workers::connected;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::Scope;
@@ -24,9 +24,7 @@ impl Scope {
         let file = self.definition_file(&PROCESS_DEFINITIONS, definition_key).await?;
         let parsed =
             tokio::task::spawn_blocking(move || usages(&skep_text::xml(&file).unwrap_or_default()));
-        let mut usages = parsed
-            .await
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let mut usages = parsed.await.map_err(GatewayError::internal)?;
         usages.retain(|it| definition["processDefinitionId"] == it.process_id);
         Ok((definition, usages))
     }

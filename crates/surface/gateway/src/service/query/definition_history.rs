@@ -82,8 +82,7 @@ impl Scope {
 
     async fn definition_in_tenants(&self, entity: &Entity, key: i64) -> Result<Option<Value>> {
         match self.with_permission(entity.access.permission(), Ids::All).get(entity, key).await {
-            Ok(row) => serde_json::from_str(&row)
-                .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string())),
+            Ok(row) => serde_json::from_str(&row).map_err(GatewayError::internal),
             Err(error) if error.kind == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error),
         }

@@ -10,7 +10,7 @@ use skep_search::{Cell, Field, FieldKind as Kind, Row};
 
 use super::Page;
 use super::request::Query;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty};
 use crate::service::Scope;
 use crate::service::access::Principal;
@@ -163,7 +163,7 @@ fn page(query: &Query, rows: Rows, json: fn(&IdentityRecord) -> Json) -> Page {
 
 fn not_found(entity_type: EntityType, id: &str) -> GatewayError {
     let reason = format!("Expected {} '{}', but there is none", entity_type.noun(), excerpt(id));
-    GatewayError::new(ErrorKind::NotFound, reason)
+    GatewayError::not_found(reason)
 }
 
 fn read_permission(entity_type: EntityType) -> Permission {

@@ -9,7 +9,7 @@ use skep_protocol::permission;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::JOB_TYPE_DEFINITIONS_MAX;
 use crate::service::Scope;
 
@@ -17,10 +17,6 @@ use crate::service::Scope;
 #[serde(rename_all = "camelCase")]
 struct Definition {
     process_definition_id: String,
-}
-
-fn internal(error: impl ToString) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, error.to_string())
 }
 
 impl Scope {
@@ -46,13 +42,15 @@ impl Scope {
         // Newest first: a type that is in use ends the search early.
         for key in keys.into_iter().rev().map(u64::cast_signed) {
             let row = self.get(&PROCESS_DEFINITIONS, key).await?;
-            let id =
-                serde_json::from_str::<Definition>(&row).map_err(internal)?.process_definition_id;
+            let id = serde_json::from_str::<Definition>(&row)
+                .map_err(GatewayError::internal)?
+                .process_definition_id;
             let file = self.definition_file(&PROCESS_DEFINITIONS, key).await?;
             let read = move || types.add_process(&skep_text::xml(&file).ok()?, &id);
-            let read = tokio::task::spawn_blocking(read).await.map_err(internal)?;
-            types =
-                read.ok_or_else(|| internal(format!("cannot read process definition {key}")))?;
+            let read = tokio::task::spawn_blocking(read).await.map_err(GatewayError::internal)?;
+            types = read.ok_or_else(|| {
+                GatewayError::internal(format!("cannot read process definition {key}"))
+            })?;
             if types.names.contains(job_type) {
                 return Ok(used);
             }

@@ -25,12 +25,12 @@ use std::fmt::Display;
 pub(crate) use self::merge::Page;
 pub(crate) use self::request::supported_operators;
 pub(crate) use self::view::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::GatewayError;
 
 /// Why the view may lack an entity.
 const DELETED_WITH_HISTORY: &str = "it may have been deleted with its history";
 
 fn not_found(what: &str, key: impl Display, hint: &str) -> GatewayError {
     let reason = format!("Expected {what} with key '{key}', but there is none; {hint}");
-    GatewayError::new(ErrorKind::NotFound, reason)
+    GatewayError::not_found(reason)
 }

@@ -14,8 +14,7 @@ use super::{DELETED_WITH_HISTORY, not_found};
 use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::access::reads::forbidden;
 use crate::service::command::FIRST_PARTITION;
-use crate::service::validate::excerpt;
-use crate::service::{Scope, caveats};
+use crate::service::{Scope, caveats, validate};
 
 /// A parsed search of one entity in the view.
 pub(crate) struct ViewSearch {
@@ -51,7 +50,7 @@ impl ViewSearch {
         keys: impl IntoIterator<Item = Key>,
     ) -> Result<Self> {
         let mut search = Self::read(entity, &Json::Null, Values::Cut)?;
-        let unknown = || GatewayError::new(ErrorKind::Internal, format!("unknown field '{name}'"));
+        let unknown = || GatewayError::internal(format!("unknown field '{name}'"));
         let condition = key_condition(entity, name, 0).ok_or_else(unknown)?;
         let operands = keys.into_iter().map(|key| Value::from(key.cast_signed())).collect();
         search.query.conditions.push(Condition { operands, ..condition });
@@ -206,10 +205,7 @@ impl Scope {
         let evaluation = parts.filter(|(_, number)| number.parse::<u32>().is_ok());
         let evaluation = evaluation.and_then(|(evaluation, _)| evaluation.parse().ok());
         let evaluation = evaluation.ok_or_else(|| {
-            GatewayError::invalid(format!(
-                "Expected the key of a decision instance, as in 2251799813685249-1, but found '{}'",
-                excerpt(key)
-            ))
+            validate::mismatch("the key of a decision instance, as in 2251799813685249-1", key)
         })?;
         let (partition, _) = self.gateway().locate(evaluation)?;
         let found = self.lookup(partition, &DECISION_INSTANCES, Value::from(key), key).await;
@@ -227,8 +223,7 @@ impl Scope {
             }
             found => found,
         }?;
-        let task: Json = serde_json::from_str(&task.json)
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let task: Json = serde_json::from_str(&task.json).map_err(GatewayError::internal)?;
         Ok(if task["hasVariableSnapshot"] == true { &TASK_SNAPSHOT } else { &TASK_VARIABLES })
     }
 
@@ -300,7 +295,7 @@ impl Scope {
         }
         file.ok_or_else(|| {
             let reason = format!("Expected {} with key '{key}', but there is none", entity.one);
-            GatewayError::new(ErrorKind::NotFound, reason)
+            GatewayError::not_found(reason)
         })
     }
 }

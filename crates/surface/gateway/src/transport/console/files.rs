@@ -6,7 +6,7 @@ use http::{HeaderMap, HeaderValue, Uri, header};
 
 use super::Console;
 use super::pack::File;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::GatewayError;
 use crate::transport::http::{BasePath, Problem, problem};
 
 /// The base path of the console.
@@ -47,9 +47,7 @@ fn answer(file: &File, asked: &HeaderMap, base: &BasePath) -> Result<Response, P
     let mut response = if is_gzip {
         file.gzipped.clone().into_response()
     } else {
-        let failed =
-            |error: std::io::Error| GatewayError::new(ErrorKind::Internal, error.to_string());
-        let bytes = file.unpacked().map_err(failed)?;
+        let bytes = file.unpacked().map_err(GatewayError::internal)?;
         if needs_prefix {
             let (from, to) = (format!("=\"{BASE_PATH}"), format!("=\"{base}{BASE_PATH}"));
             String::from_utf8_lossy(&bytes).replace(&from, &to).into_response()

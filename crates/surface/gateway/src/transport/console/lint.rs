@@ -37,9 +37,9 @@ pub(super) async fn lint(
         };
         // The thread holds the permit: a cancelled request does not stop it.
         let task = tokio::task::spawn_blocking(move || (linter(file, now_ms), permit).0);
-        let mut findings = task.await.map_err(|error| {
-            GatewayError::new(ErrorKind::Internal, format!("Validation failed: {error}"))
-        })?;
+        let mut findings = task
+            .await
+            .map_err(|error| GatewayError::internal(format!("Validation failed: {error}")))?;
         let omitted = saturate(findings.len().saturating_sub(LINT_FINDINGS_MAX));
         findings.truncate(LINT_FINDINGS_MAX);
         Ok(Json::of(&LintReport { findings, omitted }))

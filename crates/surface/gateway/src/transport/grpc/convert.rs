@@ -4,7 +4,7 @@ use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole, PartitionSta
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
 use skep_transcode as transcode;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::proto;
 use crate::proto::process_instance_creation_runtime_instruction::Instruction;
 use crate::service::{Address, validate};
@@ -64,8 +64,7 @@ pub(super) fn creation(
 
 /// A stored document as JSON text. A corrupt one is an internal error.
 pub(super) fn document_out(bytes: &[u8]) -> Result<String> {
-    transcode::msgpack_to_json(bytes)
-        .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
+    transcode::msgpack_to_json(bytes).map_err(GatewayError::internal)
 }
 
 pub(super) fn topology(topology: &Topology, address: &Address) -> proto::TopologyResponse {

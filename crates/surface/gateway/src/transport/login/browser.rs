@@ -6,7 +6,7 @@ use cookie::{Cookie, SameSite};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, header};
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::service::access::Peer;
 use crate::service::authentication::{AuthenticationSettings, HttpUrl};
 use crate::transport::http::BasePath;
@@ -97,7 +97,7 @@ impl Browser<'_> {
         let message = "Cross-origin request rejected: a page of another origin cannot log in, log out, or use a \
                        session cookie or a client certificate. Send an Authorization header instead, or set \
                        --public-url if a proxy changes the host";
-        if is_same { Ok(()) } else { Err(GatewayError::new(ErrorKind::Forbidden, message)) }
+        if is_same { Ok(()) } else { Err(GatewayError::forbidden(message)) }
     }
 
     fn is_own(&self, origin: &str) -> bool {

@@ -16,7 +16,7 @@ use skep_rest_model::console::{LoginProvider, Logout, Session, SessionUser};
 use url::form_urlencoded;
 
 use self::browser::{Browser, LOGIN_COOKIE, SESSION_COOKIE};
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::{ANONYMOUS_BODY_TIMEOUT, CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
 use crate::service::Gateway;
@@ -59,7 +59,7 @@ fn callback_name(path: &str) -> Option<&str> {
 fn protected(request: &Parts) -> Result<(&Authenticator, Browser<'_>)> {
     let authenticator = request.extensions.get::<Authenticator>().ok_or_else(|| {
         let message = "This server has no login, because it was started without --auth";
-        GatewayError::new(ErrorKind::NotFound, message)
+        GatewayError::not_found(message)
     })?;
     Ok((authenticator, Browser { request, settings: authenticator.settings() }))
 }

@@ -62,5 +62,5 @@ pub(super) fn admits(
         "request with a recovery token"
     );
     management.gateway().audit(&caller, "use_recovery_token", &format!("{method} {path}"), denial);
-    denial.map_or(Ok(true), |reason| Err(GatewayError::new(ErrorKind::Forbidden, reason)))
+    denial.map_or(Ok(true), |reason| Err(GatewayError::forbidden(reason)))
 }

@@ -10,7 +10,7 @@ use skep_rest_model::cluster::{
 };
 use skep_rest_model::identity::{Caller, DefaultTenant};
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, saturate, time};
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::{Address, Call, Gateway, Operation, validate};
@@ -92,7 +92,7 @@ fn broker(status: &BrokerStatus, config: Option<&ClusterConfig>, gateway: &Gatew
 pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode, Problem> {
     if gateway.is_recovering() {
         let detail = "The cluster is in recovery mode, and processes nothing";
-        return Err(GatewayError::new(ErrorKind::Unavailable, detail).into());
+        return Err(GatewayError::unavailable(detail).into());
     }
     let topology = gateway.node().topology();
     let led = |id| topology.leader(id).is_some_and(|it| it.health == PartitionHealth::Healthy);
@@ -101,7 +101,7 @@ pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode,
     }
     let detail =
         "No partition has a healthy leader; see /actuator/partitions on the management port";
-    Err(GatewayError::new(ErrorKind::Unavailable, detail).into())
+    Err(GatewayError::unavailable(detail).into())
 }
 
 pub(super) async fn license() -> Json {

@@ -74,10 +74,7 @@ pub(super) async fn create(
             None | Some("JSON") => false,
             Some("SECRET_REFERENCE") => true,
             Some(other) => {
-                return Err(GatewayError::invalid(format!(
-                    "Expected the kind JSON or SECRET_REFERENCE, but found '{}'",
-                    validate::excerpt(other)
-                )));
+                return Err(validate::mismatch("the kind JSON or SECRET_REFERENCE", other));
             }
         };
         let record = ClusterVariableRecord { has_secret_references, ..record };

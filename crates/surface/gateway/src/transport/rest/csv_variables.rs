@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 use skep_rest_model::Key;
 use skep_view::entity::VARIABLES;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::{CSV_PAGE_ROWS, CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
 use crate::service::{Scope, validate};
 use crate::transport::http::route::LinkedVariables;
@@ -109,7 +109,7 @@ fn header(name: &str) -> String {
 }
 
 fn parse(json: &str) -> Result<Variable> {
-    serde_json::from_str(json).map_err(|it| GatewayError::new(ErrorKind::Internal, it.to_string()))
+    serde_json::from_str(json).map_err(GatewayError::internal)
 }
 
 /// A string loses its quotes. Other values stay JSON text, so numbers keep all their digits.

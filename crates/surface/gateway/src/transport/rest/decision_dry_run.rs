@@ -2,11 +2,10 @@
 
 use skep_rest_model::decision_dry_run::{DecisionDryRun, DryRun, DryRunCase};
 
-use crate::error::{GatewayError, Result};
+use crate::error::Result;
 use crate::json::Json;
 use crate::service::decision_dry_run::{Case, evaluate};
-use crate::service::validate::excerpt;
-use crate::service::{Call, Operation};
+use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Body, document};
 
 pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json> {
@@ -21,17 +20,11 @@ pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json>
 }
 
 fn case(index: usize, case: DryRunCase, now_ms: i64) -> Result<Case> {
-    let time = |text: &str| {
-        text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
-            GatewayError::invalid(format!(
-                "Expected cases[{index}].evaluationDate as in 2030-01-31T12:00:00Z, but found '{}'",
-                excerpt(text)
-            ))
-        })
-    };
+    let expected = format!("cases[{index}].evaluationDate as in 2030-01-31T12:00:00Z");
+    let time = case.evaluation_date.map(|it| validate::timestamp_ms(expected, &it.0));
     Ok(Case {
         variables: document(&format!("cases[{index}].variables"), case.variables.as_deref())?,
-        now_ms: case.evaluation_date.map_or(Ok(now_ms), |it| time(&it.0))?,
+        now_ms: time.transpose()?.unwrap_or(now_ms),
         decision_id: case.decision_definition_id,
     })
 }

@@ -1,13 +1,12 @@
 //! The evaluation of decisions.
 
 use http::StatusCode;
-use skep_feel::MsgpackError;
 use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY};
 use skep_rest_model::OnlyReference;
 use skep_rest_model::decisions::{DecisionEvaluation, EvaluatedDecision, Evaluation};
 use skep_view::trace;
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::service::command::{Evaluated, value_out};
 use crate::service::{Call, Operation};
@@ -59,7 +58,6 @@ fn evaluated_decision(
     instance_key: String,
     tenant_id: &str,
 ) -> Result<EvaluatedDecision<Json, Json>> {
-    let broken = |error: MsgpackError| GatewayError::new(ErrorKind::Internal, error.to_string());
     Ok(EvaluatedDecision {
         decision_definition_id: decision.decision_id.clone(),
         decision_definition_name: decision.decision_name.clone(),
@@ -67,8 +65,12 @@ fn evaluated_decision(
         decision_definition_type: decision.decision_type.clone(),
         output: value_out(&decision.decision_output)?,
         tenant_id: tenant(tenant_id),
-        matched_rules: trace::rules(&decision.matched_rules).map_err(broken)?.into(),
-        evaluated_inputs: trace::inputs(&decision.evaluated_inputs).map_err(broken)?.into(),
+        matched_rules: trace::rules(&decision.matched_rules)
+            .map_err(GatewayError::internal)?
+            .into(),
+        evaluated_inputs: trace::inputs(&decision.evaluated_inputs)
+            .map_err(GatewayError::internal)?
+            .into(),
         decision_definition_key: decision.decision_key.into(),
         decision_evaluation_instance_key: instance_key,
     })

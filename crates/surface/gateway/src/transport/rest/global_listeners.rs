@@ -59,11 +59,13 @@ fn check_id(id: &str) -> Result<()> {
     if id.len() <= LISTENER_ID_CHARS_MAX && id.chars().all(is_allowed) {
         return Ok(());
     }
-    Err(GatewayError::invalid(format!(
-        "Expected the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and \
-         _~@.+-, but found '{}'",
-        validate::excerpt(id)
-    )))
+    Err(validate::mismatch(
+        format!(
+            "the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and \
+         _~@.+-"
+        ),
+        id,
+    ))
 }
 
 async fn change(

@@ -21,10 +21,7 @@ const TERMINATE: &str = "TERMINATE_PROCESS_INSTANCE";
 fn last_element(instruction: RuntimeInstruction) -> Result<String> {
     match instruction.r#type {
         Some(other) if !other.eq_ignore_ascii_case(TERMINATE) => {
-            Err(GatewayError::invalid(format!(
-                "Expected a runtime instruction of type {TERMINATE}, but found '{}'",
-                validate::excerpt(&other)
-            )))
+            Err(validate::mismatch(format!("a runtime instruction of type {TERMINATE}"), &other))
         }
         _ => Ok(instruction.after_element_id),
     }

@@ -75,11 +75,11 @@ fn move_instruction(request: Move) -> Result<MoveInstruction> {
         "direct" if key.is_some() => false,
         "inferred" | "sourceparent" if key.is_none() => true,
         _ => {
-            return Err(GatewayError::invalid(format!(
-                "Expected the ancestorScopeType direct with an ancestorElementInstanceKey, or inferred or \
-                 sourceParent without one, but found '{}'",
-                validate::excerpt(&kind)
-            )));
+            return Err(validate::mismatch(
+                "the ancestorScopeType direct with an ancestorElementInstanceKey, or inferred or \
+                 sourceParent without one",
+                &kind,
+            ));
         }
     };
     Ok(MoveInstruction {

@@ -14,7 +14,7 @@ use subtle::ConstantTimeEq;
 use super::Provider;
 use super::grant::{Grant, error_code};
 use super::provider::has_issuer;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::limits::OIDC_LOGIN_TIMEOUT;
 use crate::service::access::Principal;
 use crate::service::authentication::digest::{base64url, random_token, sha256};
@@ -60,7 +60,7 @@ impl Authenticator {
     ) -> Result<(String, String)> {
         let Some((provider, login)) = self.login_provider(provider_id) else {
             let message = format!("No OIDC provider '{}' offers a login", excerpt(provider_id));
-            return Err(GatewayError::new(ErrorKind::NotFound, message));
+            return Err(GatewayError::not_found(message));
         };
         let endpoint =
             provider.endpoint(login.authorization_uri.as_ref(), "authorization_endpoint");

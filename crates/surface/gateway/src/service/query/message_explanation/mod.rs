@@ -20,7 +20,7 @@ use skep_view::{Entity, Values};
 
 use super::ViewSearch;
 use super::state::buffered_messages::row;
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{non_empty, optional_key, saturate, tenant};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_WINDOW_MAX};
 use crate::service::Scope;
@@ -173,7 +173,7 @@ impl Scope {
         let search = ViewSearch::read(entity, request, Values::Cut)?;
         let page = self.search_view(&search).await?.complete()?;
         let rows: Result<Vec<HistoryRow>, _> = page.items().map(serde_json::from_str).collect();
-        rows.map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
+        rows.map_err(GatewayError::internal)
     }
 }
 

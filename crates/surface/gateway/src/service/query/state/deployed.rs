@@ -9,7 +9,7 @@ use skep_protocol::{
 use skep_rest_model::resources::{Form, ResourceMetadata};
 use skep_view::entity::{PROCESS_DEFINITIONS, USER_TASKS};
 
-use crate::error::{ErrorKind, GatewayError, Result};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -27,13 +27,9 @@ struct Task {
     element_id: String,
 }
 
-fn internal(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, error.to_string())
-}
-
 impl Scope {
     async fn task(&self, key: i64) -> Result<Task> {
-        serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(internal)
+        serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(GatewayError::internal)
     }
 
     /// The documentation of a user task's element. The right to read the task includes it.
@@ -44,10 +40,10 @@ impl Scope {
         let file =
             scope.definition_file(&PROCESS_DEFINITIONS, task.process_definition_key.0).await?;
         let text = tokio::task::spawn_blocking(move || {
-            let xml = skep_text::xml(&file).map_err(internal)?;
+            let xml = skep_text::xml(&file).map_err(GatewayError::internal)?;
             Ok(skep_bpmn::documentation(&xml, &task.element_id))
         });
-        text.await.map_err(internal)?
+        text.await.map_err(GatewayError::internal)?
     }
 
     /// The form with this key.
@@ -112,14 +108,11 @@ impl Scope {
             return Err(not_found("a process definition", key, GONE));
         }
         if found.form.is_none() && !found.form_id.is_empty() {
-            return Err(GatewayError::new(
-                ErrorKind::NotFound,
-                format!(
-                    "Expected the form '{}' of the start event of process definition '{key}', but it is not \
+            return Err(GatewayError::not_found(format!(
+                "Expected the form '{}' of the start event of process definition '{key}', but it is not \
                      deployed; deploy it",
-                    found.form_id
-                ),
-            ));
+                found.form_id
+            )));
         }
         Ok(found.form)
     }

@@ -18,7 +18,7 @@ use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, time};
 use crate::service::admin::backup_id;
 use crate::service::validate::excerpt;
-use crate::service::{Call, Operation, Scope, physical_tenant};
+use crate::service::{Call, Operation, Scope, physical_tenant, validate};
 use crate::transport::http::{OptionalBody, Query};
 
 /// Runs a request whose physical tenant exists.
@@ -36,9 +36,7 @@ pub(super) async fn run<T: Send, F: Future<Output = Result<T>> + Send>(
 }
 
 fn id_in_path(text: &str) -> Result<BackupId> {
-    backup_id(text.parse().map_err(|_| {
-        GatewayError::invalid(format!("Expected a backup id, but found '{}'", excerpt(text)))
-    })?)
+    backup_id(text.parse().map_err(|_| validate::mismatch("a backup id", text))?)
 }
 
 /// The backups whose ids have the prefix, highest id first.

@@ -15,8 +15,7 @@ use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate, time};
 use crate::service::admin::backup_id;
 use crate::service::admin::restore::{BrokerProgress, PartitionProgress};
-use crate::service::validate::excerpt;
-use crate::service::{Call, Operation, physical_tenant};
+use crate::service::{Call, Operation, physical_tenant, validate};
 use crate::transport::http::{OptionalBody, Query};
 
 /// The operations that change the mode of a broker.
@@ -28,12 +27,8 @@ fn change_id(plan: &RecoveryPlan) -> String {
 
 fn mode_of(name: &str) -> Result<Mode> {
     let mut modes = [Mode::Processing, Mode::Recovering].into_iter();
-    modes.find(|it| it.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
-        let found = excerpt(name);
-        GatewayError::invalid(format!(
-            "Expected the mode PROCESSING or RECOVERING, but found '{found}'"
-        ))
-    })
+    let mode = modes.find(|it| it.name().eq_ignore_ascii_case(name));
+    mode.ok_or_else(|| validate::mismatch("the mode PROCESSING or RECOVERING", name))
 }
 
 pub(crate) async fn change_mode(call: Call, Query(change): Query<ModeChange>) -> Result<Json> {
@@ -183,13 +178,6 @@ fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection> {
 }
 
 fn instant(name: &str, text: Option<String>) -> Result<Option<i64>> {
-    let parse = |text: String| {
-        text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
-            GatewayError::invalid(format!(
-                "Expected an RFC 3339 timestamp like 2026-01-31T12:00:00Z for {name}, but found '{}'",
-                excerpt(&text)
-            ))
-        })
-    };
-    text.map(parse).transpose()
+    let expected = format!("an RFC 3339 timestamp like 2026-01-31T12:00:00Z for {name}");
+    text.map(|text| validate::timestamp_ms(expected, &text)).transpose()
 }

@@ -6,18 +6,14 @@ mod upload;
 
 pub(super) use self::download::{delete, get, get_linked, link};
 pub(super) use self::upload::{create, create_batch};
-use crate::error::{GatewayError, Result};
-use crate::service::Call;
+use crate::error::Result;
 use crate::service::documents::STORE_ID;
-use crate::service::validate::excerpt;
+use crate::service::{Call, validate};
 
 fn check_store_id(store_id: Option<&str>) -> Result<()> {
     match store_id {
         None | Some("" | STORE_ID) => Ok(()),
-        Some(other) => Err(GatewayError::invalid(format!(
-            "Expected the storeId '{STORE_ID}' or none, but found '{}'",
-            excerpt(other)
-        ))),
+        Some(other) => Err(validate::mismatch(format!("the storeId '{STORE_ID}' or none"), other)),
     }
 }
 

@@ -11,22 +11,14 @@ use skep_rest_model::documents::{
 
 use super::parts::{BATCH, File, Form, Parts, SINGLE};
 use super::{check_store_id, in_tenant};
-use crate::error::{GatewayError, Result};
+use crate::error::Result;
 use crate::json::{self, Json};
 use crate::service::documents::STORE_ID;
-use crate::service::validate::excerpt;
-use crate::service::{Call, Operation};
+use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Problem, Query, document, parse};
 
 fn complete(given: Given, file: &File) -> Result<Metadata> {
-    let time = |text: String| {
-        text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
-            GatewayError::invalid(format!(
-                "Expected expiresAt as in 2030-01-31T12:00:00Z, but found '{}'",
-                excerpt(&text)
-            ))
-        })
-    };
+    let time = |it: String| validate::timestamp_ms("expiresAt as in 2030-01-31T12:00:00Z", &it);
     // The reference has to be a valid variable.
     document("customProperties", given.custom_properties.as_deref())?;
     let content_type =
