@@ -11,6 +11,7 @@ use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
 use skep_transcode::msgpack_to_json;
 
+pub(crate) use self::serializer::append_to;
 use crate::error::{GatewayError, Result};
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
@@ -95,6 +96,7 @@ pub(crate) fn saturate(number: impl TryInto<i64>) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ErrorKind;
     use skep_transcode::value_to_msgpack;
 
     #[test]

@@ -98,30 +98,16 @@ responses! {
         pub jobs: Vec<J>,
     }
 
-    pub struct ActivatedJob<'a, V: Default = Object> {
-        pub r#type: Text<'a>,
-        pub process_definition_id: Text<'a>,
-        pub process_definition_version: i64,
-        pub element_id: Text<'a>,
-        pub custom_headers: OrderedMap<Text<'a>, Text<'a>>,
-        pub worker: Text<'a>,
-        pub retries: i64,
-        pub deadline: i64,
-        pub variables: V,
-        pub tenant_id: Text<'a>,
-        pub physical_tenant_id: Text<'a>,
-        pub job_key: Key,
-        pub process_instance_key: Key,
-        pub process_definition_key: Key,
-        pub element_instance_key: Key,
-        pub kind: Text<'a>,
-        pub listener_event_type: Text<'a>,
-        pub user_task: Option<JobUserTask<'a>>,
-        pub tags: Cow<'a, [String]>,
-        pub root_process_instance_key: Option<Key>,
-        pub business_id: Option<Text<'a>>,
-        pub priority: i64,
-        pub job_lease_token: Option<Text<'a>>,
+    /// Whether a deployed process has a job type: the entity `job-types` of the gRPC search.
+    pub struct JobTypeUsage {
+        pub is_used: bool,
+        /// If it is unused: all job types that are in use.
+        pub items: Vec<String>,
+        /// If it is unused: whether a process computes a job type.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub has_expressions: Option<bool>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub has_tenants: Option<bool>,
     }
 
     /// The user task of a task listener job.
@@ -137,4 +123,61 @@ responses! {
         pub priority: i64,
         pub user_task_key: Key,
     }
+}
+
+/// Takes the members of an [`ActivatedJob`] that have the type `T`.
+pub trait MemberWriter<T> {
+    /// `prefix` is the constant JSON text before the value, such as `,"worker":`.
+    fn member(&mut self, prefix: &'static str, value: &T);
+}
+
+/// Declares [`ActivatedJob`] from the JSON name, the field and the type of each member.
+///
+/// Most of a job's JSON is member names. Serde passes a name without its punctuation, which then costs four appends
+/// instead of one (ADR 66).
+macro_rules! activated_job {
+    ($($(#[$doc:meta])* $name:literal $field:ident: $type:ty,)*) => {
+        responses! {
+            pub struct ActivatedJob<'a, V: Default = Object, H: Default = OrderedMap<Text<'a>, Text<'a>>> {
+                $($(#[$doc])* #[serde(rename = $name)] pub $field: $type,)*
+            }
+        }
+
+        impl<'a, V: Default, H: Default> ActivatedJob<'a, V, H> {
+            /// Passes each member to the writer, in the order of their declaration.
+            #[inline]
+            pub fn write_members<W>(&self, writer: &mut W)
+            where
+                $(W: MemberWriter<$type>,)*
+            {
+                $(MemberWriter::<$type>::member(writer, concat!(",\"", $name, "\":"), &self.$field);)*
+            }
+        }
+    };
+}
+
+activated_job! {
+    "type" r#type: Text<'a>,
+    "processDefinitionId" process_definition_id: Text<'a>,
+    "processDefinitionVersion" process_definition_version: i64,
+    "elementId" element_id: Text<'a>,
+    "customHeaders" custom_headers: H,
+    "worker" worker: Text<'a>,
+    "retries" retries: i64,
+    "deadline" deadline: i64,
+    "variables" variables: V,
+    "tenantId" tenant_id: Text<'a>,
+    "physicalTenantId" physical_tenant_id: Text<'a>,
+    "jobKey" job_key: Key,
+    "processInstanceKey" process_instance_key: Key,
+    "processDefinitionKey" process_definition_key: Key,
+    "elementInstanceKey" element_instance_key: Key,
+    "kind" kind: Text<'a>,
+    "listenerEventType" listener_event_type: Text<'a>,
+    "userTask" user_task: Option<JobUserTask<'a>>,
+    "tags" tags: Cow<'a, [String]>,
+    "rootProcessInstanceKey" root_process_instance_key: Option<Key>,
+    "businessId" business_id: Option<Text<'a>>,
+    "priority" priority: i64,
+    "jobLeaseToken" job_lease_token: Option<Text<'a>>,
 }

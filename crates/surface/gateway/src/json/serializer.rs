@@ -15,9 +15,17 @@ const BUFFER_BYTES: usize = 512;
 
 /// The JSON of a value. Bytes in it have to be JSON text, and are written verbatim.
 pub(super) fn to_vec(value: &impl Serialize) -> Result<Vec<u8>> {
-    let mut inner = Inner::with_formatter(Vec::with_capacity(BUFFER_BYTES), Verbatim);
-    value.serialize(Writer(&mut inner))?;
-    Ok(inner.into_inner())
+    let mut json = Vec::with_capacity(BUFFER_BYTES);
+    append_to(&mut json, value).map(|()| json)
+}
+
+/// Like [`to_vec`], at the end of a buffer.
+#[inline]
+pub(crate) fn append_to(buffer: &mut Vec<u8>, value: &impl Serialize) -> Result<()> {
+    let mut inner = Inner::with_formatter(std::mem::take(buffer), Verbatim);
+    let result = value.serialize(Writer(&mut inner));
+    *buffer = inner.into_inner();
+    result
 }
 
 struct Verbatim;
@@ -75,6 +83,11 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     #[inline]
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<()> {
+        value.serialize(self)
+    }
+
+    #[inline]
     fn serialize_struct(self, name: &'static str, length: usize) -> Result<Fields<'a>> {
         // `RawValue` passes its text as a struct with such a name.
         if name.starts_with('$') {
@@ -101,7 +114,6 @@ impl<'a> Serializer for Writer<'a> {
         serialize_char(value: char) -> ();
         serialize_bytes(value: &[u8]) -> ();
         serialize_none() -> ();
-        serialize_some<T>(value: &T) -> ();
         serialize_unit() -> ();
         serialize_unit_struct(name: &'static str) -> ();
         serialize_unit_variant(name: &'static str, index: u32, variant: &'static str) -> ();

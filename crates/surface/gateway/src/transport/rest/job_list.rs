@@ -1,133 +1,50 @@
-//! Writes the response of a job activation.
+//! The response of a job activation, which grows with each delivery.
 //!
-//! The text is that of `skep_rest_model::jobs::ActivatedJobs`, which a test checks. Most of a job is constant field
-//! names, which serde would write piece by piece, and its variables go directly into the response.
+//! Its text is that of `skep_rest_model::jobs::ActivatedJobs`. The variables of a job are converted directly into it.
 
+use serde::{Serialize, Serializer};
 use skep_broker_api::ActivatedJob as Job;
-use skep_feel::msgpack::{JsonCache, plain_length};
-use skep_protocol::{NO_KEY, UserTaskRecord, tenant_or_default};
-use skep_rest_model::Key;
-use skep_rest_model::jobs::JobUserTask;
+use skep_feel::MsgpackError;
+use skep_feel::msgpack::JsonCache;
+use skep_protocol::{Header, UserTaskRecord};
+use skep_rest_model::jobs::{ActivatedJob, JobUserTask, MemberWriter};
 
 use crate::error::Result;
-use crate::json::{Json, corrupt_document, non_empty, optional_key};
+use crate::json::{append_to, corrupt_document, non_empty, optional_key, tenant};
+use crate::service::physical_tenant;
 
-const START: &str = r#"{"jobs":["#;
+const START: &[u8] = br#"{"jobs":["#;
 
 /// The usual size of a job's JSON without its variables.
 const FIELDS_BYTES: usize = 768;
 
-/// A response that jobs are appended to.
-#[derive(Default)]
-pub(super) struct JobList(Vec<u8>);
-
-impl JobList {
-    /// Fails if stored variables are corrupt.
-    pub(super) fn extend(&mut self, jobs: &[Job]) -> Result<()> {
-        // Variables grow by about a quarter.
-        self.0.reserve(jobs.iter().map(|it| FIELDS_BYTES + it.variables.len() / 4 * 5).sum());
-        let mut cache = JsonCache::new(jobs.len());
-        for job in jobs {
-            self.raw(if self.0.is_empty() { START } else { "," });
-            self.before_variables(job);
-            cache.append(&job.variables, &mut self.0).map_err(corrupt_document)?;
-            self.after_variables(job);
-        }
-        Ok(())
-    }
-
-    /// The bytes so far.
-    pub(super) fn len(&self) -> usize {
-        self.0.len().max(START.len())
-    }
-
-    pub(super) fn end(mut self) -> Vec<u8> {
-        if self.0.is_empty() {
-            self.raw(START);
-        }
-        self.raw("]}");
-        self.0
-    }
-
-    fn before_variables(&mut self, Job { job, .. }: &Job) {
-        self.raw(r#"{"type":"#).text(&job.job_type);
-        self.raw(r#","processDefinitionId":"#).text(&job.bpmn_process_id);
-        self.raw(r#","processDefinitionVersion":"#).number(job.process_definition_version.into());
-        self.raw(r#","elementId":"#).text(&job.element_id);
-        self.raw(r#","customHeaders":{"#);
-        for (index, header) in job.headers.iter().enumerate() {
-            self.separator(index).text(&header.key);
-            self.raw(":").text(&header.value);
-        }
-        self.raw(r#"},"worker":"#).text(&job.worker);
-        self.raw(r#","retries":"#).number(job.retries.into());
-        self.raw(r#","deadline":"#).number(job.deadline_ms);
-        self.raw(r#","variables":"#);
-    }
-
-    fn after_variables(&mut self, Job { key, job, user_task: task, .. }: &Job) {
-        self.raw(r#","tenantId":"#).text(tenant_or_default(&job.tenant_id));
-        self.raw(r#","physicalTenantId":"default","jobKey":"#).key(*key);
-        self.raw(r#","processInstanceKey":"#).key(job.process_instance_key);
-        self.raw(r#","processDefinitionKey":"#).key(job.process_definition_key);
-        self.raw(r#","elementInstanceKey":"#).key(job.element_instance_key);
-        self.raw(r#","kind":"#).text(job.kind().name());
-        self.raw(r#","listenerEventType":"#).text(job.listener_event().name());
-        self.raw(r#","userTask":"#);
-        match task {
-            Some(task) => self.0.extend_from_slice(&Json::of(&user_task(task)).into_bytes()),
-            None => self.null(),
-        }
-        self.raw(r#","tags":["#);
-        for (index, tag) in job.tags.iter().enumerate() {
-            self.separator(index).text(tag);
-        }
-        self.raw(r#"],"rootProcessInstanceKey":"#);
-        match job.root_process_instance_key {
-            // An older broker does not report it.
-            NO_KEY => self.null(),
-            root => self.key(root),
-        }
-        self.raw(r#","businessId":"#).optional_text(&job.business_id);
-        self.raw(r#","priority":"#).number(job.priority.into());
-        self.raw(r#","jobLeaseToken":"#).optional_text(&job.lease_token);
-        self.raw("}");
-    }
-
-    /// Inlined, so that a constant is copied without a call.
-    #[inline(always)]
-    fn raw(&mut self, json: &str) -> &mut Self {
-        self.0.extend_from_slice(json.as_bytes());
-        self
-    }
-
-    fn separator(&mut self, index: usize) -> &mut Self {
-        if index > 0 { self.raw(",") } else { self }
-    }
-
-    fn null(&mut self) {
-        self.raw("null");
-    }
-
-    fn number(&mut self, number: i64) {
-        self.raw(itoa::Buffer::new().format(number));
-    }
-
-    fn key(&mut self, key: skep_protocol::Key) {
-        self.raw("\"").number(Key::from(key).0);
-        self.raw("\"");
-    }
-
-    fn text(&mut self, text: &str) {
-        if plain_length(text.as_bytes()) == text.len() {
-            self.raw("\"").raw(text).raw("\"");
-        } else {
-            serde_json::to_writer(&mut self.0, text).expect("a vector takes every string");
-        }
-    }
-
-    fn optional_text(&mut self, text: &str) {
-        if text.is_empty() { self.null() } else { self.text(text) }
+fn activated_job<V: Default>(activated: &Job, variables: V) -> ActivatedJob<'_, V, Headers<'_>> {
+    let job = &activated.job;
+    ActivatedJob {
+        r#type: job.job_type.as_str().into(),
+        process_definition_id: job.bpmn_process_id.as_str().into(),
+        process_definition_version: job.process_definition_version.into(),
+        element_id: job.element_id.as_str().into(),
+        custom_headers: Headers(&job.headers),
+        worker: job.worker.as_str().into(),
+        retries: job.retries.into(),
+        deadline: job.deadline_ms,
+        variables,
+        tenant_id: tenant(&job.tenant_id),
+        physical_tenant_id: physical_tenant::DEFAULT.into(),
+        job_key: activated.key.into(),
+        process_instance_key: job.process_instance_key.into(),
+        process_definition_key: job.process_definition_key.into(),
+        element_instance_key: job.element_instance_key.into(),
+        kind: job.kind().name().into(),
+        listener_event_type: job.listener_event().name().into(),
+        user_task: activated.user_task.as_deref().map(user_task),
+        tags: job.tags.as_slice().into(),
+        // An older broker does not report it.
+        root_process_instance_key: optional_key(job.root_process_instance_key),
+        business_id: non_empty(&job.business_id),
+        priority: job.priority.into(),
+        job_lease_token: non_empty(&job.lease_token),
     }
 }
 
@@ -146,45 +63,92 @@ fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
     }
 }
 
+/// Task headers as a JSON object.
+#[derive(Default)]
+struct Headers<'a>(&'a [Header]);
+
+impl Serialize for Headers<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|it| (&it.key, &it.value)))
+    }
+}
+
+/// A response that jobs are appended to.
+#[derive(Default)]
+pub(super) struct JobList(Vec<u8>);
+
+impl JobList {
+    /// Fails if stored variables are corrupt.
+    pub(super) fn extend(&mut self, jobs: &[Job]) -> Result<()> {
+        let json = &mut self.0;
+        // Variables grow by about a quarter.
+        json.reserve(jobs.iter().map(|it| FIELDS_BYTES + it.variables.len() / 4 * 5).sum());
+        let mut cache = JsonCache::new(jobs.len());
+        for job in jobs {
+            json.extend_from_slice(if json.is_empty() { START } else { b"," });
+            let start = json.len();
+            let mut members = Members { json, cache: &mut cache, result: Ok(()) };
+            activated_job(job, Variables(&job.variables)).write_members(&mut members);
+            members.result.map_err(corrupt_document)?;
+            // The first member has a brace in place of its comma.
+            json[start] = b'{';
+            json.push(b'}');
+        }
+        Ok(())
+    }
+
+    /// The bytes so far.
+    pub(super) fn len(&self) -> usize {
+        self.0.len().max(START.len())
+    }
+
+    pub(super) fn end(mut self) -> Vec<u8> {
+        if self.0.is_empty() {
+            self.0.extend_from_slice(START);
+        }
+        self.0.extend_from_slice(b"]}");
+        self.0
+    }
+}
+
+/// Appends the members of one job.
+struct Members<'a, 'jobs> {
+    json: &'a mut Vec<u8>,
+    cache: &'a mut JsonCache<'jobs>,
+    result: Result<(), MsgpackError>,
+}
+
+impl<T: Serialize> MemberWriter<T> for Members<'_, '_> {
+    /// Inlined, so that the constant prefix is copied without a call.
+    #[inline(always)]
+    fn member(&mut self, prefix: &'static str, value: &T) {
+        self.json.extend_from_slice(prefix.as_bytes());
+        append_to(self.json, value).expect("only MessagePack can fail to serialize");
+    }
+}
+
+/// MessagePack that goes through the cache of its delivery.
+#[derive(Default)]
+struct Variables<'jobs>(&'jobs [u8]);
+
+impl<'jobs> MemberWriter<Variables<'jobs>> for Members<'_, 'jobs> {
+    fn member(&mut self, prefix: &'static str, variables: &Variables<'jobs>) {
+        self.json.extend_from_slice(prefix.as_bytes());
+        self.result = self.cache.append(variables.0, self.json);
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use skep_protocol::Header;
-    use skep_rest_model::jobs::{ActivatedJob, ActivatedJobs};
+    use skep_rest_model::jobs::ActivatedJobs;
 
     use super::*;
     use crate::error::ErrorKind;
-    use crate::json::{MessagePack, tenant};
+    use crate::json::{Json, MessagePack};
     use crate::testing::job;
 
-    fn model(activated: &Job) -> ActivatedJob<'_, MessagePack<'_>> {
-        let job = &activated.job;
-        let headers =
-            job.headers.iter().map(|it| (it.key.as_str().into(), it.value.as_str().into()));
-        ActivatedJob {
-            r#type: job.job_type.as_str().into(),
-            process_definition_id: job.bpmn_process_id.as_str().into(),
-            process_definition_version: job.process_definition_version.into(),
-            element_id: job.element_id.as_str().into(),
-            custom_headers: headers.collect(),
-            worker: job.worker.as_str().into(),
-            retries: job.retries.into(),
-            deadline: job.deadline_ms,
-            variables: MessagePack(&activated.variables),
-            tenant_id: tenant(&job.tenant_id),
-            physical_tenant_id: "default".into(),
-            job_key: activated.key.into(),
-            process_instance_key: job.process_instance_key.into(),
-            process_definition_key: job.process_definition_key.into(),
-            element_instance_key: job.element_instance_key.into(),
-            kind: job.kind().name().into(),
-            listener_event_type: job.listener_event().name().into(),
-            user_task: activated.user_task.as_deref().map(user_task),
-            tags: job.tags.as_slice().into(),
-            root_process_instance_key: optional_key(job.root_process_instance_key),
-            business_id: non_empty(&job.business_id),
-            priority: job.priority.into(),
-            job_lease_token: non_empty(&job.lease_token),
-        }
+    fn model(job: &Job) -> ActivatedJob<'_, MessagePack<'_>, Headers<'_>> {
+        activated_job(job, MessagePack(&job.variables))
     }
 
     #[test]
