@@ -1,4 +1,4 @@
-//! What goes wrong, as clients of either protocol are told: one table for gRPC and HTTP.
+//! Errors of requests, with one mapping to gRPC codes and HTTP statuses.
 
 use http::StatusCode;
 use skep_protocol::{Rejection, RejectionType};

@@ -29,8 +29,9 @@
 //!
 //! # Routes and OpenAPI
 //!
-//! The routes of the REST port are declared in `transport/rest/routes.rs` and
-//! `transport/console/routes.rs`. The same tables build the router and `GET /openapi.json`, whose
+//! Each resource of the REST API is a module of `transport/rest` with a table of its routes;
+//! `service/resource.rs` has the commands and queries that resources share. The console's table is
+//! `transport/console/routes.rs`. The tables build the router and `GET /openapi.json`, whose
 //! schemas are derived from the request and response types in `skep_rest_model`. The
 //! tests check their requests and responses against that document (`testing/conformance.rs`).
 //! Searches as CSV are a middleware over all search routes (`transport/rest/csv.rs`).

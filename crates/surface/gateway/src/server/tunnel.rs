@@ -6,37 +6,16 @@
 use axum::extract::Request;
 use http::Uri;
 
+use crate::transport::rest::TUNNELED;
+
 /// Precedes the path of the REST API.
 pub(super) const PREFIX: &str = "/rest";
-
-/// The resources that the commands of the CLI need.
-const RESOURCES: [&str; 19] = [
-    "authentication/me",
-    "authorizations",
-    "buffered-messages",
-    "cluster-variables",
-    "exports",
-    "global-task-listeners",
-    "groups",
-    "imports",
-    "job-limits",
-    "mapping-rules",
-    "process-instances",
-    "resources",
-    "roles",
-    "system/configuration",
-    "tenants",
-    "timers",
-    "topology",
-    "user-tasks",
-    "users",
-];
 
 /// The URI on the REST port, if this is such a request.
 pub(super) fn rest_uri(request: &Request) -> Option<Uri> {
     let target = request.uri().path_and_query()?.as_str().strip_prefix(PREFIX)?;
     let path = target.strip_prefix("/v2/")?;
-    let mut rests = RESOURCES.iter().filter_map(|resource| path.strip_prefix(resource));
+    let mut rests = TUNNELED.iter().filter_map(|resource| path.strip_prefix(resource));
     rests.find(|rest| rest.is_empty() || rest.starts_with(['/', '?']))?;
     let mut parts = request.uri().clone().into_parts();
     parts.path_and_query = Some(target.parse().ok()?);

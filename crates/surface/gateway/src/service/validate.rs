@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use bytes::Bytes;
+use skep_protocol::{Key, NO_KEY};
 use skep_transcode as transcode;
 
 use crate::error::{GatewayError, Result};
@@ -27,6 +28,16 @@ pub(crate) fn mismatch(expected: impl Display, found: &str) -> GatewayError {
 /// An RFC 3339 timestamp in epoch milliseconds.
 pub(crate) fn timestamp_ms(expected: impl Display, text: &str) -> Result<i64> {
     text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| mismatch(expected, text))
+}
+
+/// An optional key as the engine has it. Clients send 0 or -1 for none.
+pub(crate) fn key(given: i64) -> Key {
+    Key::try_from(given).unwrap_or(NO_KEY)
+}
+
+/// An optional key that selects something. An invalid one must match nothing; it must not count as absent.
+pub(crate) fn selecting_key(given: Option<skep_rest_model::Key>) -> Key {
+    given.map_or(NO_KEY, |it| Some(key(it.0)).filter(|it| *it != NO_KEY).unwrap_or(Key::MAX))
 }
 
 /// A required name.

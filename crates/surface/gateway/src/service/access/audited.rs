@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use http::{Method, Uri};
 
-use super::{Call, Operation, Scope};
+use super::{Call, Flag, Operation, Scope};
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::audit::TOOL_CALL;
 
@@ -79,7 +79,7 @@ impl Call {
     /// Records the end of an authenticated call, if it was denied or is a management change.
     pub(super) fn audit_outcome(&self, operation: Operation, error: Option<&GatewayError>) {
         let is_denied = error.is_some_and(|it| it.kind == ErrorKind::Forbidden && !it.is_rejection);
-        if self.authenticated.is_some() && (is_denied || operation.is_management_change()) {
+        if self.authenticated.is_some() && (is_denied || operation.has(Flag::Audited)) {
             let reason = error.map(|it| format!("{}: {}", it.kind.title(), it.message));
             self.audit(operation, reason.as_deref());
         }
@@ -112,9 +112,9 @@ impl Scope {
         self.call.audit_action(self.operation.label(), resource, failure);
     }
 
-    /// See [`Operation::is_management_change`].
+    /// See [`Flag::Audited`].
     pub(in crate::service) fn is_management_change(&self) -> bool {
-        self.operation.is_management_change()
+        self.operation.has(Flag::Audited)
     }
 }
 
@@ -129,7 +129,7 @@ impl Audited {
 impl Drop for Audited {
     /// A client that disconnects cancels the request, but not a change that has begun.
     fn drop(&mut self) {
-        if let Some(call) = self.call.take().filter(|_| self.operation.is_management_change()) {
+        if let Some(call) = self.call.take().filter(|_| self.operation.has(Flag::Audited)) {
             call.audit(
                 self.operation,
                 Some("The client disconnected; the change may have been applied"),

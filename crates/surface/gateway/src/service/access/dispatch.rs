@@ -9,7 +9,7 @@ use std::time::Duration;
 use skep_broker_api::{BrokerError, Response};
 use skep_protocol::{Command, Key, PartitionId, Payload};
 
-use super::{Call, Operation, Scope};
+use super::{Call, Flag, Operation, Scope};
 use crate::backend::{BoxFuture, SubmitError};
 use crate::error::{GatewayError, Result};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
@@ -41,7 +41,7 @@ impl Call {
         operation: Operation,
         command: impl FnOnce(&Scope) -> Result<(Option<PartitionId>, Command)>,
     ) -> Dispatched {
-        debug_assert!(!operation.is_management_change(), "a cancelled one would not be audited");
+        debug_assert!(!operation.has(Flag::Audited), "a cancelled one would not be audited");
         let start_us = self.gateway.inner.clock.monotonic_us();
         let mut scope = Scope { call: self, operation, rights: None };
         let sent = scope.check().and_then(|()| {

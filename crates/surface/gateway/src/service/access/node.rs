@@ -12,7 +12,8 @@ use skep_broker_api::{
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
-    AuditIntent, AuditRecord, IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload,
+    AuditIntent, AuditRecord, FeatureLevel, IdentitySetupIntent, IdentitySetupRecord, NO_KEY,
+    Payload,
 };
 use skep_protocol::{Command, JobBatchRecord, JobIntent, JobRecord, Key, PartitionId, key};
 use skep_view::{Changed, ProblemKind, ViewQuery, ViewRequest, ViewResponse as ViewResult};
@@ -73,6 +74,11 @@ impl Node {
         fn summarize(partition: PartitionId) -> BoxFuture<'_, Option<StateSummary>>;
         fn manage(request: ManageRequest) -> BoxFuture<'_, ManageResult>;
         fn broker_reports(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<BrokerReport>>>;
+    }
+
+    /// The cluster's feature level; `None` if this release does not know it.
+    pub(crate) fn feature_level(&self) -> Option<FeatureLevel> {
+        FeatureLevel::from_number(self.upgrade_status().feature_level)
     }
 
     /// A page of identity data. Access checks depend on it, so this read has no scope.

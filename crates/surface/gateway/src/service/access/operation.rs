@@ -1,4 +1,4 @@
-//! The operations of the API, each with its metric label and its access rule.
+//! The operations of the API, each with its metric label, its access rule and its flags.
 
 use skep_protocol::access::Permission;
 use skep_protocol::permission;
@@ -14,8 +14,19 @@ pub(crate) enum Rule {
     PerResource,
 }
 
+/// A property of an operation besides its rule.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Flag {
+    /// A management change: it changes something without a command, so the gateway has to audit it.
+    Audited,
+    /// It brings new work, which counts against its tenant's rate limit. Finishing work does not, so a backlog can drain.
+    RateLimited,
+    /// The recovery token allows it.
+    Repair,
+}
+
 macro_rules! operations {
-    ($($name:ident $label:literal $rule:ident($($resource:ident: $permission:ident),*),)*) => {
+    ($($name:ident $label:literal $rule:ident($($resource:ident: $permission:ident),*) $($flag:ident)*,)*) => {
         /// What a request does.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Operation { $($name,)* }
@@ -36,6 +47,11 @@ macro_rules! operations {
             /// The permissions that its rule is about.
             pub(crate) fn permissions(self) -> &'static [Permission] {
                 match self { $(Self::$name => &[$(permission!($resource: $permission)),*],)* }
+            }
+
+            pub(crate) fn has(self, flag: Flag) -> bool {
+                let flags: &[Flag] = match self { $(Self::$name => &[$(Flag::$flag),*],)* };
+                flags.contains(&flag)
             }
         }
     };
@@ -78,26 +94,26 @@ operations! {
     DeleteAuthorization "delete_authorization" Global(Authorization: Delete),
 
     // Management.
-    ReadMetrics "read_metrics" Global(System: Read),
-    ReadManagement "read_management" Global(System: Read),
-    ChangeCluster "change_cluster" Global(System: Update),
-    PurgeCluster "purge_cluster" Global(System: Update),
-    ControlPartitions "control_partitions" Global(System: Update),
-    SetLogLevel "set_log_level" Global(System: Update),
-    ChangeClock "change_clock" Global(System: Update),
-    BanInstance "ban_instance" Global(System: Update),
-    ChangeExporter "change_exporter" Global(System: Update),
-    PauseExporting "pause_exporting" Global(Exporter: Pause, System: Update),
+    ReadMetrics "read_metrics" Global(System: Read) Repair,
+    ReadManagement "read_management" Global(System: Read) Repair,
+    ChangeCluster "change_cluster" Global(System: Update) Audited Repair,
+    PurgeCluster "purge_cluster" Global(System: Update) Audited,
+    ControlPartitions "control_partitions" Global(System: Update) Audited Repair,
+    SetLogLevel "set_log_level" Global(System: Update) Audited Repair,
+    ChangeClock "change_clock" Global(System: Update) Audited,
+    BanInstance "ban_instance" Global(System: Update) Audited,
+    ChangeExporter "change_exporter" Global(System: Update) Audited,
+    PauseExporting "pause_exporting" Global(Exporter: Pause, System: Update) Audited,
     ReadRecords "read_records" Global(System: Update),
-    ChangeDeadLetters "change_dead_letters" Global(System: Update),
-    TakeBackup "take_backup" Global(Backup: Create),
-    ReadBackups "read_backups" Global(Backup: Read),
-    DeleteBackup "delete_backup" Global(Backup: Delete),
-    SyncBackupState "sync_backup_state" Global(Backup: Create),
-    ResetBackupState "reset_backup_state" Global(Backup: Delete),
-    Restore "restore" Global(Backup: Restore),
+    ChangeDeadLetters "change_dead_letters" Global(System: Update) Audited,
+    TakeBackup "take_backup" Global(Backup: Create) Audited,
+    ReadBackups "read_backups" Global(Backup: Read) Repair,
+    DeleteBackup "delete_backup" Global(Backup: Delete) Audited,
+    SyncBackupState "sync_backup_state" Global(Backup: Create) Audited,
+    ResetBackupState "reset_backup_state" Global(Backup: Delete) Audited,
+    Restore "restore" Global(Backup: Restore) Audited,
     PlanRestore "plan_restore" Global(Backup: Restore),
-    ChangeMode "change_mode" Global(Backup: Restore, System: Update),
+    ChangeMode "change_mode" Global(Backup: Restore, System: Update) Audited,
     PlanModeChange "plan_mode_change" Global(Backup: Restore, System: Update),
     PlanRebalance "plan_rebalance" Global(System: Update),
     ReadExporting "read_exporting" Global(Exporter: Pause, System: Read),
@@ -107,10 +123,10 @@ operations! {
 
     // Commands.
     Topology "topology" Login(),
-    Deploy "deploy" Global(Resource: Create),
+    Deploy "deploy" Global(Resource: Create) RateLimited,
     LintResource "lint_resource" Global(Resource: Create),
-    CreateInstance "create_instance" PerResource(ProcessDefinition: CreateProcessInstance),
-    CreateInstanceWithResult "create_instance_with_result" PerResource(ProcessDefinition: CreateProcessInstance),
+    CreateInstance "create_instance" PerResource(ProcessDefinition: CreateProcessInstance) RateLimited,
+    CreateInstanceWithResult "create_instance_with_result" PerResource(ProcessDefinition: CreateProcessInstance) RateLimited,
     CancelInstance "cancel_instance" PerResource(ProcessDefinition: CancelProcessInstance),
     CreateGlobalListener "change_global_listener" Global(GlobalListener: CreateTaskListener),
     ChangeGlobalListener "change_global_listener" Global(GlobalListener: UpdateTaskListener),
@@ -135,17 +151,17 @@ operations! {
     AssignUserTask "assign_user_task" PerResource(ProcessDefinition: UpdateUserTask, ProcessDefinition: ClaimUserTask, UserTask: Update, UserTask: Claim),
     UpdateUserTask "update_user_task" PerResource(ProcessDefinition: UpdateUserTask, UserTask: Update),
     SetVariables "set_variables" PerResource(ProcessDefinition: UpdateProcessInstance),
-    PublishMessage "publish_message" PerResource(Message: Create),
-    CorrelateMessage "correlate_message" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance),
-    BroadcastSignal "broadcast_signal" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance),
-    EvaluateConditionals "evaluate_conditionals" PerResource(ProcessDefinition: CreateProcessInstance),
+    PublishMessage "publish_message" PerResource(Message: Create) RateLimited,
+    CorrelateMessage "correlate_message" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance) RateLimited,
+    BroadcastSignal "broadcast_signal" PerResource(ProcessDefinition: UpdateProcessInstance, ProcessDefinition: CreateProcessInstance) RateLimited,
+    EvaluateConditionals "evaluate_conditionals" PerResource(ProcessDefinition: CreateProcessInstance) RateLimited,
     ActivateAdHocElements "activate_ad_hoc_elements" PerResource(ProcessDefinition: UpdateProcessInstance),
     CreateBatch "create_batch_operation" PerResource(Batch: Create),
     ResolveInstanceIncidents "resolve_instance_incidents" PerResource(ProcessDefinition: UpdateProcessInstance),
     ChangeBatch "change_batch_operation" Global(Batch: Update),
     ResolveIncident "resolve_incident" PerResource(ProcessDefinition: UpdateProcessInstance),
     DeleteResource "delete_resource" PerResource(Resource: DeleteProcess, Resource: DeleteDrd, Resource: DeleteForm, Resource: DeleteResource),
-    EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
+    EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance) RateLimited,
 
     // Job limits. Their resource id is the job type.
     SetJobLimit "set_job_limit" PerResource(System: Update),
@@ -157,7 +173,7 @@ operations! {
 
     // The state of connectors.
     ClaimWebhookPath "claim_webhook_path" PerResource(ProcessDefinition: ReadProcessDefinition),
-    AssignWebhookPath "assign_webhook_path" Global(System: Update),
+    AssignWebhookPath "assign_webhook_path" Global(System: Update) Audited,
     ReportWebhookProblems "report_webhook_problems" PerResource(ProcessDefinition: UpdateProcessInstance),
     SwapConnectorToken "swap_connector_token" PerResource(ProcessDefinition: UpdateProcessInstance),
 
@@ -182,8 +198,8 @@ operations! {
     ExplainMessage "explain_message" PerResource(Message: Read),
     DeleteMessage "delete_message" PerResource(Message: Delete),
     // Imports and exports.
-    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore, Resource: Create),
-    ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create),
+    ImportInstances "import_instances" PerResource(ProcessDefinition: Restore, Resource: Create) RateLimited,
+    ImportDeployment "import_deployment" PerResource(ProcessDefinition: Restore, Resource: Create) RateLimited,
     ImportMessages "import_messages" PerResource(ProcessDefinition: Restore, Message: Create),
     ResumeImports "resume_imports" Global(ProcessDefinition: Restore),
     ReadImports "read_imports" Global(ProcessDefinition: ReadProcessInstance),
@@ -249,32 +265,6 @@ operations! {
     WatchChanges "watch_changes" PerResource(ProcessDefinition: ReadProcessInstance),
     ExportCsv "export_csv" Login(),
     ReadCluster "read_cluster" Global(System: Read),
-}
-
-impl Operation {
-    /// Whether it changes something without a command, so that the gateway has to audit it.
-    pub(crate) fn is_management_change(self) -> bool {
-        use Operation::*;
-        matches!(
-            self,
-            ChangeCluster
-                | PurgeCluster
-                | ControlPartitions
-                | SetLogLevel
-                | ChangeClock
-                | BanInstance
-                | AssignWebhookPath
-                | ChangeExporter
-                | PauseExporting
-                | ChangeDeadLetters
-                | TakeBackup
-                | DeleteBackup
-                | SyncBackupState
-                | ResetBackupState
-                | Restore
-                | ChangeMode
-        )
-    }
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use metrics::counter;
 use parking_lot::Mutex;
 use skep_protocol::DEFAULT_TENANT;
 
-use super::{Operation, Scope};
+use super::{Flag, Scope};
 use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Gateway;
 use crate::service::metrics::RATE_LIMITED_TOTAL;
@@ -87,23 +87,12 @@ impl Gateway {
 }
 
 impl Scope {
-    /// Counts a request that brings new work. Finishing work is never limited, so a backlog can drain.
+    /// Counts a request that brings new work.
     pub(super) fn check_rate_limit(&self) -> Result<()> {
-        let is_new_work = matches!(
-            self.operation,
-            Operation::Deploy
-                | Operation::CreateInstance
-                | Operation::CreateInstanceWithResult
-                | Operation::ImportDeployment
-                | Operation::ImportInstances
-                | Operation::PublishMessage
-                | Operation::CorrelateMessage
-                | Operation::BroadcastSignal
-                | Operation::EvaluateConditionals
-                | Operation::EvaluateDecision
-        );
         let gateway = &self.gateway().inner;
-        let Some(limiter) = gateway.rate_limiter.get().filter(|_| is_new_work) else {
+        let Some(limiter) =
+            gateway.rate_limiter.get().filter(|_| self.operation.has(Flag::RateLimited))
+        else {
             return Ok(());
         };
         let tenant_id = self.tenant_ids().first().map_or(DEFAULT_TENANT, String::as_str);

@@ -30,7 +30,7 @@ use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload};
 pub(crate) use self::evaluation::{Evaluated, value_out};
 pub(crate) use self::instances::created_instance;
 pub(crate) use self::jobs::JobResult;
-pub(crate) use self::modification::{mapping, source};
+pub(crate) use self::modification::{activation, mapping, source};
 pub(crate) use self::resources::{WAIT_FOR, WaitFor};
 pub(crate) use self::user_tasks::changed_task;
 use super::{Gateway, Scope};

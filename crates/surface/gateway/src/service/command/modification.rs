@@ -1,9 +1,9 @@
 //! Modification and migration of a running process instance.
 
 use skep_protocol::{
-    Key, MappingInstruction, NO_KEY, Payload, ProcessInstanceMigrationIntent,
+    ActivateInstruction, MappingInstruction, NO_KEY, Payload, ProcessInstanceMigrationIntent,
     ProcessInstanceMigrationRecord, ProcessInstanceModificationIntent,
-    ProcessInstanceModificationRecord, TerminateInstruction,
+    ProcessInstanceModificationRecord, TerminateInstruction, VariableInstruction,
 };
 
 use crate::error::{GatewayError, Result};
@@ -39,14 +39,13 @@ impl Scope {
     }
 }
 
-/// The subject of an instruction: one element instance, or all instances of an element. Clients
-/// send 0 or -1 for "no key".
+/// The subject of an instruction: one element instance, or all instances of an element.
 pub(crate) fn source(
     what: &str,
     element_instance_key: Option<i64>,
     element_id: String,
 ) -> Result<TerminateInstruction> {
-    let key = element_instance_key.and_then(|key| Key::try_from(key).ok()).unwrap_or(NO_KEY);
+    let key = element_instance_key.map_or(NO_KEY, validate::key);
     let found = match (key != NO_KEY, !element_id.trim().is_empty()) {
         (true, true) => "both",
         (false, false) => "neither",
@@ -68,4 +67,19 @@ pub(crate) fn mapping(
     validate::name("the source element of a mapping", &source_element_id)?;
     validate::name("the target element of a mapping", &target_element_id)?;
     Ok(MappingInstruction { source_element_id, target_element_id })
+}
+
+/// A validated instruction to activate an element. Its variables are read after its id is checked.
+pub(crate) fn activation(
+    element_id: String,
+    ancestor_key: i64,
+    variables: impl IntoIterator<Item = Result<VariableInstruction>>,
+) -> Result<ActivateInstruction> {
+    validate::name("the id of an element to activate", &element_id)?;
+    let variable_instructions = variables.into_iter().collect::<Result<_>>()?;
+    Ok(ActivateInstruction {
+        element_id,
+        ancestor_scope_key: validate::key(ancestor_key),
+        variable_instructions,
+    })
 }

@@ -1,6 +1,6 @@
 //! Commands on a pending timer.
 
-use skep_protocol::{Feature, FeatureLevel, Payload, TimerIntent, TimerRecord};
+use skep_protocol::{Feature, Payload, TimerIntent, TimerRecord};
 use skep_rest_model::timers::TimerUpdate;
 
 use crate::error::{ErrorKind, GatewayError, Result};
@@ -32,7 +32,7 @@ impl Scope {
         due_date_ms: i64,
     ) -> Result<TimerRecord> {
         // A leader of an earlier release would fail the lookup, with a less helpful error.
-        let level = FeatureLevel::from_number(self.gateway().node().upgrade_status().feature_level);
+        let level = self.gateway().node().feature_level();
         if let Some(reason) = level.and_then(|it| Feature::TIMER_CHANGE.unavailable_at(it)) {
             return Err(GatewayError::new(ErrorKind::InvalidState, reason));
         }

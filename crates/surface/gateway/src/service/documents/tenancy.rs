@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use skep_documents::{Documents, Error, Header, Metadata, Owner, Stored, Tenants};
 use skep_protocol::access::Ids;
-use skep_protocol::{DEFAULT_TENANT, EntityType, Feature, FeatureLevel};
+use skep_protocol::{DEFAULT_TENANT, EntityType, Feature};
 use subtle::ConstantTimeEq;
 
 use crate::error::{GatewayError, Result};
@@ -100,7 +100,7 @@ impl Scope {
                 tenants = self.tenants_of_process(id).await;
             }
         }
-        let level = FeatureLevel::from_number(self.gateway().node().upgrade_status().feature_level);
+        let level = self.gateway().node().feature_level();
         Ok(Owner {
             tenants: if tenants.is_empty() { own } else { tenants },
             may_overflow: level.is_some_and(|it| it >= Feature::DOCUMENT_ID_PER_TENANT.level),

@@ -10,8 +10,8 @@ use ring::rand::{SecureRandom, SystemRandom};
 use skep_broker_api::Response;
 use skep_protocol::access::{ADMIN_ROLE, ADMIN_USERNAME};
 use skep_protocol::{
-    EntityType, Feature, FeatureLevel, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord,
-    PasswordHash, Payload,
+    EntityType, Feature, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord, PasswordHash,
+    Payload,
 };
 
 use super::directory::Directory;
@@ -104,7 +104,7 @@ impl Gateway {
         let (replica, mut attempts) = (self.identity_replica(), 0_u32);
         loop {
             let result = request().await;
-            let level = FeatureLevel::from_number(self.node().upgrade_status().feature_level);
+            let level = self.node().feature_level();
             *replica.level_too_low.lock() =
                 level.and_then(|level| Feature::ACCESS_CONTROL.unavailable_at(level));
             let error = match result {

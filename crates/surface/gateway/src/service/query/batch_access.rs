@@ -7,8 +7,8 @@ use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{BatchOperationType, Key, permission};
 use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
-use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError, Result};
+use super::{ViewSearch, parse_row};
+use crate::error::{ErrorKind, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
@@ -82,8 +82,8 @@ impl Scope {
             return Ok(None);
         };
         let scope = self.with_permission(PROCESS_DEFINITIONS.access.permission(), Ids::All);
-        let target = scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?;
-        let target: Value = serde_json::from_str(&target).map_err(GatewayError::internal)?;
+        let target: Value =
+            parse_row(&scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?)?;
         if !target["processDefinitionId"].as_str().is_some_and(|id| rights.allows(UPDATE, id)) {
             return Err(forbidden(UPDATE));
         }

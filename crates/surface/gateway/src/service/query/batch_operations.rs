@@ -3,33 +3,29 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use skep_broker_api::read::{BatchOperation, BatchOperationField};
+use skep_broker_api::read::{BatchOperation, BatchOperationField as Of};
 use skep_protocol::Key;
 use skep_rest_model::batch_operations as model;
-use skep_search::{Condition, Field, FieldKind as Kind, Test, Value};
+use skep_search::{Field, FieldKind as Kind, Test, Value};
 use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 
 use super::request::Query;
-use super::{DELETED_WITH_HISTORY, Page, not_found};
-use crate::error::{GatewayError, Result};
+use super::{DELETED_WITH_HISTORY, Page, not_found, one_of, parse_row};
+use crate::error::Result;
 use crate::json::{Json, non_empty, saturate, time};
 use crate::service::Scope;
 
 const ACTORS: &[&str] = &["ANONYMOUS", "CLIENT", "UNKNOWN", "USER"];
 
-const fn field(name: &'static str, field: BatchOperationField, kind: Kind) -> Field {
-    Field::new(name, field as i32, kind)
-}
-
 /// The fields that requests can name.
 pub(crate) const FIELDS: &[Field] = &[
-    field("batchOperationKey", BatchOperationField::BatchOperationKey, Kind::OpaqueKey),
-    field("operationType", BatchOperationField::OperationType, Kind::Choice(BATCH_TYPES)),
-    field("state", BatchOperationField::State, Kind::Choice(BATCH_STATES)),
-    field("startDate", BatchOperationField::StartDate, Kind::Time).only_sorts(),
-    field("endDate", BatchOperationField::EndDate, Kind::Time).only_sorts(),
-    field("actorType", BatchOperationField::ActorType, Kind::Choice(ACTORS)),
-    field("actorId", BatchOperationField::ActorId, Kind::Text),
+    Field::new("batchOperationKey", Of::BatchOperationKey as i32, Kind::OpaqueKey),
+    Field::new("operationType", Of::OperationType as i32, Kind::Choice(BATCH_TYPES)),
+    Field::new("state", Of::State as i32, Kind::Choice(BATCH_STATES)),
+    Field::new("startDate", Of::StartDate as i32, Kind::Time).only_sorts(),
+    Field::new("endDate", Of::EndDate as i32, Kind::Time).only_sorts(),
+    Field::new("actorType", Of::ActorType as i32, Kind::Choice(ACTORS)),
+    Field::new("actorId", Of::ActorId as i32, Kind::Text),
 ];
 
 fn json(operation: &BatchOperation) -> Json {
@@ -52,9 +48,10 @@ impl Scope {
     /// One page of operations. There are few, so all are fetched unless the filter names keys.
     pub(crate) async fn search_batches(&self, body: &serde_json::Value) -> Result<Page> {
         let query = Query::read(body, FIELDS, 1)?;
-        let by_key = query.conditions.iter().find(|it| {
-            it.field == BatchOperationField::BatchOperationKey as i32 && it.test() == Test::In
-        });
+        let by_key = query
+            .conditions
+            .iter()
+            .find(|it| it.field == Of::BatchOperationKey as i32 && it.test() == Test::In);
         let keys = by_key.map(|it| it.operands.clone());
         let mut operations = self.operations_with(keys).await?;
         let filter = query.filter();
@@ -70,11 +67,7 @@ impl Scope {
 
     /// The operations with these keys, or all.
     async fn operations_with(&self, keys: Option<Vec<Value>>) -> Result<Vec<BatchOperation>> {
-        let by_key = keys.map(|operands| Condition {
-            test: Test::In as i32,
-            operands,
-            ..Condition::default()
-        });
+        let by_key = keys.map(|keys| one_of(0, keys));
         let mut operations: BTreeMap<Key, BatchOperation> = BTreeMap::new();
         for part in self.all_in_view(&BATCH_OPERATIONS, by_key.into_iter().collect()).await? {
             let part = read_part(&part)?;
@@ -105,7 +98,7 @@ struct Part {
 }
 
 fn read_part(json: &str) -> Result<BatchOperation> {
-    let part: Part = serde_json::from_str(json).map_err(GatewayError::internal)?;
+    let part: Part = parse_row(json)?;
     Ok(BatchOperation {
         key: part.key,
         operation_type: part.operation_type,

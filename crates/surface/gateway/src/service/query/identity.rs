@@ -166,6 +166,11 @@ fn not_found(entity_type: EntityType, id: &str) -> GatewayError {
     GatewayError::not_found(reason)
 }
 
+pub(crate) fn no_tenant(id: &str) -> GatewayError {
+    let reason = format!("Expected a tenant '{}', but there is none: create it first", excerpt(id));
+    GatewayError::not_found(reason)
+}
+
 fn read_permission(entity_type: EntityType) -> Permission {
     Permission(access_of(entity_type).resource, PermissionType::Read)
 }
@@ -175,6 +180,12 @@ impl Scope {
         // Authorizations have no ids to grant.
         let id = if entity_type == EntityType::Authorization { WILDCARD } else { id };
         self.rights().is_none_or(|rights| rights.allows(read_permission(entity_type), id))
+    }
+
+    /// Fails unless the tenant exists.
+    pub(crate) async fn require_tenant(&self, id: &str) -> Result<()> {
+        let exists = self.gateway().with_directory(|it| it.get(EntityType::Tenant, id).is_some());
+        exists.await?.then_some(()).ok_or_else(|| no_tenant(id))
     }
 
     pub(crate) async fn get_identity(&self, of: EntityType, id: &str) -> Result<Json> {

@@ -4,13 +4,13 @@ use bytes::Bytes;
 use serde_json::Value as Json;
 use skep_protocol::access::Ids;
 use skep_protocol::{Key, PartitionId, permission};
-use skep_search::{Condition, Order, Search, Test, Value};
+use skep_search::{Condition, Search, Value};
 use skep_view::entity::{DECISION_INSTANCES, TASK_SNAPSHOT, TASK_VARIABLES, USER_TASKS, VARIABLES};
 use skep_view::{Entity, FileQuery, SearchQuery, Values, ViewQuery};
 
 use super::merge::{Chunk, Page, candidates, gather, scan};
 use super::request::Query;
-use super::{DELETED_WITH_HISTORY, not_found};
+use super::{DELETED_WITH_HISTORY, by_key, not_found, one_of, parse_row};
 use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::access::reads::forbidden;
 use crate::service::command::FIRST_PARTITION;
@@ -82,8 +82,7 @@ impl ViewSearch {
 /// The condition that a field or relation matches `key`.
 pub(super) fn key_condition(entity: &Entity, name: &str, key: i64) -> Option<Condition> {
     let field = entity.fields().iter().find(|field| field.name == name)?.number;
-    let operands = vec![Value::from(key)];
-    Some(Condition { field, test: Test::In as i32, operands, ..Condition::default() })
+    Some(one_of(field, vec![Value::from(key)]))
 }
 
 impl Scope {
@@ -223,7 +222,7 @@ impl Scope {
             }
             found => found,
         }?;
-        let task: Json = serde_json::from_str(&task.json).map_err(GatewayError::internal)?;
+        let task: Json = parse_row(&task.json)?;
         Ok(if task["hasVariableSnapshot"] == true { &TASK_SNAPSHOT } else { &TASK_VARIABLES })
     }
 
@@ -269,18 +268,9 @@ impl Scope {
         entity: &Entity,
         value: Value,
     ) -> Result<Option<Snapshot>> {
-        let first = Order { field: 0, descending: false };
-        let condition =
-            Condition { test: Test::In as i32, operands: vec![value], ..Condition::default() };
-        let search = Search {
-            conditions: vec![condition],
-            order: vec![first],
-            limit: 1,
-            ..Search::default()
-        };
-        let entity_name = entity.name.to_owned();
-        let searched = SearchQuery { entity: entity_name, search, values: Values::Alone.into() };
-        let result = self.read_view(partition, ViewQuery::Search(searched)).await?;
+        let (entity, search) = (entity.name.to_owned(), by_key(0, value));
+        let query = SearchQuery { entity, search, values: Values::Alone.into() };
+        let result = self.read_view(partition, ViewQuery::Search(query)).await?;
         let row = result.rows.into_iter().next();
         Ok(row.map(|row| Snapshot { json: row.json, partition, position: result.position }))
     }
@@ -288,8 +278,8 @@ impl Scope {
     /// The XML of a definition.
     pub(crate) async fn definition_file(&self, entity: &Entity, key: i64) -> Result<Bytes> {
         let (partition, key) = self.gateway().locate(key)?;
-        let filed = FileQuery { entity: entity.name.to_owned(), key };
-        let file = self.read_view(partition, ViewQuery::File(filed)).await?.file;
+        let query = FileQuery { entity: entity.name.to_owned(), key };
+        let file = self.read_view(partition, ViewQuery::File(query)).await?.file;
         if file.is_none() {
             self.check_permission(entity, key.cast_signed()).await?;
         }

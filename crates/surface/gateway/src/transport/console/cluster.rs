@@ -18,22 +18,18 @@ use crate::error::Result;
 use crate::json::{Json, saturate};
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
-use crate::service::{Call, Operation, Scope, distributions};
+use crate::service::{Scope, distributions};
 use crate::version::SKEP_VERSION;
 
+/// Parts that time out, are partial or may be stale are listed in `missing`: this page is needed most during an outage.
 pub(super) async fn cluster(
-    call: Call,
+    scope: Scope,
     Extension(cache): Extension<OpenJobsCache>,
 ) -> Result<Json> {
-    call.run(Operation::ReadCluster, async |scope| read(&scope, &cache).await).await
-}
-
-/// Parts that time out, are partial or may be stale are listed in `missing`: this page is needed most during an outage.
-async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json> {
     let node = scope.gateway().node();
     let exporters =
         tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, node.manage(ManageRequest::Exporters));
-    let open_jobs = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, scope.all_open_jobs(cache));
+    let open_jobs = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, scope.all_open_jobs(&cache));
     let (reports, exporters, open_jobs) =
         tokio::join!(node.broker_reports(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
     let topology = node.topology();
@@ -54,7 +50,7 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json> {
         partitions_count: topology.partition_count.into(),
         brokers: brokers(&topology, &reports),
         exporters: shown(&exporters),
-        workers: all(scope, work, &reports),
+        workers: all(&scope, work, &reports),
         late_distributions: distributions::late(scope.gateway()),
         restorable_time: backups.verified_ms.map(skep_env::rfc3339),
         backup_problem: backups.problem,

@@ -12,9 +12,9 @@ use skep_view::{Entity, Values, entity};
 use crate::error::Result;
 use crate::json::Json;
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, PAGE_ROWS_FEW, PAGE_ROWS_MANY};
+use crate::service::Scope;
 use crate::service::query::ViewSearch;
 use crate::service::query::workers::{Workload, Workloads};
-use crate::service::{Call, Operation, Scope};
 use crate::transport::http::PathKey;
 
 /// A list on the page.
@@ -88,14 +88,10 @@ impl List {
     }
 }
 
-pub(super) async fn page(call: Call, PathKey(key): PathKey) -> Result<Json> {
-    call.run(Operation::ReadInstancePage, async |scope| read(&scope, key).await).await
-}
-
-async fn read(scope: &Scope, key: i64) -> Result<Json> {
+pub(super) async fn page(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
     let instance = scope.snapshot(&entity::PROCESS_INSTANCES, key).await?;
-    let lists = try_join_all(LISTS.iter().map(|list| list.read(scope, key)));
-    let waits = async { Ok(waits(scope, key).await) };
+    let lists = try_join_all(LISTS.iter().map(|list| list.read(&scope, key)));
+    let waits = async { Ok(waits(&scope, key).await) };
     let (callers, flows, lists, waits) =
         tokio::try_join!(scope.call_hierarchy(key), scope.sequence_flows(key), lists, waits)?;
     let mut lists = lists.into_iter();

@@ -9,18 +9,14 @@ use skep_rest_model::console::{Rates, RatesMinute};
 use crate::error::Result;
 use crate::json::{Json, time};
 use crate::limits::RATES_MINUTES;
+use crate::service::Scope;
 use crate::service::query::statistics::Aggregation;
 use crate::service::query::statistics::reports::RATES;
-use crate::service::{Call, Operation, Scope};
 
 const MINUTE_MS: i64 = 60_000;
 
 /// The most recent minutes, including the current one.
-pub(super) async fn rates(call: Call) -> Result<Json> {
-    call.run(Operation::ReadUsageMetrics, async |scope| read(&scope).await).await
-}
-
-async fn read(scope: &Scope) -> Result<Json> {
+pub(super) async fn rates(scope: Scope) -> Result<Json> {
     let last = scope.gateway().node().now_ms().div_euclid(MINUTE_MS);
     let first = last - RATES_MINUTES + 1;
     let [start, end] = [first, last].map(|minute| rfc3339(minute * MINUTE_MS));

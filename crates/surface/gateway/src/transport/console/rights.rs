@@ -5,7 +5,7 @@ use skep_rest_model::console::{self, GrantedIds};
 
 use crate::error::Result;
 use crate::json::Json;
-use crate::service::{Call, Operation};
+use crate::service::Scope;
 
 fn granted(ids: &Ids) -> GrantedIds {
     match ids {
@@ -15,15 +15,12 @@ fn granted(ids: &Ids) -> GrantedIds {
     }
 }
 
-pub(super) async fn rights(call: Call) -> Result<Json> {
-    call.run(Operation::GetCaller, async |scope| {
-        let rights = scope.rights().cloned().unwrap_or_else(|| Rights::unrestricted().into());
-        let permissions = rights.permissions.iter();
-        Ok(Json::of(&console::Rights {
-            tenants: granted(&rights.tenants),
-            groups: granted(&rights.groups),
-            permissions: permissions.map(|(it, ids)| (it.to_string(), granted(ids))).collect(),
-        }))
-    })
-    .await
+pub(super) async fn rights(scope: Scope) -> Result<Json> {
+    let rights = scope.rights().cloned().unwrap_or_else(|| Rights::unrestricted().into());
+    let permissions = rights.permissions.iter();
+    Ok(Json::of(&console::Rights {
+        tenants: granted(&rights.tenants),
+        groups: granted(&rights.groups),
+        permissions: permissions.map(|(it, ids)| (it.to_string(), granted(ids))).collect(),
+    }))
 }

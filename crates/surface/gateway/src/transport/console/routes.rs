@@ -8,27 +8,30 @@ use skep_rest_model::resources::Form;
 use super::{
     changes, cluster, download, files, forms, instance, lint, rates, redirects, rights, tasks,
 };
-use crate::transport::http::openapi::Schema;
-use crate::transport::http::route::{CSV_VARIABLE, Route, route, tagged};
+use crate::service::Operation as Op;
+use crate::transport::http::route::{CSV_VARIABLE, tagged};
+use crate::transport::http::{Route, Schema, route, scoped};
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> {
     let api = [
-        route("GET /console/api/instances/{processInstanceKey}", "Get everything about an instance", instance::page)
-            .returns::<InstancePage>(),
-        route("GET /console/api/rates", "Count started and ended instances by minute", rates::rates).returns::<Rates>(),
-        route("GET /console/api/cluster", "Get brokers, exporters and workers", cluster::cluster).returns::<ClusterPage>(),
-        route("GET /console/api/rights", "Get the caller's rights", rights::rights).returns::<Rights>(),
-        route("POST /console/api/lint", "Validate a model without deploying it", lint::lint).returns::<LintReport>()
-            .errors(&[501]),
+        scoped("GET /console/api/instances/{processInstanceKey}", "Get everything about an instance",
+            Op::ReadInstancePage, instance::page).returns::<InstancePage>(),
+        scoped("GET /console/api/rates", "Count started and ended instances by minute", Op::ReadUsageMetrics, rates::rates)
+            .returns::<Rates>(),
+        scoped("GET /console/api/cluster", "Get brokers, exporters and workers", Op::ReadCluster, cluster::cluster)
+            .returns::<ClusterPage>(),
+        scoped("GET /console/api/rights", "Get the caller's rights", Op::GetCaller, rights::rights).returns::<Rights>(),
+        scoped("POST /console/api/lint", "Validate a model without deploying it", Op::LintResource, lint::lint)
+            .returns::<LintReport>().errors(&[501]),
         route("GET /console/api/forms/latest", "Get the latest version of a form, if there is one", forms::latest)
             .returns::<Form>().responds(204, None),
-        route("GET /console/api/user-tasks/{userTaskKey}/documentation", "Get the documentation of a task's element", tasks::documentation)
-            .returns::<Documentation>(),
+        scoped("GET /console/api/user-tasks/{userTaskKey}/documentation", "Get the documentation of a task's element",
+            Op::GetUserTask, tasks::documentation).returns::<Documentation>(),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
-            .parameter(("search", "The body of the search request, as JSON.", Schema::of::<String>())).parameter(CSV_VARIABLE)
-            .serves("text/csv").errors(&[404, 500, 501, 504]).needs_login(),
+            .parameter(("search", "The body of the search request, as JSON.", Schema::of::<String>()))
+            .parameter(CSV_VARIABLE).serves("text/csv").errors(&[404, 500, 501, 504]).needs_login(),
     ];
     let mut pages = vec![
         route("GET /", "Redirect a browser to the console", redirects::root).responds(303, None).errors(&[404])

@@ -4,11 +4,9 @@ use skep_rest_model::console::Documentation;
 
 use crate::error::Result;
 use crate::json::Json;
-use crate::service::{Call, Operation};
+use crate::service::Scope;
 use crate::transport::http::PathKey;
 
-pub(super) async fn documentation(call: Call, PathKey(key): PathKey) -> Result<Json> {
-    let text =
-        call.run(Operation::GetUserTask, async |scope| scope.user_task_documentation(key).await);
-    Ok(Json::of(&Documentation { text: text.await? }))
+pub(super) async fn documentation(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
+    Ok(Json::of(&Documentation { text: scope.user_task_documentation(key).await? }))
 }

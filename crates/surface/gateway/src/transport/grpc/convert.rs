@@ -15,11 +15,6 @@ pub(super) fn key_out(key: Key) -> i64 {
     if key == NO_KEY { -1 } else { key.cast_signed() }
 }
 
-/// A key as the engine sees it: clients write "none" as 0 or -1.
-pub(super) fn key_in(key: i64) -> Key {
-    Key::try_from(key).unwrap_or(NO_KEY)
-}
-
 /// The tenant id in a response.
 pub(super) fn tenant_out(tenant_id: String) -> String {
     if tenant_id.is_empty() { DEFAULT_TENANT.to_owned() } else { tenant_id }
@@ -51,7 +46,7 @@ pub(super) fn creation(
         variables: validate::document("variables", &request.variables)?,
         bpmn_process_id: request.bpmn_process_id,
         version: request.version,
-        process_definition_key: key_in(request.process_definition_key),
+        process_definition_key: validate::key(request.process_definition_key),
         fetch_variables,
         start_element_ids: starts.map(|start| start.element_id).collect(),
         terminate_after_element_ids: ends.map(end).collect::<Result<_, _>>()?,

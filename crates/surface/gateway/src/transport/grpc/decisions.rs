@@ -1,8 +1,8 @@
 //! Deployments and decision evaluations as protobuf messages.
 
 use skep_protocol::{
-    DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, EvaluatedDecisionRecord,
-    EvaluatedInputRecord, EvaluatedOutputRecord, FormMetadata, MatchedRuleRecord, ResourceMetadata,
+    DeploymentRecord, EvaluatedDecisionRecord, EvaluatedInputRecord, EvaluatedOutputRecord,
+    MatchedRuleRecord,
 };
 
 use super::convert::{key_out, tenant_out, version_out};
@@ -24,83 +24,52 @@ pub(super) fn process_metadata(
     }
 }
 
-fn decision_metadata(decision: DecisionMetadata, tenant_id: &str) -> proto::DecisionMetadata {
-    proto::DecisionMetadata {
-        dmn_decision_id: decision.decision_id,
-        dmn_decision_name: decision.decision_name,
-        version: version_out(decision.version),
-        decision_key: key_out(decision.decision_key),
-        dmn_decision_requirements_id: decision.decision_requirements_id,
-        decision_requirements_key: key_out(decision.decision_requirements_key),
-        tenant_id: tenant_out(tenant_id.to_owned()),
-    }
-}
-
-fn requirements_metadata(
-    graph: DecisionRequirementsMetadata,
-    tenant_id: &str,
-) -> proto::DecisionRequirementsMetadata {
-    proto::DecisionRequirementsMetadata {
-        dmn_decision_requirements_id: graph.decision_requirements_id,
-        dmn_decision_requirements_name: graph.decision_requirements_name,
-        version: version_out(graph.version),
-        decision_requirements_key: key_out(graph.decision_requirements_key),
-        resource_name: graph.resource_name,
-        tenant_id: tenant_out(tenant_id.to_owned()),
-    }
-}
-
-fn form_metadata(form: FormMetadata, tenant_id: &str) -> proto::FormMetadata {
-    proto::FormMetadata {
-        form_id: form.form_id,
-        version: version_out(form.version),
-        form_key: key_out(form.form_key),
-        resource_name: form.resource_name,
-        tenant_id: tenant_out(tenant_id.to_owned()),
-    }
-}
-
-fn resource_metadata(resource: ResourceMetadata, tenant_id: &str) -> proto::ResourceMetadata {
-    proto::ResourceMetadata {
-        resource_id: resource.resource_id,
-        version: version_out(resource.version),
-        resource_key: key_out(resource.resource_key),
-        resource_name: resource.resource_name,
-        tenant_id: tenant_out(tenant_id.to_owned()),
-    }
-}
-
-/// The response to a deployment.
-pub(super) fn deployed(mut record: DeploymentRecord) -> proto::DeployResourceResponse {
-    let resources = std::mem::take(&mut record.other_resources).into_iter();
+/// The response to a deployment: processes, decisions, graphs, then forms.
+pub(super) fn deployed(record: DeploymentRecord) -> proto::DeployResourceResponse {
+    let tenant_id = tenant_out(record.tenant_id);
+    let processes = record.processes.into_iter().map(|it| process_metadata(it, &tenant_id));
+    let decisions = record.decisions.into_iter().map(|it| proto::DecisionMetadata {
+        dmn_decision_id: it.decision_id,
+        dmn_decision_name: it.decision_name,
+        version: version_out(it.version),
+        decision_key: key_out(it.decision_key),
+        dmn_decision_requirements_id: it.decision_requirements_id,
+        decision_requirements_key: key_out(it.decision_requirements_key),
+        tenant_id: tenant_id.clone(),
+    });
+    let graphs = record.decision_requirements.into_iter();
+    let graphs = graphs.map(|it| proto::DecisionRequirementsMetadata {
+        dmn_decision_requirements_id: it.decision_requirements_id,
+        dmn_decision_requirements_name: it.decision_requirements_name,
+        version: version_out(it.version),
+        decision_requirements_key: key_out(it.decision_requirements_key),
+        resource_name: it.resource_name,
+        tenant_id: tenant_id.clone(),
+    });
+    let forms = record.forms.into_iter().map(|it| proto::FormMetadata {
+        form_id: it.form_id,
+        version: version_out(it.version),
+        form_key: key_out(it.form_key),
+        resource_name: it.resource_name,
+        tenant_id: tenant_id.clone(),
+    });
+    let resources = record.other_resources.into_iter().map(|it| proto::ResourceMetadata {
+        resource_id: it.resource_id,
+        version: version_out(it.version),
+        resource_key: key_out(it.resource_key),
+        resource_name: it.resource_name,
+        tenant_id: tenant_id.clone(),
+    });
+    let all = processes.map(Metadata::Process).chain(decisions.map(Metadata::Decision));
+    let all =
+        all.chain(graphs.map(Metadata::DecisionRequirements)).chain(forms.map(Metadata::Form));
     proto::DeployResourceResponse {
         key: key_out(record.deployment_key),
-        tenant_id: tenant_out(record.tenant_id.clone()),
-        warnings: std::mem::take(&mut record.warnings),
-        resources: resources.map(|it| resource_metadata(it, &record.tenant_id)).collect(),
-        deployments: deployments(record),
+        deployments: all.map(|it| proto::Deployment { metadata: Some(it) }).collect(),
+        resources: resources.collect(),
+        warnings: record.warnings,
+        tenant_id,
     }
-}
-
-/// The metadata of a deployment: processes, decisions, graphs, then forms.
-fn deployments(deployed: DeploymentRecord) -> Vec<proto::Deployment> {
-    let tenant_id = &deployed.tenant_id;
-    let processes =
-        deployed.processes.into_iter().map(|it| Metadata::Process(process_metadata(it, tenant_id)));
-    let decisions = deployed
-        .decisions
-        .into_iter()
-        .map(|it| Metadata::Decision(decision_metadata(it, tenant_id)));
-    let graphs = deployed.decision_requirements.into_iter();
-    let graphs =
-        graphs.map(|it| Metadata::DecisionRequirements(requirements_metadata(it, tenant_id)));
-    let forms = deployed.forms.into_iter().map(|it| Metadata::Form(form_metadata(it, tenant_id)));
-    processes
-        .chain(decisions)
-        .chain(graphs)
-        .chain(forms)
-        .map(|metadata| proto::Deployment { metadata: Some(metadata) })
-        .collect()
 }
 
 #[expect(deprecated, reason = "clients before 8.8 read the old name of the evaluation's key")]

@@ -15,17 +15,12 @@ use skep_transcode as transcode;
 use super::convert::{key_out, tenant_out, version_out};
 use crate::backend::Delivery;
 use crate::error::{GatewayError, Result};
-use crate::json::corrupt_document;
+use crate::json::{corrupt_document, non_empty};
 use crate::limits::ANSWER_BYTES_MAX;
 use crate::proto;
 use crate::proto::activated_job as contract;
 use crate::service::command::JobResult;
 use crate::service::{Call, validate};
-
-/// `None` for an empty string.
-fn some(text: &str) -> Option<String> {
-    (!text.is_empty()).then(|| text.to_owned())
-}
 
 /// The call of a worker, with the tenants that it selects.
 pub(super) fn worker(call: Call, filter: i32, tenant_ids: Vec<String>) -> Result<Call> {
@@ -63,8 +58,8 @@ pub(super) fn activated_job<'a>(
         listener_event_type: listener_event(job.listener_event()) as i32,
         tags: job.tags.clone(),
         priority: job.priority,
-        job_lease_token: some(&job.lease_token),
-        business_id: some(&job.business_id),
+        job_lease_token: non_empty(&job.lease_token),
+        business_id: non_empty(&job.business_id),
     })
 }
 
@@ -77,7 +72,7 @@ fn kind(kind: JobKind) -> contract::JobKind {
     }
 }
 
-/// The contract counts them in another order; none of them is 0 by chance.
+/// The contract numbers the events differently, so they cannot be cast.
 fn listener_event(event: ListenerEvent) -> contract::ListenerEventType {
     match event {
         ListenerEvent::Unspecified => contract::ListenerEventType::Unspecified,
@@ -96,41 +91,40 @@ fn listener_event(event: ListenerEvent) -> contract::ListenerEventType {
 fn user_task(task: &UserTaskRecord) -> proto::UserTaskProperties {
     let key = |key: Key| (key != NO_KEY).then(|| key_out(key));
     proto::UserTaskProperties {
-        action: some(&task.action),
-        assignee: some(&task.assignee),
+        action: non_empty(&task.action),
+        assignee: non_empty(&task.assignee),
         candidate_groups: task.candidate_groups.clone(),
         candidate_users: task.candidate_users.clone(),
         changed_attributes: task.changed_attributes.clone(),
-        due_date: some(&task.due_date),
-        follow_up_date: some(&task.follow_up_date),
+        due_date: non_empty(&task.due_date),
+        follow_up_date: non_empty(&task.follow_up_date),
         form_key: key(task.form_key),
         priority: Some(task.priority),
         user_task_key: key(task.user_task_key),
     }
 }
 
-/// The jobs of a delivery as one message, or as several when JSON made them larger than a client
-/// takes.
+/// The jobs of a delivery as one message, or as several if their JSON exceeds a client's message size limit.
 pub(super) fn poll_response(
     delivery: &dyn Delivery,
     ready: &mut VecDeque<proto::ActivateJobsResponse>,
 ) -> Result<()> {
     /// Bytes around a job in a message.
     const AROUND_BYTES: usize = 8;
-    let mut answer = proto::ActivateJobsResponse::default();
-    let mut answer_bytes = 0;
+    let mut response = proto::ActivateJobsResponse::default();
+    let mut response_bytes = 0;
     let mut cache = JsonCache::new(delivery.jobs().len());
     for job in delivery.jobs() {
         let job = activated_job(job, &mut cache)?;
         let job_bytes = AROUND_BYTES + job.encoded_len();
-        if answer_bytes + job_bytes > ANSWER_BYTES_MAX && !answer.jobs.is_empty() {
-            ready.push_back(std::mem::take(&mut answer));
-            answer_bytes = 0;
+        if response_bytes + job_bytes > ANSWER_BYTES_MAX && !response.jobs.is_empty() {
+            ready.push_back(std::mem::take(&mut response));
+            response_bytes = 0;
         }
-        answer_bytes += job_bytes;
-        answer.jobs.push(job);
+        response_bytes += job_bytes;
+        response.jobs.push(job);
     }
-    ready.push_back(answer);
+    ready.push_back(response);
     Ok(())
 }
 

@@ -1,16 +1,15 @@
 //! Modifications and migrations as records.
 
 use skep_protocol::{
-    ActivateInstruction, MoveInstruction, NO_KEY, ProcessInstanceMigrationRecord,
-    ProcessInstanceModificationRecord, VariableInstruction,
+    MoveInstruction, NO_KEY, ProcessInstanceMigrationRecord, ProcessInstanceModificationRecord,
+    VariableInstruction,
 };
 use tonic::Request;
 
-use super::convert::key_in;
 use crate::error::{GatewayError, Result};
 use crate::proto;
 use crate::proto::modify_process_instance_request as contract;
-use crate::service::command::{mapping, source};
+use crate::service::command::{activation, mapping, source};
 use crate::service::validate;
 
 /// The metadata entry that requests a dry run. A Skep extension.
@@ -33,7 +32,8 @@ pub(super) fn modification(
     dry_run: bool,
 ) -> Result<ProcessInstanceModificationRecord> {
     let activate = |it: contract::ActivateInstruction| {
-        activation(it.element_id, it.ancestor_element_instance_key, it.variable_instructions)
+        let instructions = it.variable_instructions.into_iter().map(variables);
+        activation(it.element_id, it.ancestor_element_instance_key, instructions)
     };
     let terminate = |it: contract::TerminateInstruction| {
         source("a terminate instruction", Some(it.element_instance_key), it.element_id)
@@ -51,42 +51,26 @@ fn all<T, R>(items: Vec<T>, read: impl Fn(T) -> Result<R>) -> Result<Vec<R>> {
     items.into_iter().map(read).collect()
 }
 
-fn activation(
-    element_id: String,
-    ancestor_element_instance_key: i64,
-    variable_instructions: Vec<contract::VariableInstruction>,
-) -> Result<ActivateInstruction> {
-    validate::name("the id of an element to activate", &element_id)?;
-    let variables = |it: contract::VariableInstruction| {
-        let variables = validate::document("the variables of an instruction", &it.variables)?;
-        Ok(VariableInstruction { element_id: it.scope_id, variables })
-    };
-    Ok(ActivateInstruction {
-        element_id,
-        ancestor_scope_key: key_in(ancestor_element_instance_key),
-        variable_instructions: all(variable_instructions, variables)?,
-    })
+fn variables(it: contract::VariableInstruction) -> Result<VariableInstruction> {
+    let variables = validate::document("the variables of an instruction", &it.variables)?;
+    Ok(VariableInstruction { element_id: it.scope_id, variables })
 }
 
 fn movement(it: contract::MoveInstruction) -> Result<MoveInstruction> {
     let ancestor = it.ancestor_element_instance_key;
-    // A source's own scope is the first that is looked at when they are inferred.
+    // Inference starts at the source's own scope.
     let infers_ancestor = it.infer_ancestor_scope_from_source_hierarchy
         || it.use_source_parent_key_as_ancestor_scope_key;
-    if infers_ancestor && key_in(ancestor) != NO_KEY {
+    if infers_ancestor && validate::key(ancestor) != NO_KEY {
         return Err(GatewayError::invalid(
             "Expected a move instruction to name its ancestor or to infer it, but it does both",
         ));
     }
-    Ok(MoveInstruction {
-        source: Some(source(
-            "a move instruction",
-            Some(it.source_element_instance_key),
-            it.source_element_id,
-        )?),
-        target: Some(activation(it.target_element_id, ancestor, it.variable_instructions)?),
-        infers_ancestor,
-    })
+    let source =
+        source("a move instruction", Some(it.source_element_instance_key), it.source_element_id)?;
+    let instructions = it.variable_instructions.into_iter().map(variables);
+    let target = activation(it.target_element_id, ancestor, instructions)?;
+    Ok(MoveInstruction { source: Some(source), target: Some(target), infers_ancestor })
 }
 
 pub(super) fn migration(
@@ -97,7 +81,7 @@ pub(super) fn migration(
         return Err(GatewayError::invalid("Expected a migration plan, but found none"));
     };
     Ok(ProcessInstanceMigrationRecord {
-        target_process_definition_key: key_in(plan.target_process_definition_key),
+        target_process_definition_key: validate::key(plan.target_process_definition_key),
         mapping_instructions: all(plan.mapping_instructions, |it| {
             mapping(it.source_element_id, it.target_element_id)
         })?,

@@ -6,6 +6,7 @@ use skep_view::{Entity, Values};
 use tonic::{Request, Response, Status, async_trait};
 
 use crate::error::{GatewayError, Result};
+use crate::json::Json;
 use crate::search_proto::search_server::Search;
 use crate::search_proto::{MissingPartition, SearchRequest, SearchResponse};
 use crate::service::query::{Page, ViewSearch};
@@ -107,7 +108,7 @@ async fn job_types(call: Call, query: &str) -> Result<SearchResponse> {
             scope.job_type_usage(job_type).await
         },
     );
-    Ok(SearchResponse { answer: usage.await?.to_string(), missing: Vec::new() })
+    Ok(SearchResponse { answer: Json::of(&usage.await?).into_string(), missing: Vec::new() })
 }
 
 fn body(query: &str) -> Result<Value> {

@@ -12,7 +12,7 @@ use skep_protocol::{
 use tonic::{Request, Response, Status, async_trait};
 
 use super::convert::{
-    business_id_out, creation, document_out, key_in, key_out, tenant_out, topology, version_out,
+    business_id_out, creation, document_out, key_out, tenant_out, topology, version_out,
 };
 use super::decisions::{deployed, evaluation, process_metadata};
 use super::jobs::{
@@ -188,13 +188,8 @@ impl proto::gateway_server::Gateway for GrpcService {
         let (call, request) = self.call(request);
         unary(call, Operation::CancelInstance, async |scope| {
             let reference = request.operation_reference.unwrap_or(0);
-            scope
-                .change_instance(
-                    request.process_instance_key,
-                    reference,
-                    ProcessInstanceIntent::Cancel,
-                )
-                .await?;
+            let (key, intent) = (request.process_instance_key, ProcessInstanceIntent::Cancel);
+            scope.change_instance(key, reference, intent).await?;
             Ok(proto::CancelProcessInstanceResponse {})
         })
         .await
@@ -306,8 +301,7 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::FailJobResponse> {
         let (call, request) = self.call(request);
         let key = request.job_key;
-        let record = failure(request);
-        change_job(call, key, None, JobIntent::Fail, record).await
+        change_job(call, key, None, JobIntent::Fail, failure(request)).await
     }
 
     async fn throw_error(
@@ -316,8 +310,7 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::ThrowErrorResponse> {
         let (call, request) = self.call(request);
         let key = request.job_key;
-        let record = thrown_error(request);
-        change_job(call, key, None, JobIntent::ThrowError, record).await
+        change_job(call, key, None, JobIntent::ThrowError, thrown_error(request)).await
     }
 
     async fn update_job_retries(
@@ -431,7 +424,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let call = call.for_tenants([take(&mut request.tenant_id)]);
         unary(call, Operation::EvaluateDecision, async |scope| {
             let variables = validate::document("variables", &request.variables)?;
-            let key = key_in(request.decision_key);
+            let key = validate::key(request.decision_key);
             let evaluated = scope.evaluate_decision(key, request.decision_id, variables).await?;
             evaluation(evaluated)
         })
@@ -443,25 +436,21 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::EvaluateConditionalRequest>,
     ) -> Reply<proto::EvaluateConditionalResponse> {
         let (call, request) = self.call(request);
-        unary(
-            call.for_tenants([request.tenant_id]),
-            Operation::EvaluateConditionals,
-            async |scope| {
-                let variables = validate::document("variables", &request.variables)?;
-                let definition = key_in(request.process_definition_key.unwrap_or(0));
-                let (key, started) = scope.evaluate_conditionals(definition, variables).await?;
-                let reference =
-                    |it: skep_protocol::StartedInstance| proto::ProcessInstanceReference {
-                        process_definition_key: key_out(it.process_definition_key),
-                        process_instance_key: key_out(it.process_instance_key),
-                    };
-                Ok(proto::EvaluateConditionalResponse {
-                    process_instances: started.into_iter().map(reference).collect(),
-                    conditional_evaluation_key: key_out(key),
-                    tenant_id: tenant_out(scope.record_tenant()),
-                })
-            },
-        )
+        let call = call.for_tenants([request.tenant_id]);
+        unary(call, Operation::EvaluateConditionals, async |scope| {
+            let variables = validate::document("variables", &request.variables)?;
+            let definition = validate::key(request.process_definition_key.unwrap_or(0));
+            let (key, started) = scope.evaluate_conditionals(definition, variables).await?;
+            let reference = |it: skep_protocol::StartedInstance| proto::ProcessInstanceReference {
+                process_definition_key: key_out(it.process_definition_key),
+                process_instance_key: key_out(it.process_instance_key),
+            };
+            Ok(proto::EvaluateConditionalResponse {
+                process_instances: started.into_iter().map(reference).collect(),
+                conditional_evaluation_key: key_out(key),
+                tenant_id: tenant_out(scope.record_tenant()),
+            })
+        })
         .await
     }
 

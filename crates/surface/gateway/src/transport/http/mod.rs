@@ -8,6 +8,7 @@ pub(crate) mod login;
 pub(crate) mod openapi;
 pub(crate) mod problem;
 pub(crate) mod route;
+mod scoped;
 mod strict;
 
 use std::convert::Infallible;
@@ -22,7 +23,10 @@ pub(crate) use self::extract::{
     BatchKey, Body, LargeBody, OptionalBody, PathKey, Query, document, is_json, missing_body,
     parse, parse_key, parse_with_variables, precondition, too_large, unreadable, variables,
 };
+pub(crate) use self::openapi::{Schema, Searchable};
 pub(crate) use self::problem::Problem;
+pub(crate) use self::route::{Route, route};
+pub(crate) use self::scoped::scoped;
 use crate::json::Json;
 use crate::service::{Call, Gateway, Protocol};
 

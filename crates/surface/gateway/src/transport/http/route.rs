@@ -99,7 +99,7 @@ impl Route {
     }
 
     #[inline(never)]
-    fn of_boxed(
+    pub(super) fn of_boxed(
         method: &'static str,
         path: &'static str,
         summary: &'static str,
@@ -146,14 +146,14 @@ impl Route {
         self
     }
 
-    /// Responds with 200 and JSON.
-    pub(crate) fn returns<T: JsonSchema>(self) -> Self {
-        self.responds(200, Some((JSON, Schema::of::<T>())))
+    /// Adds a response with JSON.
+    pub(crate) fn responds_with<T: JsonSchema>(self, status: u16) -> Self {
+        self.responds(status, Some((JSON, Schema::of::<T>())))
     }
 
-    /// Responds with 201 and JSON.
-    pub(crate) fn creates<T: JsonSchema>(self) -> Self {
-        self.responds(201, Some((JSON, Schema::of::<T>())))
+    /// Responds with 200 and JSON.
+    pub(crate) fn returns<T: JsonSchema>(self) -> Self {
+        self.responds_with::<T>(200)
     }
 
     /// Responds with 200 and one row of the view.

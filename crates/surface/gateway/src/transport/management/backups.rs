@@ -2,7 +2,7 @@
 //!
 //! Paths and shapes match the Zeebe management API, under both its older and its newer name.
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use serde::de::DeserializeOwned;
@@ -17,9 +17,12 @@ use crate::transport::http::{Body, Problem};
 
 const ID: &str = "id of a backup";
 
-async fn ask<T: DeserializeOwned>(management: &Management, call: BackupCall) -> Result<T, Problem> {
-    let answer = management.gateway().node().manage(ManageRequest::Backups(call)).await?;
-    serde_json::from_value(answer).map_err(|error| {
+async fn call<T: DeserializeOwned>(
+    management: &Management,
+    request: BackupCall,
+) -> Result<T, Problem> {
+    let response = management.node().manage(ManageRequest::Backups(request)).await?;
+    serde_json::from_value(response).map_err(|error| {
         let detail = format!("incompatible response from a node of another version: {error}");
         Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", detail)
     })
@@ -29,7 +32,7 @@ async fn start(management: &Management, id: u64) -> Reply {
     if id == 0 {
         return Err(Problem::bad_request("Expected the id of a backup to be 1 or more, found 0"));
     }
-    ask::<()>(management, BackupCall::Take { id }).await?;
+    call::<()>(management, BackupCall::Take { id }).await?;
     Ok(started(id, None))
 }
 
@@ -41,38 +44,34 @@ fn started(id: u64, backup_id: Option<u64>) -> Response {
     (StatusCode::ACCEPTED, Json::of(&ScheduledBackup { backup_id, message })).into_response()
 }
 
-async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> Reply {
-    start(&management, asked.backup_id).await
+async fn take(management: Management, Body(request): Body<Take>) -> Reply {
+    start(&management, request.backup_id).await
 }
 
-async fn take_named(State(management): State<Management>, Path(id): Path<String>) -> Reply {
+async fn take_named(management: Management, Path(id): Path<String>) -> Reply {
     if id == "next" {
-        let id: u64 = ask(&management, BackupCall::TakeNext).await?;
+        let id: u64 = call(&management, BackupCall::TakeNext).await?;
         return Ok(started(id, Some(id)));
     }
     start(&management, number(ID, &id)?).await
 }
 
-async fn list(State(management): State<Management>) -> Reply {
-    let backups: Vec<BackupStatus> = ask(&management, BackupCall::List).await?;
+async fn list(management: Management) -> Reply {
+    let backups: Vec<BackupStatus> = call(&management, BackupCall::List).await?;
     Ok(Json::of(&backups.iter().map(backup_response).collect::<Vec<_>>()).into_response())
 }
 
-async fn show(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    let json = if id == "ranges" {
-        Json::of(&ranges_response(
-            &ask::<Vec<RestoreRange>>(&management, BackupCall::Ranges).await?,
-        ))
-    } else {
-        Json::of(&backup_response(
-            &ask(&management, BackupCall::Get { id: number(ID, &id)? }).await?,
-        ))
-    };
-    Ok(json.into_response())
+async fn show(management: Management, Path(id): Path<String>) -> Result<Json, Problem> {
+    if id == "ranges" {
+        let ranges: Vec<RestoreRange> = call(&management, BackupCall::Ranges).await?;
+        return Ok(Json::of(&ranges_response(&ranges)));
+    }
+    let backup = call(&management, BackupCall::Get { id: number(ID, &id)? }).await?;
+    Ok(Json::of(&backup_response(&backup)))
 }
 
-async fn delete(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    ask::<()>(&management, BackupCall::Delete { id: number(ID, &id)? }).await?;
+async fn delete(management: Management, Path(id): Path<String>) -> Reply {
+    call::<()>(&management, BackupCall::Delete { id: number(ID, &id)? }).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 

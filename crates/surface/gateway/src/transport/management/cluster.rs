@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use http::StatusCode;
 use skep_broker_api::{
     BrokerSelection, ExportingState, ManageRequest, Refusal, RefusalKind, TopologyChange,
@@ -16,7 +16,7 @@ use skep_rest_model::management::cluster::{
 use skep_rest_model::management::exporters::Pause;
 
 use super::route::{READ, Route, Rule, route};
-use super::{Management, Reply, ask, number};
+use super::{Management, Reply, forward, forwarding, number};
 use crate::service::Operation;
 use crate::transport::http::{Body, OptionalBody, Problem, Query};
 
@@ -34,10 +34,10 @@ impl From<Refusal> for Problem {
     }
 }
 
-async fn change(management: &Management, wanted: TopologyChange, flags: &Flags) -> Reply {
+async fn change(management: Management, wanted: TopologyChange, flags: &Flags) -> Reply {
     let Flags { dry_run, force, .. } = *flags;
     let request = ManageRequest::Change { wanted, dry_run, force };
-    ask(management, StatusCode::ACCEPTED, request).await
+    forward(management, StatusCode::ACCEPTED, request).await
 }
 
 fn refuse_factor(flags: &Flags) -> Result<(), Problem> {
@@ -48,10 +48,6 @@ fn refuse_factor(flags: &Flags) -> Result<(), Problem> {
              /actuator/cluster/brokers",
         )),
     }
-}
-
-async fn cluster(State(management): State<Management>) -> Reply {
-    ask(&management, StatusCode::OK, ManageRequest::Cluster).await
 }
 
 fn selection(change: BrokersChange) -> Result<Option<BrokerSelection>, Problem> {
@@ -69,7 +65,7 @@ fn selection(change: BrokersChange) -> Result<Option<BrokerSelection>, Problem> 
 }
 
 async fn patch(
-    State(management): State<Management>,
+    management: Management,
     Query(flags): Query<Flags>,
     Body(asked): Body<ClusterChange>,
 ) -> Reply {
@@ -79,11 +75,11 @@ async fn patch(
         partition_count: partitions.count,
         replication_factor: partitions.replication_factor.or(flags.replication_factor),
     };
-    change(&management, wanted, &flags).await
+    change(management, wanted, &flags).await
 }
 
 async fn set_brokers(
-    State(management): State<Management>,
+    management: Management,
     Query(flags): Query<Flags>,
     Body(BrokerIds(brokers)): Body<BrokerIds>,
 ) -> Reply {
@@ -92,21 +88,21 @@ async fn set_brokers(
         partition_count: None,
         replication_factor: flags.replication_factor,
     };
-    change(&management, wanted, &flags).await
+    change(management, wanted, &flags).await
 }
 
 async fn add_broker(
-    State(management): State<Management>,
+    management: Management,
     Path(broker): Path<String>,
     Query(flags): Query<Flags>,
 ) -> Reply {
     refuse_factor(&flags)?;
-    change(&management, TopologyChange::AddBroker(number("number of a broker", &broker)?), &flags)
-        .await
+    let broker = number("number of a broker", &broker)?;
+    change(management, TopologyChange::AddBroker(broker), &flags).await
 }
 
 async fn remove_broker(
-    State(management): State<Management>,
+    management: Management,
     Path(broker): Path<String>,
     Query(flags): Query<Flags>,
 ) -> Reply {
@@ -122,11 +118,11 @@ async fn remove_broker(
             replication_factor: factor,
         },
     };
-    change(&management, wanted, &flags).await
+    change(management, wanted, &flags).await
 }
 
 async fn join(
-    State(management): State<Management>,
+    management: Management,
     Path((broker, partition)): Path<(String, String)>,
     Query(flags): Query<Flags>,
     OptionalBody(asked): OptionalBody<Join>,
@@ -137,11 +133,11 @@ async fn join(
         partition: number("number of a partition", &partition)?,
         priority: asked.priority.unwrap_or(1),
     };
-    change(&management, wanted, &flags).await
+    change(management, wanted, &flags).await
 }
 
 async fn leave(
-    State(management): State<Management>,
+    management: Management,
     Path((broker, partition)): Path<(String, String)>,
     Query(flags): Query<Flags>,
 ) -> Reply {
@@ -150,49 +146,26 @@ async fn leave(
         broker: number("number of a broker", &broker)?,
         partition: number("number of a partition", &partition)?,
     };
-    change(&management, wanted, &flags).await
+    change(management, wanted, &flags).await
 }
 
-async fn show_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
+async fn show_change(management: Management, Path(id): Path<String>) -> Reply {
     let id = number("number of a change", &id)?;
-    ask(&management, StatusCode::OK, ManageRequest::ShowChange { id }).await
+    forward(management, StatusCode::OK, ManageRequest::ShowChange { id }).await
 }
 
-async fn cancel_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
+async fn cancel_change(management: Management, Path(id): Path<String>) -> Reply {
     let id = number("number of a change", &id)?;
-    ask(&management, StatusCode::OK, ManageRequest::CancelChange { id }).await
+    forward(management, StatusCode::OK, ManageRequest::CancelChange { id }).await
 }
 
-async fn purge(
-    State(management): State<Management>,
-    Query(PurgeFlags { dry_run }): Query<PurgeFlags>,
-) -> Reply {
-    ask(&management, StatusCode::ACCEPTED, ManageRequest::Purge { dry_run }).await
+async fn purge(management: Management, Query(PurgeFlags { dry_run }): Query<PurgeFlags>) -> Reply {
+    forward(management, StatusCode::ACCEPTED, ManageRequest::Purge { dry_run }).await
 }
 
-async fn rebalance(State(management): State<Management>) -> Reply {
-    ask(&management, StatusCode::OK, ManageRequest::Rebalance).await
-}
-
-async fn zones(State(management): State<Management>) -> Reply {
-    ask(&management, StatusCode::OK, ManageRequest::Zones).await
-}
-
-async fn exporting(State(management): State<Management>) -> Reply {
-    ask(&management, StatusCode::OK, ManageRequest::Exporting { state: None }).await
-}
-
-async fn pause_exporting(
-    State(management): State<Management>,
-    Query(pause): Query<Pause>,
-) -> Reply {
+async fn pause_exporting(management: Management, Query(pause): Query<Pause>) -> Reply {
     let state = Some(if pause.soft { ExportingState::SoftPaused } else { ExportingState::Paused });
-    ask(&management, StatusCode::OK, ManageRequest::Exporting { state }).await
-}
-
-async fn resume_exporting(State(management): State<Management>) -> Reply {
-    let state = Some(ExportingState::Exporting);
-    ask(&management, StatusCode::OK, ManageRequest::Exporting { state }).await
+    forward(management, StatusCode::OK, ManageRequest::Exporting { state }).await
 }
 
 /// Zeebe bans instances; Skep does not.
@@ -210,7 +183,7 @@ async fn ban() -> Problem {
 pub(super) fn routes() -> Vec<Route> {
     let [change, pause] = [Operation::ChangeCluster, Operation::PauseExporting].map(Rule::Needs);
     vec![
-        route("GET /actuator/cluster", READ, cluster),
+        forwarding("GET /actuator/cluster", READ, ManageRequest::Cluster),
         route("PATCH /actuator/cluster", change, patch),
         route("POST /actuator/cluster/brokers", change, set_brokers),
         route("POST /actuator/cluster/brokers/{broker}", change, add_broker),
@@ -220,11 +193,11 @@ pub(super) fn routes() -> Vec<Route> {
         route("GET /actuator/cluster/changes/{id}", READ, show_change),
         route("DELETE /actuator/cluster/changes/{id}", change, cancel_change),
         route("POST /actuator/cluster/purge", Rule::Needs(Operation::PurgeCluster), purge),
-        route("POST /actuator/rebalance", change, rebalance),
-        route("GET /actuator/zones", READ, zones),
-        route("GET /actuator/exporting", READ, exporting),
+        forwarding("POST /actuator/rebalance", change, ManageRequest::Rebalance),
+        forwarding("GET /actuator/zones", READ, ManageRequest::Zones),
+        forwarding("GET /actuator/exporting", READ, ManageRequest::Exporting { state: None }),
         route("POST /actuator/exporting/pause", pause, pause_exporting),
-        route("POST /actuator/exporting/resume", pause, resume_exporting),
+        forwarding("POST /actuator/exporting/resume", pause, ManageRequest::Exporting { state: Some(ExportingState::Exporting) }),
         route("POST /actuator/banning/{key}", Rule::Needs(Operation::BanInstance), ban),
     ]
 }

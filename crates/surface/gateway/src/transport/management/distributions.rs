@@ -1,6 +1,5 @@
 //! Pending command distributions between partitions: deployments, deletions and new partitions.
 
-use axum::extract::State;
 use skep_rest_model::Key;
 use skep_rest_model::management::{Distribution, Distributions};
 
@@ -9,8 +8,8 @@ use crate::json::{Json, saturate};
 use crate::service::distributions::{age_ms, is_late};
 
 /// `GET /actuator/distributions`: empty when all is well.
-pub(super) async fn pending(State(management): State<Management>) -> Json {
-    let backend = management.gateway().node();
+pub(super) async fn pending(management: Management) -> Json {
+    let backend = management.node();
     let now_ms = backend.now_ms();
     let distributions = backend.distributions();
     let entries = distributions.iter().map(|one| Distribution {

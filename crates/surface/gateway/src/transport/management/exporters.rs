@@ -4,29 +4,25 @@ mod dead_letters;
 
 use std::collections::BTreeMap;
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use http::StatusCode;
 use skep_broker_api::{ExporterChange, ManageRequest};
 use skep_rest_model::management::exporters::Details;
 
 use super::route::{READ, Route, Rule, route};
-use super::{Management, Reply, ask};
+use super::{Management, Reply, forward, forwarding};
 use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
 
-async fn all(State(management): State<Management>) -> Reply {
-    ask(&management, StatusCode::OK, ManageRequest::Exporters).await
-}
-
 async fn change(
-    State(management): State<Management>,
+    management: Management,
     Path((exporter, action)): Path<(String, String)>,
     Query(details): Query<Details>,
 ) -> Reply {
-    let now_ms = management.gateway().node().now_ms();
+    let now_ms = management.node().now_ms();
     let change = wanted(&action, &details, now_ms)?;
     let request = ManageRequest::Exporter { name: exporter, change };
-    ask(&management, StatusCode::ACCEPTED, request).await
+    forward(management, StatusCode::ACCEPTED, request).await
 }
 
 fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange, Problem> {
@@ -70,7 +66,7 @@ fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange
 pub(super) fn routes() -> Vec<Route> {
     let by_action = Rule::PauseOr(["pause", "resume"], Operation::ChangeExporter);
     let own = [
-        route("GET /actuator/exporters", READ, all),
+        forwarding("GET /actuator/exporters", READ, ManageRequest::Exporters),
         route("POST /actuator/exporters/{exporter}/{action}", by_action, change),
     ];
     own.into_iter().chain(dead_letters::routes()).collect()

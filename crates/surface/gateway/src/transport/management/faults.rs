@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, Request};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, StatusCode, header};
@@ -87,40 +87,34 @@ impl From<Refusal> for Problem {
     }
 }
 
-async fn list(State(management): State<Management>) -> Result<Json, Problem> {
+async fn list(management: Management) -> Result<Json, Problem> {
     let points = &chaos(&management)?.points;
     let node = Some(points.own().to_owned());
     Ok(Json::of(&Faults { node, faults: points.list(), ended: points.ended() }))
 }
 
-async fn one(
-    State(management): State<Management>,
-    Path(id): Path<String>,
-) -> Result<Json, Problem> {
+async fn one(management: Management, Path(id): Path<String>) -> Result<Json, Problem> {
     let faults = chaos(&management)?.points.list();
     faults.iter().find(|fault| fault.id == id).map(Json::of).ok_or_else(|| no_such(&id))
 }
 
 async fn arm(
-    State(management): State<Management>,
+    management: Management,
     Body(spec): Body<FaultSpec>,
 ) -> Result<(StatusCode, Json), Problem> {
-    let targets = management.gateway().node().fault_targets();
+    let targets = management.node().fault_targets();
     Ok((StatusCode::CREATED, Json::of(&chaos(&management)?.points.arm(spec, &targets)?)))
 }
 
-async fn clear(
-    State(management): State<Management>,
-    Path(id): Path<String>,
-) -> Result<Json, Problem> {
+async fn clear(management: Management, Path(id): Path<String>) -> Result<Json, Problem> {
     Ok(Json::of(&chaos(&management)?.points.clear(&id).ok_or_else(|| no_such(&id))?))
 }
 
-async fn clear_all(State(management): State<Management>) -> Result<Json, Problem> {
+async fn clear_all(management: Management) -> Result<Json, Problem> {
     Ok(Json::of(&ClearedFaults { ended: chaos(&management)?.points.clear_all() }))
 }
 
-async fn points(State(management): State<Management>) -> Result<Json, Problem> {
+async fn points(management: Management) -> Result<Json, Problem> {
     let points = &chaos(&management)?.points;
     let places = points.crash_points().iter();
     let places = places.map(|it| CrashPoint { name: it.name.into(), place: it.place.into() });

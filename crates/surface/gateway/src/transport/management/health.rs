@@ -9,10 +9,9 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::{Extensions, StatusCode};
-use skep_broker_api::{PartitionHealth, PartitionStatus, Topology};
+use skep_broker_api::{PartitionHealth, PartitionStatus};
 use skep_rest_model::OrderedMap;
 use skep_rest_model::management::{Health, HealthComponent};
 
@@ -27,36 +26,32 @@ fn status_name(up: bool) -> String {
     if up { "UP" } else { "DOWN" }.to_owned()
 }
 
-fn answer(up: bool, components: Option<Components>) -> Response {
+fn response(up: bool, components: Option<Components>) -> Response {
     let health = Health { status: status_name(up), components: components.map(OrderedMap) };
     let status = if up { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json::of(&health)).into_response()
 }
 
-fn topology(management: &Management) -> Topology {
-    management.gateway().node().topology()
-}
-
 /// The response to a probe before the node has started. A restart would only repeat the recovery, so it is live.
 pub(crate) fn probe_while_starting(path: &str) -> Response {
-    answer(path == "/actuator/health/liveness", None)
+    response(path == "/actuator/health/liveness", None)
 }
 
 fn is_serving(management: &Management) -> bool {
     management.started() && !management.gateway().is_stopping()
 }
 
-pub(super) async fn startup(State(management): State<Management>) -> Response {
-    answer(management.started(), None)
+pub(super) async fn startup(management: Management) -> Response {
+    response(management.started(), None)
 }
 
-pub(super) async fn liveness(State(management): State<Management>) -> Response {
+pub(super) async fn liveness(management: Management) -> Response {
     let dead =
         |partition: &PartitionStatus| matches!(partition.health, PartitionHealth::Dead { .. });
-    let is_intact = management.gateway().node().fatal_error().is_none();
-    let is_live = is_intact && !topology(&management).local().iter().any(dead);
+    let is_intact = management.node().fatal_error().is_none();
+    let is_live = is_intact && !management.node().topology().local().iter().any(dead);
     // During a switch to restored data the replicas have stopped on purpose.
-    answer(is_live || !management.started(), None)
+    response(is_live || !management.started(), None)
 }
 
 /// A reason can quote a record, so a probe without SYSTEM READ gets only the status.
@@ -72,7 +67,7 @@ fn add_component(components: &mut Components, name: &str, up: bool, reason: Opti
 
 /// Adds a component for each replica, and one for the node if it has a reason of its own. Returns whether it is ready.
 fn add_readiness(management: &Management, components: &mut Components) -> bool {
-    let (topology, not_ready) = (topology(management), management.gateway().node().not_ready());
+    let (topology, not_ready) = (management.node().topology(), management.node().not_ready());
     let local = topology.local().iter().map(|replica| replica.id);
     let partitions: BTreeSet<_> =
         local.chain(not_ready.iter().filter_map(|it| it.partition)).collect();
@@ -95,13 +90,10 @@ fn refusal(management: &Management) -> Option<Response> {
     let error = management.gateway().check_protection().err()?;
     let mut components = Components::new();
     add_component(&mut components, "protection", false, Some(&error.message));
-    Some(answer(false, Some(components)))
+    Some(response(false, Some(components)))
 }
 
-pub(super) async fn readiness(
-    State(management): State<Management>,
-    request: Extensions,
-) -> Response {
+pub(super) async fn readiness(management: Management, request: Extensions) -> Response {
     if let Some(response) = refusal(&management) {
         return response;
     }
@@ -109,27 +101,27 @@ pub(super) async fn readiness(
     let mut components = Components::new();
     let is_ready = add_readiness(&management, &mut components);
     let details = (!is_ready && may_read_reasons(&management, &request)).then_some(components);
-    answer(is_serving(&management) && can_check_access && is_ready, details)
+    response(is_serving(&management) && can_check_access && is_ready, details)
 }
 
-pub(super) async fn overall(State(management): State<Management>, request: Extensions) -> Response {
+pub(super) async fn overall(management: Management, request: Extensions) -> Response {
     if let Some(response) = refusal(&management) {
         return response;
     }
     let mut components = Components::new();
     let mut up = add_readiness(&management, &mut components) && is_serving(&management);
-    for loss in management.gateway().node().data_losses() {
+    for loss in management.node().data_losses() {
         up &= loss.is_accepted;
         let name = format!("{}-{}", loss.kind.name(), loss.partition);
         add_component(&mut components, &name, loss.is_accepted, Some(&loss.reason));
     }
-    for replica in management.gateway().node().replicas() {
+    for replica in management.node().replicas() {
         let Some(divergence) = replica.divergence else { continue };
         up &= divergence.is_repaired;
         let name = format!("divergence-{}", replica.status.id);
         add_component(&mut components, &name, divergence.is_repaired, Some(&divergence.reason));
     }
-    for view in management.gateway().node().views() {
+    for view in management.node().views() {
         if let skep_view::Phase::Stopped(reason) = &view.phase {
             up = false;
             add_component(
@@ -140,12 +132,12 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
             );
         }
     }
-    let outages = management.gateway().node().outages();
+    let outages = management.node().outages();
     if !outages.is_empty() {
         up = false;
         add_component(&mut components, "cluster", false, Some(&outages.join(". ")));
     }
-    if let Some(failure) = management.gateway().node().fatal_error() {
+    if let Some(failure) = management.node().fatal_error() {
         up = false;
         let reason = format!("{failure}; see the log for the cause, and restart this broker");
         add_component(&mut components, "broker", false, Some(&reason));
@@ -159,5 +151,5 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         add_component(&mut components, "distribution", true, Some(&late));
     }
     super::warnings::add_components(&management, &mut components);
-    answer(up, may_read_reasons(&management, &request).then_some(components))
+    response(up, may_read_reasons(&management, &request).then_some(components))
 }

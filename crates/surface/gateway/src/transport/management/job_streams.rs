@@ -1,6 +1,5 @@
 //! Open job streams: one overview, and the two lists that Zeebe clients expect.
 
-use axum::extract::State;
 use skep_protocol::DEFAULT_TENANT;
 use skep_rest_model::management::{
     ClientStream, JobStream, JobStreams, RemoteStream, StreamConsumer, StreamMetadata,
@@ -10,8 +9,8 @@ use super::Management;
 use crate::backend::OpenStream;
 use crate::json::Json;
 
-pub(super) async fn all(State(management): State<Management>) -> Json {
-    let streams = management.gateway().node().job_streams();
+pub(super) async fn all(management: Management) -> Json {
+    let streams = management.node().job_streams();
     let entry = |stream: &OpenStream| JobStream {
         job_type: stream.job_type.clone(),
         worker: stream.worker.clone(),
@@ -27,8 +26,8 @@ pub(super) async fn all(State(management): State<Management>) -> Json {
 }
 
 /// The streams of clients of this node, and the brokers that push to them.
-pub(super) async fn of_clients(State(management): State<Management>) -> Json {
-    let backend = management.gateway().node();
+pub(super) async fn of_clients(management: Management) -> Json {
+    let backend = management.node();
     let brokers = backend.topology().brokers;
     let brokers: Vec<_> = brokers.iter().map(|broker| broker.node_id.to_string()).collect();
     let mine = backend.job_streams().into_iter().filter(|stream| !stream.elsewhere);
@@ -42,8 +41,8 @@ pub(super) async fn of_clients(State(management): State<Management>) -> Json {
 }
 
 /// The streams that this broker pushes jobs to, wherever their clients are; a gateway pushes to none.
-pub(super) async fn served(State(management): State<Management>) -> Json {
-    let backend = management.gateway().node();
+pub(super) async fn served(management: Management) -> Json {
+    let backend = management.node();
     let streams = if backend.replicas().is_empty() { Vec::new() } else { backend.job_streams() };
     let streams = streams.into_iter().map(|stream| {
         let receiver = if stream.elsewhere { "another node" } else { "this node" }.to_owned();

@@ -1,13 +1,12 @@
 //! Log levels, readable and changeable while the server runs.
 
-use skep_rest_model::management::{Change, Logger, Loggers};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
+use axum::extract::Path;
 use http::StatusCode;
 use parking_lot::Mutex;
+use skep_rest_model::management::{Change, Logger, Loggers};
 
 use super::Management;
 use crate::json::Json;
@@ -18,13 +17,13 @@ use crate::transport::http::{OptionalBody, Problem};
 pub enum LogLevel {
     /// Nothing.
     Off,
-    /// What needs somebody.
+    /// Failures that need an operator.
     Error,
-    /// What may need somebody.
+    /// Conditions that may need an operator.
     Warn,
-    /// What happened.
+    /// Events of normal operation.
     Info,
-    /// How it happened.
+    /// Details for debugging.
     Debug,
     /// Everything.
     Trace,
@@ -68,7 +67,7 @@ const LOGGERS_MAX: usize = 100;
 
 type Apply = Box<dyn Fn(&str) -> Result<(), String> + Send + Sync>;
 
-/// Holds the levels and hands them to whoever filters.
+/// Holds the log levels, and applies them to the log filter.
 #[derive(Clone)]
 pub struct LogControl {
     inner: Arc<Inner>,
@@ -96,10 +95,10 @@ impl LogControl {
         directives(&self.inner.levels.lock())
     }
 
-    /// Gives a logger a level, or takes it away.
+    /// Sets or removes the level of a logger.
     ///
     /// # Errors
-    /// When the name is none, or the filter refuses.
+    /// When the name is invalid, or the filter rejects the directives.
     pub fn set(&self, name: &str, level: Option<LogLevel>) -> Result<(), String> {
         let valid = !name.is_empty()
             && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_:".contains(&byte));
@@ -127,7 +126,7 @@ impl LogControl {
         Ok(())
     }
 
-    /// The level set for a logger, and the one in force.
+    /// The configured and the effective level of a logger.
     #[must_use]
     pub fn get(&self, name: &str) -> (Option<LogLevel>, LogLevel) {
         let levels = self.inner.levels.lock();
@@ -170,22 +169,19 @@ fn logger(logs: &LogControl, name: &str) -> Logger {
     }
 }
 
-pub(super) async fn all(State(management): State<Management>) -> Response {
+pub(super) async fn all(management: Management) -> Json {
     let logs = &management.inner.logs;
     let loggers = logs.names().iter().map(|name| (name.clone(), logger(logs, name))).collect();
     let levels = LEVELS.iter().map(|(_, name)| (*name).to_owned()).collect();
-    Json::of(&Loggers { levels, loggers }).into_response()
+    Json::of(&Loggers { levels, loggers })
 }
 
-pub(super) async fn one(
-    State(management): State<Management>,
-    Path(name): Path<String>,
-) -> Response {
-    Json::of(&logger(&management.inner.logs, &name)).into_response()
+pub(super) async fn one(management: Management, Path(name): Path<String>) -> Json {
+    Json::of(&logger(&management.inner.logs, &name))
 }
 
 pub(super) async fn set(
-    State(management): State<Management>,
+    management: Management,
     Path(name): Path<String>,
     OptionalBody(change): OptionalBody<Change>,
 ) -> Result<StatusCode, Problem> {

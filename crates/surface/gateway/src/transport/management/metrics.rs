@@ -1,6 +1,5 @@
 //! Metrics as Prometheus text.
 
-use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::header;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
@@ -60,7 +59,7 @@ pub fn install_metrics() -> Result<MetricsHandle, String> {
     Ok(MetricsHandle { handle })
 }
 
-pub(super) async fn render(State(management): State<Management>) -> Response {
+pub(super) async fn render(management: Management) -> Response {
     // Half a megabyte of text takes some ten milliseconds, for which no request on this thread should wait.
     let Ok(text) = tokio::task::spawn_blocking(move || management.inner.metrics.render()).await
     else {

@@ -17,20 +17,23 @@ mod records;
 mod recovery;
 mod replicas;
 pub(crate) mod route;
-mod upgrade;
 mod view;
 mod warnings;
 
+use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
+use axum::extract::FromRequestParts;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
+use http::request::Parts;
 use skep_broker_api::ManageRequest;
 
 use self::route::{READ, Route, Rule, route};
 use crate::json::Json;
+use crate::service::access::Node;
 use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
 use crate::transport::http::{Problem, problem};
@@ -62,22 +65,10 @@ impl Management {
     /// The management port of this gateway.
     #[must_use]
     pub fn new(gateway: Gateway, metrics: MetricsHandle, logs: LogControl) -> Self {
-        let started = AtomicBool::new(false);
-        let chaos = OnceLock::new();
-        let records = OnceLock::new();
-        let recovery_token = OnceLock::new();
-        Self {
-            inner: Arc::new(Inner {
-                gateway,
-                metrics,
-                logs,
-                started,
-                chaos,
-                records,
-                recovery_token,
-                wrong_tokens: LogLimit::default(),
-            }),
-        }
+        let (started, chaos, records, recovery_token, wrong_tokens) = Default::default();
+        let inner =
+            Inner { gateway, metrics, logs, started, chaos, records, recovery_token, wrong_tokens };
+        Self { inner: Arc::new(inner) }
     }
 
     /// Enables fault injection.
@@ -126,14 +117,33 @@ impl Management {
     fn gateway(&self) -> &Gateway {
         &self.inner.gateway
     }
+
+    fn node(&self) -> &Node {
+        self.gateway().node()
+    }
+}
+
+impl FromRequestParts<Self> for Management {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(_: &mut Parts, state: &Self) -> Result<Self, Infallible> {
+        Ok(state.clone())
+    }
 }
 
 type Reply = Result<Response, Problem>;
 
 /// Sends a request to the brokers. Their response is forwarded unchanged, because a later release may add fields.
-async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
-    let response = management.gateway().node().manage(request).await?;
+async fn forward(management: Management, status: StatusCode, request: ManageRequest) -> Reply {
+    let response = management.node().manage(request).await?;
     Ok((status, Json::of(&response)).into_response())
+}
+
+/// A route that takes no input, and forwards this request.
+fn forwarding(endpoint: &str, rule: Rule, request: ManageRequest) -> Route {
+    route(endpoint, rule, move |management: Management| {
+        forward(management, StatusCode::OK, request)
+    })
 }
 
 /// A number in a path.
@@ -141,6 +151,11 @@ fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
     let wrong =
         |_| Problem::bad_request(format!("Expected the {what} in the path, found '{text}'"));
     text.parse().map_err(wrong)
+}
+
+/// The feature level and the progress of a rolling upgrade.
+async fn upgrade(management: Management) -> Json {
+    Json::of(&management.node().upgrade_status())
 }
 
 /// Every route with its rule.
@@ -166,7 +181,7 @@ pub(crate) fn routes() -> Vec<Route> {
         route("POST /actuator/clock/pin", change_clock, clock::pin),
         route("POST /actuator/clock/add", change_clock, clock::add),
         route("GET /actuator/distributions", READ, distributions::pending),
-        route("GET /actuator/upgrade", READ, upgrade::status),
+        route("GET /actuator/upgrade", READ, upgrade),
         route("GET /actuator/view", READ, view::all),
         route("GET /actuator/jobstreams", READ, job_streams::all),
         route("GET /actuator/jobstreams/client", READ, job_streams::of_clients),

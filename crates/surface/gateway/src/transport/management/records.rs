@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
@@ -47,11 +46,11 @@ pub trait PullRecords: Send + Sync {
 
 /// `GET /actuator/records?partition=1&after=4711`.
 pub(super) async fn after(
-    State(management): State<Management>,
+    management: Management,
     Query(asked): Query<PullQuery>,
 ) -> Result<Response, Problem> {
     let PullQuery { partition, after, exporter, wait_ms } = asked;
-    let backend = management.gateway().node();
+    let backend = management.node();
     let replicas = backend.replicas();
     let last = replicas.iter().find(|replica| replica.status.id == partition);
     let last = last.map_or(0, |replica| replica.status.last_position);
@@ -71,7 +70,7 @@ pub(super) async fn after(
 }
 
 fn elsewhere(management: &Management, partition: PartitionId) -> Problem {
-    let topology = management.gateway().node().topology();
+    let topology = management.node().topology();
     let leader = topology.brokers.iter().find(|broker| {
         let leads = |it: &skep_broker_api::PartitionStatus| {
             it.id == partition && it.role == PartitionRole::Leader

@@ -10,7 +10,7 @@ use subtle::ConstantTimeEq;
 use super::Management;
 use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Operation;
-use crate::service::access::Peer;
+use crate::service::access::{Flag, Peer};
 
 /// A header of its own, because `Authorization` belongs to the login.
 pub(super) const HEADER: &str = "skep-recovery-token";
@@ -35,18 +35,9 @@ pub(super) fn admits(
         management.gateway().audit(&caller, "login", "recovery", Some(cause));
         return Err(GatewayError::new(ErrorKind::Unauthenticated, reason));
     }
-    let is_repair = matches!(
-        operation,
-        Operation::ReadMetrics
-            | Operation::ReadManagement
-            | Operation::ReadBackups
-            | Operation::ChangeCluster
-            | Operation::ControlPartitions
-            | Operation::SetLogLevel
-    );
     let denial = if !management.gateway().is_identity_unavailable() {
         Some("The recovery token is valid only while the identity data is unavailable; log in")
-    } else if !is_repair {
+    } else if !operation.has(Flag::Repair) {
         Some(
             "The recovery token allows only status, cluster changes, partition control and log levels",
         )

@@ -1,6 +1,6 @@
 //! Status and control of this broker's replicas.
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use serde::Serialize;
@@ -18,13 +18,13 @@ use crate::json::{Json, non_empty, saturate};
 use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
-async fn partitions(State(management): State<Management>) -> Response {
+async fn partitions(management: Management) -> Response {
     // Without a coordinator the replicas are shown all the same.
-    let exporting = management.gateway().node().manage(ManageRequest::Exporting { state: None });
+    let exporting = management.node().manage(ManageRequest::Exporting { state: None });
     let exporting: Exporting =
         skep_rest_model::read(&exporting.await.unwrap_or_default()).unwrap_or_default();
     let exporting = exporting.state.as_deref();
-    let replicas = management.gateway().node().replicas();
+    let replicas = management.node().replicas();
     by_partition(replicas.iter().map(|replica| (replica.status.id, entry(replica, exporting))))
 }
 
@@ -58,7 +58,7 @@ fn entry(replica: &ReplicaReport, exporting: Option<&str>) -> Replica {
 }
 
 async fn control(
-    State(management): State<Management>,
+    management: Management,
     Path(action): Path<String>,
 ) -> Result<StatusCode, Problem> {
     let control = match action.as_str() {
@@ -74,13 +74,13 @@ async fn control(
             )));
         }
     };
-    management.gateway().node().control_replicas(control)?;
+    management.node().control_replicas(control)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Reads the whole state of each replica, row by row, so that replicas can be compared.
-async fn state(State(management): State<Management>) -> Response {
-    let backend = management.gateway().node();
+async fn state(management: Management) -> Response {
+    let backend = management.node();
     let mut states = Vec::new();
     for replica in backend.replicas() {
         let Some(summary) = backend.summarize(replica.status.id).await else { continue };
@@ -96,30 +96,26 @@ async fn state(State(management): State<Management>) -> Response {
     by_partition(states)
 }
 
-async fn flow(State(management): State<Management>) -> Response {
-    flow_json(&management)
-}
-
-fn flow_json(management: &Management) -> Response {
-    by_partition(management.gateway().node().replicas().iter().map(|replica| {
+async fn flow(management: Management) -> Response {
+    by_partition(management.node().replicas().iter().map(|replica| {
         let (inflight, limit) = (saturate(replica.requests), saturate(replica.requests_limit));
         (replica.status.id, FlowControl { request: RequestLimit { inflight, limit } })
     }))
 }
 
 async fn set_flow(
-    State(management): State<Management>,
-    Body(flow): Body<Flow>,
+    management: Management,
+    Body(Flow { request }): Body<Flow>,
 ) -> Result<Response, Problem> {
-    if flow.request.limit == Some(0) {
+    if request.limit == Some(0) {
         return Err(Problem::bad_request(
             "Expected a limit of at least 1, or null for an adaptive limit; to reject all commands use POST \
              /actuator/partitions/pauseProcessing",
         ));
     }
-    let control = ReplicaControl::LimitRequests(flow.request.limit);
-    management.gateway().node().control_replicas(control)?;
-    Ok(flow_json(&management))
+    let control = ReplicaControl::LimitRequests(request.limit);
+    management.node().control_replicas(control)?;
+    Ok(flow(management).await)
 }
 
 /// The routes.

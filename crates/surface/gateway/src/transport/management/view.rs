@@ -1,6 +1,5 @@
 //! The status of each partition's view on this node.
 
-use axum::extract::State;
 use skep_rest_model::management::{ViewStatus, Views};
 use skep_view::{Phase, Report};
 
@@ -8,8 +7,8 @@ use super::Management;
 use crate::json::{Json, non_empty, saturate, time};
 
 /// `GET /actuator/view`: empty without a view, and at a gateway.
-pub(super) async fn all(State(management): State<Management>) -> Json {
-    let reports = management.gateway().node().views();
+pub(super) async fn all(management: Management) -> Json {
+    let reports = management.node().views();
     Json::of(&Views { view: reports.iter().map(of_partition).collect() })
 }
 

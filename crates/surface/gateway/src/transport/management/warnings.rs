@@ -12,7 +12,7 @@ use crate::json::saturate;
 
 /// Adds those that apply.
 pub(super) fn add_components(management: &Management, components: &mut Components) {
-    let node = management.gateway().node();
+    let node = management.node();
     let offsets = node.clock_offsets();
     if let Some(skew) = ClockOffset::describe_skew(&offsets) {
         let offsets = offsets.iter().map(offset).collect();

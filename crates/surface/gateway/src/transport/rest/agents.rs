@@ -8,13 +8,12 @@ use skep_rest_model::agents::{
 use skep_view::Values;
 use skep_view::entity::{AGENT_DEFINITIONS, AGENT_HISTORY, AGENT_INSTANCES, HISTORY_OF_AGENT};
 
-use super::search::{listing, lookup, search};
+use super::search::{listing, lookup, page, search};
 use crate::error::Result;
 use crate::json::Json;
 use crate::service::query::ViewSearch;
-use crate::service::{Call, Operation as Op};
-use crate::transport::http::route::{Route, route};
-use crate::transport::http::{Body, OptionalBody, PathKey};
+use crate::service::{Operation as Op, Scope};
+use crate::transport::http::{Body, OptionalBody, PathKey, Route, scoped};
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -24,15 +23,16 @@ pub(super) fn routes() -> Vec<Route> {
             Op::SearchAgentDefinitions, &AGENT_DEFINITIONS),
         lookup("GET /v2/agent-definitions/{agentDefinitionKey}", "Get an agent definition",
             Op::GetAgentDefinition, &AGENT_DEFINITIONS),
-        route("POST /v2/agent-instances", "Create an agent instance", create)
+        scoped("POST /v2/agent-instances", "Create an agent instance", Op::CreateAgentInstance, create)
             .note(LEASE).returns::<CreatedAgentInstance>(),
-        route("PATCH /v2/agent-instances/{agentInstanceKey}", "Report an agent's status and conversation", update)
-            .note(LEASE).returns::<UpdatedAgentInstance>(),
+        scoped("PATCH /v2/agent-instances/{agentInstanceKey}", "Report an agent's status and conversation",
+            Op::UpdateAgentInstance, update).note(LEASE).returns::<UpdatedAgentInstance>(),
         search("POST /v2/agent-instances/search", "Search agent instances", Op::SearchAgentInstances, &AGENT_INSTANCES),
         lookup("GET /v2/agent-instances/{agentInstanceKey}", "Get an agent instance",
             Op::GetAgentInstance, &AGENT_INSTANCES),
-        listing(&AGENT_HISTORY, route("POST /v2/agent-instances/{agentInstanceKey}/history/search",
-            "Search an agent's conversation", history)).note("Without `commitStatus`, it finds only committed items."),
+        listing(&AGENT_HISTORY, scoped("POST /v2/agent-instances/{agentInstanceKey}/history/search",
+            "Search an agent's conversation", Op::SearchAgentHistory, history))
+            .note("Without `commitStatus`, it finds only committed items."),
     ]
 }
 
@@ -45,43 +45,34 @@ fn created_history(record: AgentInstanceRecord) -> Vec<CreatedHistoryItem> {
     items.collect()
 }
 
-async fn create(call: Call, Body(request): Body<AgentCreation>) -> Result<Json> {
-    call.run(Op::CreateAgentInstance, async |scope| {
-        let record = scope.create_agent(request).await?;
-        let agent_instance_key = record.agent_instance_key.into();
-        Ok(Json::of(&CreatedAgentInstance {
-            agent_instance_key,
-            created_history: created_history(record),
-        }))
-    })
-    .await
+async fn create(scope: Scope, Body(request): Body<AgentCreation>) -> Result<Json> {
+    let record = scope.create_agent(request).await?;
+    let agent_instance_key = record.agent_instance_key.into();
+    Ok(Json::of(&CreatedAgentInstance {
+        agent_instance_key,
+        created_history: created_history(record),
+    }))
 }
 
 async fn update(
-    call: Call,
+    scope: Scope,
     PathKey(key): PathKey,
     Body(request): Body<AgentUpdate>,
 ) -> Result<Json> {
-    call.run(Op::UpdateAgentInstance, async |scope| {
-        let record = scope.update_agent(key, request).await?;
-        Ok(Json::of(&UpdatedAgentInstance { created_history: created_history(record) }))
-    })
-    .await
+    let record = scope.update_agent(key, request).await?;
+    Ok(Json::of(&UpdatedAgentInstance { created_history: created_history(record) }))
 }
 
 async fn history(
-    call: Call,
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json> {
-    call.run(Op::SearchAgentHistory, async |scope| {
-        let mut search = ViewSearch::read(&AGENT_HISTORY, &request, Values::Cut)?;
-        if !search.filters_by("commitStatus") {
-            search = search
-                .and(ViewSearch::of_filter(&AGENT_HISTORY, &json!({"commitStatus": "COMMITTED"}))?);
-        }
-        scope.get(&AGENT_INSTANCES, key).await?;
-        Ok(scope.search_view(&search.with_key(HISTORY_OF_AGENT, key)).await?.complete()?.json())
-    })
-    .await
+    let mut search = ViewSearch::read(&AGENT_HISTORY, &request, Values::Cut)?;
+    if !search.filters_by("commitStatus") {
+        search = search
+            .and(ViewSearch::of_filter(&AGENT_HISTORY, &json!({"commitStatus": "COMMITTED"}))?);
+    }
+    scope.get(&AGENT_INSTANCES, key).await?;
+    page(&scope, search.with_key(HISTORY_OF_AGENT, key)).await
 }

@@ -12,8 +12,8 @@ use super::statistics::{round_step, step};
 use crate::error::{GatewayError, Result};
 use crate::json::{self, Json};
 use crate::limits::SERIES_STEPS_WANTED;
+use crate::service::Scope;
 use crate::service::validate::excerpt;
-use crate::service::{Call, Operation};
 use crate::transport::http::{PathKey, Query};
 
 const MINUTE_MS: i64 = 60_000;
@@ -78,15 +78,12 @@ fn time(name: &str, text: Option<&str>) -> Result<i64> {
 }
 
 pub(super) async fn of_definition(
-    call: Call,
+    scope: Scope,
     PathKey(key): PathKey,
     Query(range): Query<Range>,
 ) -> Result<Json> {
-    call.run(Operation::ReadStatistics, async |scope| {
-        let query = query(range, key)?;
-        Ok(Json::of(&response(&query, &scope.analytics(query).await?)))
-    })
-    .await
+    let query = query(range, key)?;
+    Ok(Json::of(&response(&query, &scope.analytics(query).await?)))
 }
 
 fn response(query: &AnalyticsQuery, analytics: &Analytics) -> ProcessAnalytics {

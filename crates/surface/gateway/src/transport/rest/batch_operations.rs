@@ -1,30 +1,64 @@
 //! Creation and lifecycle of batch operations.
 
-use http::StatusCode;
 use serde_json::Value;
 use skep_protocol::{
-    ActivateInstruction, BatchOperationLifecycleIntent, BatchOperationRecord, BatchOperationType,
+    BatchOperationLifecycleIntent as Intent, BatchOperationRecord, BatchOperationType as Type,
     MoveInstruction, ProcessInstanceModificationRecord,
 };
 use skep_rest_model::batch_operations::{
-    CreatedBatchOperation, InstanceResolution, JobUpdate, Migration, Modification, Move, Rate,
-    Resolution, Selection,
+    BatchOperation, CreatedBatchOperation, InstanceResolution, JobUpdate, Migration, Modification,
+    Move, Rate, Resolution, Selection,
 };
 use skep_rest_model::{OnlyReference, OperationReference};
+use skep_view::entity;
 
 use super::incidents::variables;
 use super::jobs::job_update;
 use super::modification::migration;
+use super::search::search;
 use crate::error::Result;
 use crate::json::Json;
-use crate::service::command::source;
-use crate::service::{Call, Operation, Scope, validate};
-use crate::transport::http::{BatchKey, Body, OptionalBody, PathKey, Query};
+use crate::service::command::{activation, source};
+use crate::service::query::batch_operations::FIELDS;
+use crate::service::{Operation as Op, Scope};
+use crate::transport::http::{
+    BatchKey, Body, OptionalBody, PathKey, Query, Route, Schema, Searchable, scoped,
+};
+
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let on_instances = [
+        of_filter("POST /v2/process-instances/cancellation", "Cancel matching instances", Type::CancelProcessInstance),
+        of_filter("POST /v2/process-instances/suspension", "Suspend matching instances", Type::SuspendProcessInstance),
+        of_filter("POST /v2/process-instances/resumption", "Resume matching instances", Type::ResumeProcessInstance),
+        of_filter("POST /v2/process-instances/deletion", "Delete matching ended instances", Type::DeleteProcessInstance),
+        scoped("POST /v2/process-instances/migration", "Migrate matching instances", Op::CreateBatch, migrate_instances),
+        scoped("POST /v2/process-instances/modification", "Modify matching instances", Op::CreateBatch, modify_instances),
+        scoped("POST /v2/process-instances/incident-resolution", "Resolve the incidents of matching instances",
+            Op::CreateBatch, resolve_incidents),
+    ];
+    let on_instances = on_instances.map(|it| it.selects(&entity::PROCESS_INSTANCES).returns::<CreatedBatchOperation>());
+    on_instances.into_iter().chain([
+        scoped("POST /v2/process-instances/{processInstanceKey}/incident-resolution",
+            "Resolve all incidents of an instance", Op::ResolveInstanceIncidents, resolve_incidents_of)
+            .returns::<CreatedBatchOperation>(),
+        of_filter("POST /v2/decision-instances/deletion", "Delete the evaluations of matching decision instances",
+            Type::DeleteDecisionInstance).selects(&entity::DECISION_INSTANCES).returns::<CreatedBatchOperation>(),
+        scoped("POST /v2/jobs/batch-update", "Update matching jobs", Op::CreateBatch, update_jobs)
+            .selects(&entity::JOBS).returns::<CreatedBatchOperation>(),
+        scoped("POST /v2/batch-operations/search", "Search batch operations", Op::SearchBatches, list)
+            .searches(Searchable::Fields(|| FIELDS.to_vec()), Schema::of::<BatchOperation>()),
+        scoped("GET /v2/batch-operations/{batchOperationKey}", "Get a batch operation", Op::GetBatch, get)
+            .returns::<BatchOperation>(),
+        change("POST /v2/batch-operations/{batchOperationKey}/cancellation", "Cancel a batch", Intent::Cancel),
+        change("POST /v2/batch-operations/{batchOperationKey}/suspension", "Suspend a batch", Intent::Suspend),
+        change("POST /v2/batch-operations/{batchOperationKey}/resumption", "Resume a batch", Intent::Resume),
+        search("POST /v2/batch-operation-items/search", "Search batch items", Op::SearchBatchItems, &entity::BATCH_ITEMS),
+    ]).collect()
+}
 
 fn move_instruction(request: Move) -> Result<MoveInstruction> {
-    validate::name("the id of an element to activate", &request.target_element_id)?;
-    let target =
-        ActivateInstruction { element_id: request.target_element_id, ..Default::default() };
+    let target = activation(request.target_element_id, 0, [])?;
     Ok(MoveInstruction {
         source: Some(source("the source of a move", None, request.source_element_id)?),
         target: Some(target),
@@ -34,24 +68,19 @@ fn move_instruction(request: Move) -> Result<MoveInstruction> {
 
 /// Creates an operation from `plan`, with the items that `filter` selects.
 async fn create(
-    call: Call,
-    kind: BatchOperationType,
-    (filter, rate): (Value, Rate),
-    reference: OperationReference,
-    plan: Result<BatchOperationRecord>,
+    scope: Scope,
+    kind: Type,
+    (filter, rate, reference): (Value, Rate, OperationReference),
+    mut plan: BatchOperationRecord,
 ) -> Result<Json> {
-    call.run(Operation::CreateBatch, async |scope| {
-        let mut record = plan?;
-        record.item_keys = scope.batch_items(kind, &filter, &record).await?;
-        record.items_per_second = rate.items_per_second;
-        submit(&scope, kind, reference, record).await
-    })
-    .await
+    plan.item_keys = scope.batch_items(kind, &filter, &plan).await?;
+    plan.items_per_second = rate.items_per_second;
+    submit(&scope, kind, reference, plan).await
 }
 
 async fn submit(
     scope: &Scope,
-    kind: BatchOperationType,
+    kind: Type,
     reference: OperationReference,
     record: BatchOperationRecord,
 ) -> Result<Json> {
@@ -59,118 +88,95 @@ async fn submit(
     Ok(Json::of(&created(scope.create_batch(reference.0, record).await?, kind)))
 }
 
-pub(super) fn created(key: skep_protocol::Key, kind: BatchOperationType) -> CreatedBatchOperation {
+pub(super) fn created(key: skep_protocol::Key, kind: Type) -> CreatedBatchOperation {
     CreatedBatchOperation {
         batch_operation_key: key.into(),
         batch_operation_type: kind.name().to_owned(),
     }
 }
 
-macro_rules! of_selection {
-    ($($(#[$doc:meta])* $name:ident $kind:ident,)*) => {$(
-        $(#[$doc])*
-        pub(super) async fn $name(
-            call: Call,
-            Query(rate): Query<Rate>,
-            Body(request): Body<Selection>,
-        ) -> Result<Json> {
-            let (kind, plan) = (BatchOperationType::$kind, Ok(BatchOperationRecord::default()));
-            create(call, kind, (request.filter, rate), request.operation_reference, plan).await
-        }
-    )*};
-}
-
-of_selection! {
-    cancel_instances CancelProcessInstance,
-    delete_instances DeleteProcessInstance,
-    delete_decision_instances DeleteDecisionInstance,
-    suspend_instances SuspendProcessInstance,
-    resume_instances ResumeProcessInstance,
+/// A route that creates an operation which needs only a filter.
+fn of_filter(endpoint: &'static str, summary: &'static str, kind: Type) -> Route {
+    let handler = move |scope: Scope, Query(rate): Query<Rate>, Body(request): Body<Selection>| {
+        let selection = (request.filter, rate, request.operation_reference);
+        create(scope, kind, selection, BatchOperationRecord::default())
+    };
+    scoped(endpoint, summary, Op::CreateBatch, handler)
 }
 
 /// The incidents of the matching instances; with `incidentCauseHashCode` in the filter, only those of that cause.
-pub(super) async fn resolve_incidents(
-    call: Call,
+async fn resolve_incidents(
+    scope: Scope,
     Query(rate): Query<Rate>,
     Body(request): Body<Resolution>,
 ) -> Result<Json> {
-    let plan = variables(request.variables.as_deref())
-        .map(|variables| BatchOperationRecord { variables, ..Default::default() });
-    let kind = BatchOperationType::ResolveIncident;
-    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+    let variables = variables(request.variables.as_deref())?;
+    let plan = BatchOperationRecord { variables, ..Default::default() };
+    let selection = (request.filter, rate, request.operation_reference);
+    create(scope, Type::ResolveIncident, selection, plan).await
 }
 
 /// The incidents of one process instance.
-pub(super) async fn resolve_incidents_of(
-    call: Call,
+async fn resolve_incidents_of(
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<InstanceResolution>,
 ) -> Result<Json> {
-    call.run(Operation::ResolveInstanceIncidents, async |scope| {
-        let variables = variables(request.variables.as_deref())?;
-        let item_keys = scope.incident_items(key, request.incident_cause_hash_code).await?;
-        let record = BatchOperationRecord { item_keys, variables, ..Default::default() };
-        submit(&scope, BatchOperationType::ResolveIncident, request.operation_reference, record)
-            .await
-    })
-    .await
+    let variables = variables(request.variables.as_deref())?;
+    let item_keys = scope.incident_items(key, request.incident_cause_hash_code).await?;
+    let record = BatchOperationRecord { item_keys, variables, ..Default::default() };
+    submit(&scope, Type::ResolveIncident, request.operation_reference, record).await
 }
 
-pub(super) async fn migrate_instances(
-    call: Call,
+async fn migrate_instances(
+    scope: Scope,
     Query(rate): Query<Rate>,
     Body(request): Body<Migration>,
 ) -> Result<Json> {
-    let plan = migration(request.migration_plan)
-        .map(|plan| BatchOperationRecord { migration: Some(Box::new(plan)), ..Default::default() });
-    let kind = BatchOperationType::MigrateProcessInstance;
-    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+    let migration = Some(Box::new(migration(request.migration_plan)?));
+    let plan = BatchOperationRecord { migration, ..Default::default() };
+    let selection = (request.filter, rate, request.operation_reference);
+    create(scope, Type::MigrateProcessInstance, selection, plan).await
 }
 
-pub(super) async fn modify_instances(
-    call: Call,
+async fn modify_instances(
+    scope: Scope,
     Query(rate): Query<Rate>,
     Body(request): Body<Modification>,
 ) -> Result<Json> {
-    let moves: Result<_, _> = request.move_instructions.into_iter().map(move_instruction).collect();
-    let plan = moves.map(|move_instructions| {
-        let plan = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
-        BatchOperationRecord { modification: Some(Box::new(plan)), ..Default::default() }
-    });
-    let kind = BatchOperationType::ModifyProcessInstance;
-    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+    let moves = request.move_instructions.into_iter().map(move_instruction);
+    let move_instructions = moves.collect::<Result<_>>()?;
+    let moves = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
+    let plan = BatchOperationRecord { modification: Some(Box::new(moves)), ..Default::default() };
+    let selection = (request.filter, rate, request.operation_reference);
+    create(scope, Type::ModifyProcessInstance, selection, plan).await
 }
 
-pub(super) async fn update_jobs(
-    call: Call,
+async fn update_jobs(
+    scope: Scope,
     Query(rate): Query<Rate>,
     Body(request): Body<JobUpdate>,
 ) -> Result<Json> {
-    let plan = job_update(request.changeset)
-        .map(|job| BatchOperationRecord { job: Some(Box::new(job)), ..Default::default() });
-    let kind = BatchOperationType::UpdateJob;
-    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+    let job = Some(Box::new(job_update(request.changeset)?));
+    let plan = BatchOperationRecord { job, ..Default::default() };
+    let selection = (request.filter, rate, request.operation_reference);
+    create(scope, Type::UpdateJob, selection, plan).await
 }
 
-macro_rules! changes {
-    ($($name:ident $intent:ident,)*) => {$(
-        pub(super) async fn $name(
-            call: Call,
-            BatchKey(key): BatchKey,
-            OptionalBody(request): OptionalBody<OnlyReference>,
-        ) -> Result<StatusCode> {
-            let intent = BatchOperationLifecycleIntent::$intent;
-            call.run(Operation::ChangeBatch, async |scope| {
-                scope.change_batch(key, request.operation_reference.0, intent).await
-            })
-            .await?;
-            Ok(StatusCode::NO_CONTENT)
-        }
-    )*};
+/// A route that cancels, suspends or resumes an operation.
+fn change(endpoint: &'static str, summary: &'static str, intent: Intent) -> Route {
+    let handler = move |scope: Scope,
+                        BatchKey(key): BatchKey,
+                        body: OptionalBody<OnlyReference>| async move {
+        scope.change_batch(key, body.0.operation_reference.0, intent).await
+    };
+    scoped(endpoint, summary, Op::ChangeBatch, handler)
 }
 
-changes! {
-    cancel Cancel,
-    suspend Suspend,
-    resume Resume,
+async fn list(scope: Scope, OptionalBody(request): OptionalBody<Value>) -> Result<Json> {
+    Ok(scope.search_batches(&request).await?.json())
+}
+
+async fn get(scope: Scope, BatchKey(key): BatchKey) -> Result<Json> {
+    scope.batch(key).await
 }

@@ -9,16 +9,39 @@ use skep_rest_model::cluster::{
     DeploymentConfiguration, JobMetricsConfiguration, License, Partition, Topology,
 };
 use skep_rest_model::identity::{Caller, DefaultTenant};
+use skep_rest_model::statistics::UsageMetrics;
 
+use super::{identity, statistics};
 use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, saturate, time};
 use crate::limits::REQUEST_BYTES_MAX;
-use crate::service::{Address, Call, Gateway, Operation, validate};
-use crate::transport::http::{Body, Problem};
+use crate::service::{Address, Gateway, Operation as Op, Scope, validate};
+use crate::transport::http::{Body, Problem, Route, route, scoped};
 use crate::version::COMPATIBLE_VERSION;
 
-pub(super) async fn topology(call: Call) -> Result<Json> {
-    call.run(Operation::Topology, async |scope| Ok(Json::of(&topology_of(scope.gateway())))).await
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    const VIRTUAL_TIME: &str = "Responds with 403 unless the server runs with `--virtual-time`.";
+    vec![
+        scoped("GET /v2/topology", "Get brokers and partitions", Op::Topology, topology).returns::<Topology>(),
+        route("GET /v2/status", "Check that a partition has a healthy leader", status).public(),
+        route("GET /v2/license", "Get the license", license).returns::<License>().public(),
+        scoped("GET /v2/authentication/me", "Get the caller's identity", Op::GetCaller, identity::me).returns::<Caller>(),
+        route("GET /v2/system/configuration", "Get the settings that concern clients", configuration)
+            .returns::<Configuration>().needs_login(),
+        route("GET /v2/system/usage-metrics", "Count instances and assignees in a period", statistics::usage)
+            .returns::<UsageMetrics>(),
+        scoped("PUT /v2/clock", "Pin the clock", Op::ChangeClock, pin_clock).errors(&[500, 504]).note(VIRTUAL_TIME),
+        scoped("GET /v2/clock", "Get the engine's time", Op::ReadManagement, clock).returns::<ClockTime>(),
+        scoped("POST /v2/clock/add", "Move the clock", Op::ChangeClock, advance_clock).returns::<ClockTime>()
+            .note(VIRTUAL_TIME),
+        scoped("POST /v2/clock/reset", "Reset the clock", Op::ChangeClock, reset_clock).errors(&[500, 504])
+            .note(VIRTUAL_TIME),
+    ]
+}
+
+pub(super) async fn topology(scope: Scope) -> Result<Json> {
+    Ok(Json::of(&topology_of(scope.gateway())))
 }
 
 pub(super) fn topology_of(gateway: &Gateway) -> Topology {
@@ -89,7 +112,7 @@ fn broker(status: &BrokerStatus, config: Option<&ClusterConfig>, gateway: &Gatew
     }
 }
 
-pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode, Problem> {
+async fn status(State(gateway): State<Gateway>) -> Result<StatusCode, Problem> {
     if gateway.is_recovering() {
         let detail = "The cluster is in recovery mode, and processes nothing";
         return Err(GatewayError::unavailable(detail).into());
@@ -104,7 +127,7 @@ pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode,
     Err(GatewayError::unavailable(detail).into())
 }
 
-pub(super) async fn license() -> Json {
+async fn license() -> Json {
     let license_type = "apache-2.0".to_owned();
     Json::of(&License { valid_license: true, license_type, is_commercial: false, expires_at: None })
 }
@@ -121,7 +144,7 @@ pub(super) fn anonymous() -> Json {
     })
 }
 
-pub(super) async fn configuration(State(gateway): State<Gateway>) -> Json {
+async fn configuration(State(gateway): State<Gateway>) -> Json {
     let policy = gateway.policy();
     Json::of(&Configuration {
         // The view counts them by the minute.
@@ -151,27 +174,19 @@ fn clock_time(gateway: &Gateway) -> Json {
     Json::of(&ClockTime { timestamp: time(gateway.node().now_ms()) })
 }
 
-pub(super) async fn clock(call: Call) -> Result<Json> {
-    call.run(Operation::ReadManagement, async |scope| Ok(clock_time(scope.gateway()))).await
+async fn clock(scope: Scope) -> Result<Json> {
+    Ok(clock_time(scope.gateway()))
 }
 
-pub(super) async fn advance_clock(call: Call, Body(request): Body<ClockOffset>) -> Result<Json> {
-    call.run(Operation::ChangeClock, async |scope| {
-        scope.gateway().advance_clock(validate::duration_ms("offset", &request.offset)?).await?;
-        Ok(clock_time(scope.gateway()))
-    })
-    .await
+async fn advance_clock(scope: Scope, Body(request): Body<ClockOffset>) -> Result<Json> {
+    scope.gateway().advance_clock(validate::duration_ms("offset", &request.offset)?).await?;
+    Ok(clock_time(scope.gateway()))
 }
 
-pub(super) async fn pin_clock(call: Call, Body(request): Body<ClockPin>) -> Result<StatusCode> {
-    call.run(Operation::ChangeClock, async |scope| {
-        scope.gateway().pin_clock(request.timestamp).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn pin_clock(scope: Scope, Body(request): Body<ClockPin>) -> Result<()> {
+    scope.gateway().pin_clock(request.timestamp).await
 }
 
-pub(super) async fn reset_clock(call: Call) -> Result<StatusCode> {
-    call.run(Operation::ChangeClock, async |scope| scope.gateway().reset_clock().await).await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn reset_clock(scope: Scope) -> Result<()> {
+    scope.gateway().reset_clock().await
 }

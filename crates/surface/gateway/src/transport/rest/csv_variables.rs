@@ -9,8 +9,9 @@ use serde_json::{Map, Value};
 use skep_rest_model::Key;
 use skep_view::entity::VARIABLES;
 
-use crate::error::{GatewayError, Result};
+use crate::error::Result;
 use crate::limits::{CSV_PAGE_ROWS, CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
+use crate::service::query::parse_row;
 use crate::service::{Scope, validate};
 use crate::transport::http::route::LinkedVariables;
 use crate::transport::http::{Problem, Query};
@@ -82,7 +83,7 @@ impl VariableColumns {
         }
         let instances: Vec<&Value> = page.iter().filter_map(|row| row.get(INSTANCE_KEY)).collect();
         for json in scope.root_variables(&instances, &self.names).await? {
-            let variable = parse(&json)?;
+            let variable: Variable = parse_row(&json)?;
             self.by_instance.entry(variable.scope_key.clone()).or_default().push(variable);
         }
         Ok(())
@@ -95,7 +96,7 @@ impl VariableColumns {
         let mut is_long = false;
         for mut variable in variables {
             if variable.is_truncated {
-                variable = parse(&scope.get(&VARIABLES, variable.variable_key.0).await?)?;
+                variable = parse_row(&scope.get(&VARIABLES, variable.variable_key.0).await?)?;
                 is_long = true;
             }
             row.insert(header(&variable.name), cell(variable.value));
@@ -106,10 +107,6 @@ impl VariableColumns {
 
 fn header(name: &str) -> String {
     format!("variables.{name}")
-}
-
-fn parse(json: &str) -> Result<Variable> {
-    serde_json::from_str(json).map_err(GatewayError::internal)
 }
 
 /// A string loses its quotes. Other values stay JSON text, so numbers keep all their digits.

@@ -5,18 +5,14 @@ use skep_rest_model::decision_dry_run::{DecisionDryRun, DryRun, DryRunCase};
 use crate::error::Result;
 use crate::json::Json;
 use crate::service::decision_dry_run::{Case, evaluate};
-use crate::service::{Call, Operation, validate};
+use crate::service::{Scope, validate};
 use crate::transport::http::{Body, document};
 
-pub(super) async fn run(call: Call, Body(request): Body<DryRun>) -> Result<Json> {
-    call.run(Operation::DryRunDecisions, async |scope| {
-        let now_ms = scope.gateway().node().now_ms();
-        let cases =
-            request.cases.into_iter().enumerate().map(|(index, it)| case(index, it, now_ms));
-        let results = evaluate(request.xml, cases.collect::<Result<_, _>>()?).await?;
-        Ok(Json::of(&DecisionDryRun { results }))
-    })
-    .await
+pub(super) async fn run(scope: Scope, Body(request): Body<DryRun>) -> Result<Json> {
+    let now_ms = scope.gateway().node().now_ms();
+    let cases = request.cases.into_iter().enumerate().map(|(index, it)| case(index, it, now_ms));
+    let results = evaluate(request.xml, cases.collect::<Result<_, _>>()?).await?;
+    Ok(Json::of(&DecisionDryRun { results }))
 }
 
 fn case(index: usize, case: DryRunCase, now_ms: i64) -> Result<Case> {

@@ -1,25 +1,58 @@
 //! The evaluation of decisions.
 
-use http::StatusCode;
-use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY};
+use axum::extract::Path;
+use skep_protocol::{EvaluatedDecisionRecord, NO_KEY};
 use skep_rest_model::OnlyReference;
+use skep_rest_model::decision_dry_run::DecisionDryRun;
 use skep_rest_model::decisions::{DecisionEvaluation, EvaluatedDecision, Evaluation};
-use skep_view::trace;
+use skep_rest_model::expression::ExpressionEvaluation;
+use skep_view::{entity, trace};
 
+use super::search::{lookup, search, xml};
+use super::{decision_dry_run, expression};
 use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::service::command::{Evaluated, value_out};
-use crate::service::{Call, Operation};
-use crate::transport::http::{Body, OptionalBody, PathKey, document};
+use crate::service::{Call, Operation as Op, Scope, validate};
+use crate::transport::http::{Body, OptionalBody, PathKey, Route, document, route, scoped};
 
-pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let (definitions, requirements) = (&entity::DECISION_DEFINITIONS, &entity::DECISION_REQUIREMENTS);
+    vec![
+        route("POST /v2/decision-definitions/evaluation", "Evaluate a decision", evaluate)
+            .note("A failed evaluation is a 200 with a `failureMessage`.").returns::<DecisionEvaluation>(),
+        scoped("POST /v2/decision-definitions/dry-run", "Evaluate a DMN file without deploying it",
+            Op::DryRunDecisions, decision_dry_run::run)
+            .note("A Skep extension. It reads and stores nothing.").returns::<DecisionDryRun>(),
+        route("POST /v2/expression/evaluation", "Evaluate a FEEL expression", expression::evaluate)
+            .returns::<ExpressionEvaluation>(),
+        search("POST /v2/decision-definitions/search", "Search decisions", Op::SearchDecisionDefinitions, definitions),
+        lookup("GET /v2/decision-definitions/{decisionDefinitionKey}", "Get a decision",
+            Op::GetDecisionDefinition, definitions),
+        xml("GET /v2/decision-definitions/{decisionDefinitionKey}/xml", "Download a decision's DMN file",
+            Op::GetDecisionDefinition, definitions),
+        search("POST /v2/decision-requirements/search", "Search decision requirements graphs",
+            Op::SearchDecisionRequirements, requirements),
+        lookup("GET /v2/decision-requirements/{decisionRequirementsKey}", "Get a decision requirements graph",
+            Op::GetDecisionRequirements, requirements),
+        xml("GET /v2/decision-requirements/{decisionRequirementsKey}/xml", "Download a graph's DMN file",
+            Op::GetDecisionRequirements, requirements),
+        search("POST /v2/decision-instances/search", "Search evaluated decisions",
+            Op::SearchDecisionInstances, &entity::DECISION_INSTANCES),
+        scoped("GET /v2/decision-instances/{decisionEvaluationInstanceKey}",
+            "Get an evaluated decision with its inputs and rules", Op::GetDecisionInstance, decision_instance)
+            .returns_row(&entity::DECISION_INSTANCES),
+        scoped("POST /v2/decision-instances/{decisionEvaluationKey}/deletion", "Delete an evaluation from the history",
+            Op::DeleteDecisionInstance, delete_instance),
+    ]
+}
+
+async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::EvaluateDecision, async |scope| {
+        .run(Op::EvaluateDecision, async |scope| {
             let variables = document("variables", request.variables.as_deref())?;
-            let key = request.decision_definition_key.map_or(NO_KEY, |key| {
-                // An invalid key must match nothing; it must not mean "absent".
-                Key::try_from(key.0).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
-            });
+            let key = validate::selecting_key(request.decision_definition_key);
             let id = request.decision_definition_id.unwrap_or_default();
             if key != NO_KEY && !id.is_empty() {
                 return Err(GatewayError::invalid(
@@ -76,15 +109,15 @@ fn evaluated_decision(
     })
 }
 
-pub(super) async fn delete_instance(
-    call: Call,
+async fn delete_instance(
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Option<OnlyReference>>,
-) -> Result<StatusCode> {
+) -> Result<()> {
     let reference = request.unwrap_or_default().operation_reference.0;
-    call.run(Operation::DeleteDecisionInstance, async |scope| {
-        scope.delete_decision_evaluation(key, reference).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+    scope.delete_decision_evaluation(key, reference).await
+}
+
+async fn decision_instance(scope: Scope, Path(key): Path<String>) -> Result<Json> {
+    scope.decision_instance(&key).await.map(Json::from)
 }

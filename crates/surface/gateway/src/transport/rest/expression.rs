@@ -6,7 +6,7 @@ use skep_rest_model::expression::{
 
 use crate::error::Result;
 use crate::json::{Json, MessagePack};
-use crate::service::{Call, Operation};
+use crate::service::{Call, Operation as Op};
 use crate::transport::http::{Body, document};
 
 pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Result<Json> {
@@ -15,7 +15,7 @@ pub(super) async fn evaluate(call: Call, Body(request): Body<Evaluation>) -> Res
         Some(tenant_id) => call.for_tenants([tenant_id]),
         None => call,
     };
-    call.run(Operation::EvaluateExpression, async |scope| {
+    call.run(Op::EvaluateExpression, async |scope| {
         let variables = document("variables", request.variables.as_deref())?;
         let scope_key = request.scope_key.map(|key| key.0);
         let evaluated =

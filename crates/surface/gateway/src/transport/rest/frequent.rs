@@ -1,6 +1,6 @@
 //! The routes that a busy server gets once per instance or job, for callers that bypass the router.
 //!
-//! They are in `routes.rs` too, with the same handlers. A request that an extractor would reject unread is left to the router.
+//! They are in the route tables too, with the same handlers. A request that an extractor would reject unread is left to the router.
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;

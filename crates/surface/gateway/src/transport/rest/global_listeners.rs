@@ -1,19 +1,40 @@
 //! Global task listeners.
 
 use axum::extract::Path;
-use axum::response::Response;
 use http::StatusCode;
-use serde_json::Value;
-use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord};
-use skep_rest_model::global_listeners::{Creation, Update};
+use serde_json::{Value, json};
+use skep_broker_api::read::GlobalListener;
+use skep_protocol::{GlobalListenerIntent as Intent, GlobalListenerRecord};
+use skep_rest_model::global_listeners::{Creation, GlobalTaskListener, Update};
 
 use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::limits::LISTENER_ID_CHARS_MAX;
-use crate::service::global_listeners::{ALL_EVENTS, LISTENER_EVENTS};
 use crate::service::query::state::StateEntity;
-use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, OptionalBody, json_response};
+use crate::service::query::state::global_listeners::LISTENER_EVENTS;
+use crate::service::resource::resource;
+use crate::service::{Operation as Op, Scope, validate};
+use crate::transport::http::{Body, OptionalBody, Route, Schema, Searchable, scoped};
+
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        scoped("POST /v2/global-task-listeners", "Create a listener for all user tasks", Op::CreateGlobalListener, create)
+            .responds_with::<GlobalTaskListener>(201),
+        scoped("POST /v2/global-task-listeners/search", "Search listeners", Op::SearchGlobalListeners, search)
+            .searches(Searchable::Fields(GlobalListener::fields), Schema::of::<GlobalTaskListener>()),
+        scoped("GET /v2/global-task-listeners/{id}", "Get a listener", Op::GetGlobalListener, get)
+            .returns::<GlobalTaskListener>(),
+        scoped("PUT /v2/global-task-listeners/{id}", "Replace a listener", Op::ChangeGlobalListener, update)
+            .returns::<GlobalTaskListener>(),
+        scoped("DELETE /v2/global-task-listeners/{id}", "Delete a listener", Op::DeleteGlobalListener, delete),
+    ]
+}
+
+resource!(GlobalListener(Intent, GlobalListenerRecord));
+
+/// Shorthand for all event types.
+const ALL_EVENTS: &str = "all";
 
 /// The default number of job retries.
 const RETRIES_DEFAULT: i32 = 3;
@@ -68,56 +89,39 @@ fn check_id(id: &str) -> Result<()> {
     ))
 }
 
-async fn change(
-    call: Call,
-    intent: GlobalListenerIntent,
-    record: Result<GlobalListenerRecord>,
-) -> Result<Json> {
-    let operation = match intent {
-        GlobalListenerIntent::Create => Operation::CreateGlobalListener,
-        GlobalListenerIntent::Delete => Operation::DeleteGlobalListener,
-        _ => Operation::ChangeGlobalListener,
-    };
-    call.run(operation, async |scope| {
-        Ok(scope.change_global_listener(intent, record?).await?.json())
-    })
-    .await
+async fn change(scope: &Scope, intent: Intent, record: GlobalListenerRecord) -> Result<Json> {
+    Ok(GlobalListener { record: scope.change(intent, record).await? }.json())
 }
 
-pub(super) async fn create(
-    call: Call,
-    Body(request): Body<Creation>,
-) -> Result<(StatusCode, Json)> {
-    let record = check_id(&request.id).and_then(|()| record(request));
-    let created = change(call, GlobalListenerIntent::Create, record).await?;
-    Ok((StatusCode::CREATED, created))
+async fn create(scope: Scope, Body(request): Body<Creation>) -> Result<(StatusCode, Json)> {
+    check_id(&request.id)?;
+    Ok((StatusCode::CREATED, change(&scope, Intent::Create, record(request)?).await?))
 }
 
-pub(super) async fn update(
-    call: Call,
-    Path(id): Path<String>,
-    Body(request): Body<Update>,
-) -> Result<Json> {
+async fn update(scope: Scope, Path(id): Path<String>, Body(request): Body<Update>) -> Result<Json> {
     let Update { job_type, event_types, retries, after_non_global, priority } = request;
     let request = Creation { id, job_type, event_types, retries, after_non_global, priority };
-    change(call, GlobalListenerIntent::Update, record(request)).await
+    change(&scope, Intent::Update, record(request)?).await
 }
 
-pub(super) async fn delete(call: Call, Path(id): Path<String>) -> Result<StatusCode> {
-    let record = Ok(GlobalListenerRecord { id, ..GlobalListenerRecord::default() });
-    change(call, GlobalListenerIntent::Delete, record).await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn delete(scope: Scope, Path(id): Path<String>) -> Result<()> {
+    let record = GlobalListenerRecord { id, ..GlobalListenerRecord::default() };
+    scope.change(Intent::Delete, record).await.map(drop)
 }
 
-pub(super) async fn get(call: Call, Path(id): Path<String>) -> Result<Response> {
-    let listener =
-        call.run(Operation::GetGlobalListener, async |scope| scope.global_listener(&id).await);
-    listener.await.map(json_response)
+async fn get(scope: Scope, Path(id): Path<String>) -> Result<Json> {
+    let found = scope.find_in_state::<GlobalListener>(json!({"id": {"$eq": id}})).await?;
+    let missing =
+        || format!("Expected a global task listener '{}', but found none", validate::excerpt(&id));
+    found.map(Json::from).ok_or_else(|| GatewayError::not_found(missing()))
 }
 
-pub(super) async fn search(call: Call, OptionalBody(request): OptionalBody<Value>) -> Result<Json> {
-    call.run(Operation::SearchGlobalListeners, async |scope| {
-        Ok(scope.search_global_listeners(&request).await?.json())
-    })
-    .await
+/// The event type `all` matches the listeners that listen to every event.
+async fn search(scope: Scope, OptionalBody(mut request): OptionalBody<Value>) -> Result<Json> {
+    if let Some(Value::Array(events)) = request.pointer_mut("/filter/eventTypes")
+        && events.iter().any(|event| event == ALL_EVENTS)
+    {
+        *events = LISTENER_EVENTS.iter().map(|event| json!(event)).collect();
+    }
+    Ok(scope.search_state::<GlobalListener>(&request).await?.complete()?.json())
 }

@@ -1,18 +1,71 @@
-//! Process instances and their variables.
+//! Process instances.
 
 use bytes::Bytes;
-use http::StatusCode;
-use skep_protocol::{Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent};
-use skep_rest_model::OnlyReference;
+use serde_json::Value;
+use skep_protocol::{Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent as Intent};
+use skep_rest_model::conditionals::ConditionalEvaluation;
 use skep_rest_model::instances::{
-    BusinessId, CreatedProcessInstance, Creation, RuntimeInstruction, SetVariables,
+    BusinessId, CallHierarchyEntry, CreatedProcessInstance, Creation, RuntimeInstruction,
+    SequenceFlow,
 };
+use skep_rest_model::search::Truncation;
+use skep_rest_model::statistics::{ElementCount, WaitCount};
+use skep_rest_model::{Items, OnlyReference};
+use skep_view::entity;
 
+use super::search::{listing, lookup, page, search, values};
+use super::{conditionals, modification, statistics};
 use crate::error::{GatewayError, Result};
-use crate::json::{Json, MessagePack, non_empty, tenant};
+use crate::json::{Json, MessagePack, non_empty, saturate, tenant};
 use crate::service::command::created_instance;
-use crate::service::{Call, Dispatched, Operation, validate};
-use crate::transport::http::{Body, OptionalBody, PathKey, document, variables};
+use crate::service::query::ViewSearch;
+use crate::service::{Call, Dispatched, Operation as Op, Scope, validate};
+use crate::transport::http::route::CSV_VARIABLE;
+use crate::transport::http::{Body, OptionalBody, PathKey, Query, Route, route, scoped, variables};
+
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route("POST /v2/process-instances", "Start a process instance", create)
+            .note("Set either `processDefinitionId` or `processDefinitionKey`. A retry with the same \
+                   `operationReference` does not start a second instance.")
+            .returns::<CreatedProcessInstance>(),
+        route("POST /v2/conditionals/evaluation", "Trigger conditional start events", conditionals::evaluate)
+            .returns::<ConditionalEvaluation>(),
+        search("POST /v2/process-instances/search", "Search process instances",
+            Op::SearchProcessInstances, &entity::PROCESS_INSTANCES).parameter(CSV_VARIABLE),
+        lookup("GET /v2/process-instances/{processInstanceKey}", "Get a process instance",
+            Op::GetProcessInstance, &entity::PROCESS_INSTANCES),
+        change("POST /v2/process-instances/{processInstanceKey}/cancellation", "Cancel an instance",
+            Op::CancelInstance, Intent::Cancel),
+        change("POST /v2/process-instances/{processInstanceKey}/suspension", "Suspend an instance",
+            Op::SuspendInstance, Intent::Suspend),
+        change("POST /v2/process-instances/{processInstanceKey}/resumption", "Resume an instance",
+            Op::ResumeInstance, Intent::Resume),
+        scoped("POST /v2/process-instances/{processInstanceKey}/deletion", "Delete the history of an ended instance",
+            Op::DeleteInstance, delete),
+        scoped("POST /v2/process-instances/{processInstanceKey}/business-id-assignment", "Assign a business id",
+            Op::AssignBusinessId, assign_business_id),
+        scoped("POST /v2/process-instances/{processInstanceKey}/modification", "Activate, move or terminate elements",
+            Op::ModifyInstance, modification::modify),
+        scoped("POST /v2/process-instances/{processInstanceKey}/migration", "Migrate to another definition",
+            Op::MigrateInstance, modification::migrate),
+        scoped("GET /v2/process-instances/{processInstanceKey}/call-hierarchy", "List an instance and its ancestors",
+            Op::GetProcessInstance, call_hierarchy).returns::<Vec<CallHierarchyEntry>>(),
+        scoped("GET /v2/process-instances/{processInstanceKey}/sequence-flows", "List the sequence flows taken",
+            Op::GetProcessInstance, sequence_flows).returns::<Items<SequenceFlow>>(),
+        scoped("GET /v2/process-instances/{processInstanceKey}/statistics/element-instances",
+            "Count element instances by state", Op::ReadStatistics, statistics::elements_of_instance)
+            .returns::<Items<ElementCount>>(),
+        scoped("GET /v2/process-instances/{processInstanceKey}/statistics/wait-states",
+            "Count waiting element instances", Op::CountWaitStates, wait_counts).returns::<Items<WaitCount>>(),
+        listing(&entity::INSTANCE_STEPS, scoped("POST /v2/process-instances/{processInstanceKey}/steps/search",
+            "Search an instance's steps and variable changes", Op::SearchInstanceSteps, steps))
+            .note("A Skep extension. Only processes with variable history have steps."),
+        lookup("GET /v2/process-instances/{processInstanceKey}/steps/coverage", "Check whether any steps are missing",
+            Op::GetProcessInstance, &entity::STEP_COVERAGE).note("A Skep extension."),
+    ]
+}
 
 /// The only type of runtime instruction.
 const TERMINATE: &str = "TERMINATE_PROCESS_INSTANCE";
@@ -85,7 +138,7 @@ fn creation(
     })
 }
 
-pub(super) async fn create(call: Call, Body(request): Body<Creation>) -> Result<Json> {
+async fn create(call: Call, Body(request): Body<Creation>) -> Result<Json> {
     if request.await_completion.unwrap_or(false) {
         return Box::pin(create_with_result(call, request, None)).await;
     }
@@ -100,7 +153,7 @@ pub(super) async fn create_with_result(
     let operation_reference = request.operation_reference.0;
     let tenant_id = request.tenant_id.take();
     call.for_tenants(tenant_id)
-        .run(Operation::CreateInstanceWithResult, async |scope| {
+        .run(Op::CreateInstanceWithResult, async |scope| {
             let timeout_ms = request.request_timeout.unwrap_or(0);
             let record = creation(&mut request, transcoded)?;
             let result =
@@ -148,65 +201,57 @@ pub(super) async fn created(dispatched: &mut Dispatched) -> Result<Json> {
         .await
 }
 
-macro_rules! lifecycle {
-    ($($name:ident $operation:ident $intent:ident,)*) => {$(
-        pub(super) async fn $name(
-            call: Call,
-            PathKey(key): PathKey,
-            OptionalBody(request): OptionalBody<OnlyReference>,
-        ) -> Result<StatusCode> {
-            let (reference, intent) = (request.operation_reference.0, ProcessInstanceIntent::$intent);
-            call.run(Operation::$operation, async |scope| {
-                scope.change_instance(key, reference, intent).await
-            })
-            .await?;
-            Ok(StatusCode::NO_CONTENT)
-        }
-    )*};
-}
-
-lifecycle! {
-    cancel CancelInstance Cancel,
-    suspend SuspendInstance Suspend,
-    resume ResumeInstance Resume,
+/// A route that cancels, suspends or resumes an instance.
+fn change(endpoint: &'static str, summary: &'static str, operation: Op, intent: Intent) -> Route {
+    let handler = move |scope: Scope, PathKey(key): PathKey, body: OptionalBody<OnlyReference>| async move {
+        scope.change_instance(key, body.0.operation_reference.0, intent).await
+    };
+    scoped(endpoint, summary, operation, handler)
 }
 
 /// Deletes the history of an ended instance.
-pub(super) async fn delete(
-    call: Call,
+async fn delete(
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<OnlyReference>,
-) -> Result<StatusCode> {
-    let reference = request.operation_reference.0;
-    call.run(Operation::DeleteInstance, async |scope| scope.delete_instance(key, reference).await)
-        .await?;
-    Ok(StatusCode::NO_CONTENT)
+) -> Result<()> {
+    scope.delete_instance(key, request.operation_reference.0).await
 }
 
 /// Assigns a business id to an instance that has none.
-pub(super) async fn assign_business_id(
-    call: Call,
+async fn assign_business_id(
+    scope: Scope,
     PathKey(key): PathKey,
     Body(request): Body<BusinessId>,
-) -> Result<StatusCode> {
-    call.run(Operation::AssignBusinessId, async |scope| {
-        scope.assign_business_id(key, request.business_id).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+) -> Result<()> {
+    scope.assign_business_id(key, request.business_id).await
 }
 
-pub(super) async fn set_variables(
-    call: Call,
-    PathKey(element_instance_key): PathKey,
-    Body(request): Body<SetVariables>,
-) -> Result<StatusCode> {
-    call.run(Operation::SetVariables, async |scope| {
-        let variables = document("variables", Some(&request.variables))?;
-        let reference = request.operation_reference.0;
-        let local = request.local.unwrap_or(false);
-        scope.set_variables(element_instance_key, local, reference, variables).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+/// How many instances of each element of a process instance wait.
+async fn wait_counts(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
+    let counts = scope.wait_counts(key).await?;
+    let items = counts
+        .elements
+        .into_iter()
+        .map(|it| WaitCount { element_id: it.element_id, waiting_count: saturate(it.instances) });
+    Ok(Json::of(&Items { items: items.collect() }))
+}
+
+async fn sequence_flows(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
+    Ok(Json::of(&Items { items: scope.sequence_flows(key).await? }))
+}
+
+async fn call_hierarchy(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
+    Ok(Json::of(&scope.call_hierarchy(key).await?))
+}
+
+async fn steps(
+    scope: Scope,
+    PathKey(key): PathKey,
+    Query(truncation): Query<Truncation>,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json> {
+    let search = ViewSearch::read(&entity::INSTANCE_STEPS, &request, values(&truncation))?;
+    scope.get(&entity::PROCESS_INSTANCES, key).await?;
+    page(&scope, search.with_key(entity::STEP_OF_INSTANCE, key)).await
 }

@@ -7,19 +7,51 @@ use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
 use hyper::body::Frame;
-use skep_protocol::{JobIntent, JobRecord};
-use skep_rest_model::jobs::{Activation, Changeset, Completion, Failure, ThrownError, Update};
+use skep_protocol::{ActivateElement, JobIntent, JobRecord, JobResultRecord};
+use skep_rest_model::jobs::{
+    ActivatedJobs, Activation, Changeset, Completion, ElementToActivate, Failure, JobResult,
+    ThrownError, Update,
+};
+use skep_rest_model::statistics::JobTotals;
+use skep_view::entity;
 
 use super::job_list::JobList;
-use super::job_result::job_result;
+use super::search::search;
+use super::statistics;
+use super::statistics::report;
 use crate::backend::Delivery;
 use crate::error::{GatewayError, Result};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
-use crate::service::{Call, Dispatched, Operation, validate};
+use crate::service::query::statistics::reports;
+use crate::service::{Call, Dispatched, Operation as Op, validate};
 use crate::transport::http::{
-    Body, OptionalBody, PathKey, Problem, document, json_response, precondition, variables,
+    Body, OptionalBody, PathKey, Problem, Route, Schema, Searchable, document, json_response,
+    precondition, route, scoped, variables,
 };
+
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    const RESOLUTION: &[(&str, &str)] = &[("resolution", "The bucket width, an ISO 8601 duration such as PT1H.")];
+    vec![
+        route("POST /v2/jobs/activation", "Activate jobs for a worker", activate)
+            .note("A long poll: it waits for jobs until `requestTimeout`, unless that is negative.")
+            .returns::<ActivatedJobs>(),
+        route("POST /v2/jobs/{jobKey}/completion", "Complete a job", complete),
+        route("POST /v2/jobs/{jobKey}/failure", "Fail a job", fail)
+            .note("Raises an incident if no retries are left."),
+        route("POST /v2/jobs/{jobKey}/error", "Throw a BPMN error from a job", throw_error),
+        route("PATCH /v2/jobs/{jobKey}", "Change a job's retries, timeout or priority", update),
+        search("POST /v2/jobs/search", "Search jobs", Op::SearchJobs, &entity::JOBS),
+        scoped("GET /v2/jobs/statistics/global", "Count jobs in a period", Op::ReadJobMetrics, statistics::job_totals)
+            .returns::<JobTotals>(),
+        report("POST /v2/jobs/statistics/by-types", "Count jobs by type", Op::ReadJobMetrics, &reports::JOB_TYPES),
+        report("POST /v2/jobs/statistics/by-workers", "Count jobs by worker", Op::ReadJobMetrics, &reports::JOB_WORKERS),
+        report("POST /v2/jobs/statistics/errors", "List job errors", Op::ReadStatistics, &reports::JOB_ERRORS),
+        scoped("POST /v2/jobs/statistics/time-series", "Count jobs over time", Op::ReadJobMetrics, statistics::time_series)
+            .searches(Searchable::Report(&reports::JOB_SERIES, RESOLUTION), Schema::Group(&reports::JOB_SERIES)),
+    ]
+}
 
 pub(super) async fn activate(
     call: Call,
@@ -45,7 +77,7 @@ pub(super) async fn activate(
         request_timeout_ms: request.request_timeout.unwrap_or(0),
         with_lease: request.with_lease.unwrap_or(false),
     };
-    let mut poll = call.authorize(Operation::ActivateJobs)?.poll_jobs(request)?;
+    let mut poll = call.authorize(Op::ActivateJobs)?.poll_jobs(request)?;
     let mut deliveries = Vec::new();
     let mut jobs = JobList::default();
     while let Some(delivery) = poll.next().await? {
@@ -87,7 +119,7 @@ impl hyper::body::Body for Activated {
     }
 }
 
-pub(super) async fn complete(
+async fn complete(
     call: Call,
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Completion>,
@@ -120,7 +152,7 @@ pub(super) async fn changed(dispatched: &mut Dispatched) -> Result<StatusCode> {
     dispatched.respond(|_, _, _| Ok(StatusCode::NO_CONTENT)).await
 }
 
-pub(super) async fn fail(
+async fn fail(
     call: Call,
     PathKey(job_key): PathKey,
     OptionalBody(request): OptionalBody<Failure>,
@@ -138,7 +170,7 @@ pub(super) async fn fail(
     changed(&mut call.change_job(job_key, 0, JobIntent::Fail, record())).await
 }
 
-pub(super) async fn throw_error(
+async fn throw_error(
     call: Call,
     PathKey(job_key): PathKey,
     Body(request): Body<ThrownError>,
@@ -178,7 +210,7 @@ pub(super) fn job_update(changeset: Changeset) -> Result<JobRecord> {
     })
 }
 
-pub(super) async fn update(
+async fn update(
     call: Call,
     PathKey(job_key): PathKey,
     Body(request): Body<Update>,
@@ -189,4 +221,26 @@ pub(super) async fn update(
     };
     let reference = request.operation_reference.0;
     changed(&mut call.change_job(job_key, reference, JobIntent::Update, record())).await
+}
+
+fn job_result(result: JobResult) -> Result<Option<Box<JobResultRecord>>> {
+    let elements = result.activate_elements.unwrap_or_default().into_iter();
+    crate::service::command::JobResult {
+        kind: result.r#type.unwrap_or_default(),
+        denied: result.denied.unwrap_or_default(),
+        denied_reason: result.denied_reason.unwrap_or_default(),
+        corrections: result.corrections.unwrap_or_default(),
+        activate_elements: elements.map(element_to_activate).collect::<Result<_, _>>()?,
+        completion_condition_fulfilled: result
+            .is_completion_condition_fulfilled
+            .unwrap_or_default(),
+        cancel_remaining_instances: result.is_cancel_remaining_instances.unwrap_or_default(),
+    }
+    .record()
+}
+
+pub(super) fn element_to_activate(element: ElementToActivate) -> Result<ActivateElement> {
+    validate::name("elementId", &element.element_id)?;
+    let variables = document("the variables of an element", element.variables.as_deref())?;
+    Ok(ActivateElement { element_id: element.element_id, variables })
 }

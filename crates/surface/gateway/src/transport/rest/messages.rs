@@ -5,13 +5,30 @@ use skep_protocol::{MessageCorrelationRecord, MessageRecord, SignalRecord};
 use skep_rest_model::messages::{
     Broadcast, BroadcastSignal, CorrelatedMessage, Correlation, Publication, PublishedMessage,
 };
+use skep_view::entity;
 
+use super::search::search;
 use crate::error::Result;
 use crate::json::{Json, tenant};
-use crate::service::{Call, Dispatched, Operation, validate};
-use crate::transport::http::{Body, document, variables};
+use crate::service::{Call, Dispatched, Operation as Op, validate};
+use crate::transport::http::{Body, Route, document, route, variables};
 
-pub(super) async fn publish(call: Call, Body(request): Body<Publication>) -> Result<Json> {
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route("POST /v2/messages/publication", "Publish a message", publish)
+            .returns::<PublishedMessage>(),
+        route("POST /v2/messages/correlation", "Correlate a message without buffering it", correlate)
+            .returns::<CorrelatedMessage>(),
+        route("POST /v2/signals/broadcast", "Broadcast a signal", broadcast).returns::<BroadcastSignal>(),
+        search("POST /v2/message-subscriptions/search", "Search message subscriptions",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_SUBSCRIPTIONS),
+        search("POST /v2/correlated-message-subscriptions/search", "Search message correlations",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_CORRELATIONS),
+    ]
+}
+
+async fn publish(call: Call, Body(request): Body<Publication>) -> Result<Json> {
     published(&mut dispatch_publication(call, request, None)).await
 }
 
@@ -44,9 +61,9 @@ pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json> {
         .await
 }
 
-pub(super) async fn correlate(call: Call, Body(request): Body<Correlation>) -> Result<Json> {
+async fn correlate(call: Call, Body(request): Body<Correlation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::CorrelateMessage, async |scope| {
+        .run(Op::CorrelateMessage, async |scope| {
             validate::business_id(request.business_id.as_deref())?;
             let record = MessageCorrelationRecord {
                 business_id: request.business_id.unwrap_or_default(),
@@ -66,9 +83,9 @@ pub(super) async fn correlate(call: Call, Body(request): Body<Correlation>) -> R
         .await
 }
 
-pub(super) async fn broadcast(call: Call, Body(request): Body<Broadcast>) -> Result<Json> {
+async fn broadcast(call: Call, Body(request): Body<Broadcast>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::BroadcastSignal, async |scope| {
+        .run(Op::BroadcastSignal, async |scope| {
             let record = SignalRecord {
                 signal_name: request.signal_name,
                 variables: document("variables", request.variables.as_deref())?,

@@ -1,12 +1,12 @@
-//! The REST API, version 2. `routes.rs` lists every endpoint.
+//! The REST API, version 2. Each resource is one module, with a table of its routes and their handlers.
 //!
 //! Requests with unknown fields are rejected. Responses have every required field, even if it is
 //! null. Keys are decimal strings, and every error is a problem detail.
 
-mod ad_hoc;
 mod admin;
 mod agents;
 mod analytics;
+mod audit_log;
 mod batch_operations;
 mod buffered_messages;
 mod cluster;
@@ -18,28 +18,29 @@ mod csv_variables;
 mod decision_dry_run;
 mod decisions;
 mod documents;
+mod elements;
 mod expression;
 mod forms;
 mod frequent;
 mod global_listeners;
 mod identity;
+mod import_routes;
 mod imports;
 mod incidents;
 mod instances;
 mod job_limits;
 mod job_list;
-mod job_result;
 mod jobs;
 mod messages;
 mod modification;
+mod process_definitions;
 mod resources;
-mod routes;
 mod search;
 mod secrets;
 mod statistics;
-mod steps;
 mod timers;
 mod user_tasks;
+mod version_1;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
@@ -47,11 +48,64 @@ use axum::middleware::from_fn;
 use tower::layer::layer_fn;
 
 pub(crate) use self::frequent::FrequentRoute;
-pub(crate) use self::routes::routes;
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::Gateway;
 use crate::transport::http::route::{self, Route};
 use crate::transport::http::{caveats, problem};
+
+/// Every route, with its tag. The router and the OpenAPI document are both built from them.
+pub(crate) fn routes() -> Vec<Route> {
+    let resources = [
+        ("Cluster", cluster::routes()),
+        ("Administration", admin::routes()),
+        ("Cluster administration", admin::cluster_routes()),
+        ("Resources", resources::routes()),
+        ("Process definitions", process_definitions::routes()),
+        ("Process instances", instances::routes()),
+        ("Element instances and variables", elements::routes()),
+        ("Jobs", jobs::routes()),
+        ("Job limits", job_limits::routes()),
+        ("User tasks", user_tasks::routes()),
+        ("Incidents", incidents::routes()),
+        ("Audit log", audit_log::routes()),
+        ("Messages and signals", messages::routes()),
+        ("Timers and buffered messages", timers::routes()),
+        ("Decisions and expressions", decisions::routes()),
+        ("Batch operations", batch_operations::routes()),
+        ("Global task listeners", global_listeners::routes()),
+        ("Connectors", connectors::routes()),
+        ("Cluster variables", cluster_variables::routes()),
+        ("Secrets", secrets::routes()),
+        ("Agents", agents::routes()),
+        ("Imports and exports", import_routes::routes()),
+        ("Documents", documents::routes()),
+        ("Version 1", version_1::routes()),
+    ];
+    route::tagged(resources.into_iter().chain(identity::routes()))
+}
+
+/// The resources that the commands of the CLI need. The gRPC port serves them too, through `server/tunnel.rs`.
+pub(crate) const TUNNELED: &[&str] = &[
+    "authentication/me",
+    "authorizations",
+    "buffered-messages",
+    "cluster-variables",
+    "exports",
+    "global-task-listeners",
+    "groups",
+    "imports",
+    "job-limits",
+    "mapping-rules",
+    "process-instances",
+    "resources",
+    "roles",
+    "system/configuration",
+    "tenants",
+    "timers",
+    "topology",
+    "user-tasks",
+    "users",
+];
 
 /// The router of the REST API.
 pub fn router(gateway: Gateway) -> Router {

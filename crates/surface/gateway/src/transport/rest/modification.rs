@@ -1,10 +1,8 @@
 //! Modification and migration of a process instance.
 
-use http::StatusCode;
 use skep_protocol::{
-    ActivateInstruction, MappingInstruction, MoveInstruction, NO_KEY,
-    ProcessInstanceMigrationRecord, ProcessInstanceModificationRecord, TerminateInstruction,
-    VariableInstruction,
+    ActivateInstruction, MappingInstruction, MoveInstruction, ProcessInstanceMigrationRecord,
+    ProcessInstanceModificationRecord, TerminateInstruction, VariableInstruction,
 };
 use skep_rest_model::Key;
 use skep_rest_model::modification::{
@@ -13,7 +11,7 @@ use skep_rest_model::modification::{
 
 use crate::error::{GatewayError, Result};
 use crate::service::command::{mapping, source};
-use crate::service::{Call, Operation, validate};
+use crate::service::{Scope, command, validate};
 use crate::transport::http::{Body, PathKey, Query, document};
 
 fn all<T, R>(items: Option<Vec<T>>, read: impl Fn(T) -> Result<R>) -> Result<Vec<R>> {
@@ -25,21 +23,11 @@ fn activation(
     ancestor: Option<Key>,
     variables: Option<Vec<Variables>>,
 ) -> Result<ActivateInstruction> {
-    validate::name("the id of an element to activate", &element_id)?;
-    let read = |it: Variables| {
+    let variables = variables.into_iter().flatten().map(|it| {
         let variables = document("the variables of an instruction", Some(&it.variables))?;
         Ok(VariableInstruction { element_id: it.scope_id.unwrap_or_default(), variables })
-    };
-    Ok(ActivateInstruction {
-        element_id,
-        ancestor_scope_key: key_in(ancestor),
-        variable_instructions: all(variables, read)?,
-    })
-}
-
-/// Clients send -1 for "no key".
-fn key_in(key: Option<Key>) -> u64 {
-    key.map_or(NO_KEY, |Key(key)| u64::try_from(key).unwrap_or(NO_KEY))
+    });
+    command::activation(element_id, ancestor.unwrap_or_default().0, variables)
 }
 
 fn termination(request: Terminate) -> Result<TerminateInstruction> {
@@ -52,12 +40,12 @@ fn move_source(request: Source) -> Result<TerminateInstruction> {
         Some(_) => "byId",
         None => "byKey",
     };
-    let told = request.source_type.as_deref().unwrap_or(named);
-    if !told.eq_ignore_ascii_case(named) {
+    let given = request.source_type.as_deref().unwrap_or(named);
+    if !given.eq_ignore_ascii_case(named) {
         return Err(GatewayError::invalid(format!(
             "Expected the sourceType byId with a sourceElementId, or byKey with a sourceElementInstanceKey, but \
              found '{}' with the other",
-            validate::excerpt(told)
+            validate::excerpt(given)
         )));
     }
     let key = request.source_element_instance_key.map(|Key(key)| key);
@@ -69,7 +57,7 @@ fn move_instruction(request: Move) -> Result<MoveInstruction> {
         Some(it) => (it.ancestor_scope_type, it.ancestor_element_instance_key),
         None => (String::new(), None),
     };
-    // A source's own scope is the first that is looked at when they are inferred.
+    // Inference starts at the source's own scope.
     let infers_ancestor = match kind.to_ascii_lowercase().as_str() {
         "" => false,
         "direct" if key.is_some() => false,
@@ -90,54 +78,46 @@ fn move_instruction(request: Move) -> Result<MoveInstruction> {
 }
 
 pub(super) async fn modify(
-    call: Call,
-    PathKey(process_instance_key): PathKey,
+    scope: Scope,
+    PathKey(key): PathKey,
     Query(query): Query<DryRun>,
     Body(request): Body<Modification>,
-) -> Result<StatusCode> {
-    call.run(Operation::ModifyInstance, async |scope| {
-        let record = ProcessInstanceModificationRecord {
-            activate_instructions: all(request.activate_instructions, |it| {
-                let ancestor = it.ancestor_element_instance_key;
-                activation(it.element_id, ancestor, it.variable_instructions)
-            })?,
-            terminate_instructions: all(request.terminate_instructions, termination)?,
-            move_instructions: all(request.move_instructions, move_instruction)?,
-            dry_run: query.dry_run,
-            ..ProcessInstanceModificationRecord::default()
-        };
-        let reference = request.operation_reference.0;
-        scope.modify_instance(process_instance_key, reference, record).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+) -> Result<()> {
+    let record = ProcessInstanceModificationRecord {
+        activate_instructions: all(request.activate_instructions, |it| {
+            let ancestor = it.ancestor_element_instance_key;
+            activation(it.element_id, ancestor, it.variable_instructions)
+        })?,
+        terminate_instructions: all(request.terminate_instructions, termination)?,
+        move_instructions: all(request.move_instructions, move_instruction)?,
+        dry_run: query.dry_run,
+        ..ProcessInstanceModificationRecord::default()
+    };
+    let reference = request.operation_reference.0;
+    scope.modify_instance(key, reference, record).await
 }
 
 pub(super) fn migration(plan: MigrationPlan) -> Result<ProcessInstanceMigrationRecord> {
     let read = |it: Mapping| mapping(it.source_element_id, it.target_element_id);
     let mapping_instructions: Vec<MappingInstruction> = all(Some(plan.mapping_instructions), read)?;
     Ok(ProcessInstanceMigrationRecord {
-        target_process_definition_key: key_in(Some(plan.target_process_definition_key)),
+        target_process_definition_key: validate::key(plan.target_process_definition_key.0),
         mapping_instructions,
         ..ProcessInstanceMigrationRecord::default()
     })
 }
 
 pub(super) async fn migrate(
-    call: Call,
-    PathKey(process_instance_key): PathKey,
+    scope: Scope,
+    PathKey(key): PathKey,
     Query(query): Query<DryRun>,
     Body(request): Body<Migration>,
-) -> Result<StatusCode> {
-    call.run(Operation::MigrateInstance, async |scope| {
-        let plan = MigrationPlan {
-            target_process_definition_key: request.target_process_definition_key,
-            mapping_instructions: request.mapping_instructions,
-        };
-        let record = ProcessInstanceMigrationRecord { dry_run: query.dry_run, ..migration(plan)? };
-        let reference = request.operation_reference.0;
-        scope.migrate_instance(process_instance_key, reference, record).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
+) -> Result<()> {
+    let plan = MigrationPlan {
+        target_process_definition_key: request.target_process_definition_key,
+        mapping_instructions: request.mapping_instructions,
+    };
+    let record = ProcessInstanceMigrationRecord { dry_run: query.dry_run, ..migration(plan)? };
+    let reference = request.operation_reference.0;
+    scope.migrate_instance(key, reference, record).await
 }

@@ -3,27 +3,54 @@
 use axum::extract::multipart::{Multipart, MultipartError, MultipartRejection};
 use axum::extract::{FromRequest, Request};
 use http::StatusCode;
-use skep_protocol::{DeploymentRecord, Key, NO_KEY, ResourceRecord};
+use serde_json::Value;
+use skep_protocol::{DeploymentRecord, ResourceRecord};
 use skep_rest_model::resources::{
     Deletion, DeployedDecision, DeployedDecisionRequirements, DeployedForm, DeployedProcess,
-    DeployedResource, Deployment, DeploymentEntry, ResourceDeletion,
+    DeployedResource, Deployment, DeploymentEntry, DeploymentForm, Form, ResourceDeletion,
+    ResourceMetadata,
 };
+use skep_view::entity;
 
 use super::batch_operations::created;
+use super::forms;
+use super::search::search;
 use crate::error::Result;
 use crate::json::{Json, tenant};
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::command::{WAIT_FOR, WaitFor};
-use crate::service::{Call, Operation};
-use crate::transport::http::{OptionalBody, PathKey, Problem, too_large};
+use crate::service::{Call, Operation as Op, Scope, validate};
+use crate::transport::http::{
+    OptionalBody, PathKey, Problem, Route, Schema, route, scoped, too_large,
+};
 
-pub(super) async fn deploy(call: Call, request: Request) -> Result<Json, Problem> {
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route("POST /v2/deployments", "Deploy BPMN, DMN, forms and other files", deploy)
+            .note("Atomic: if one file is invalid, none is deployed.")
+            .header(WAIT_FOR, "Respond only when every partition has it.", Schema::Choice(&["all-partitions"]))
+            .multipart::<DeploymentForm>().returns::<Deployment>(),
+        scoped("POST /v2/resources/{resourceKey}/deletion", "Delete a definition or file", Op::DeleteResource, delete)
+            .returns::<ResourceDeletion>(),
+        search("POST /v2/resources/search", "Search deployed files", Op::SearchResources, &entity::RESOURCES),
+        scoped("GET /v2/resources/{resourceKey}", "Get a deployed file's metadata", Op::GetResource, forms::resource)
+            .returns::<ResourceMetadata>(),
+        route("GET /v2/resources/{resourceKey}/content", "Download a deployed JSON file", forms::content)
+            .returns::<Value>(),
+        scoped("GET /v2/resources/{resourceKey}/content/binary", "Download a deployed file", Op::GetResource, forms::binary)
+            .serves("application/octet-stream"),
+        scoped("GET /v2/forms/{formKey}", "Get a form", Op::GetForm, forms::get).returns::<Form>(),
+    ]
+}
+
+async fn deploy(call: Call, request: Request) -> Result<Json, Problem> {
     let wait_for = request.headers().get(WAIT_FOR).map(|value| value.as_bytes());
     let wait_for = WaitFor::read(wait_for)?;
     let multipart = Multipart::from_request(request, &()).await.map_err(not_multipart)?;
     let (resources, tenant_id) = read_parts(multipart).await?;
     call.for_tenants([tenant_id])
-        .run(Operation::Deploy, async |scope| {
+        .run(Op::Deploy, async |scope| {
             let deployed = scope.deploy(resources, wait_for).await?;
             Ok(Json::of(&deployment(&deployed)))
         })
@@ -136,20 +163,17 @@ fn deployment(deployed: &DeploymentRecord) -> Deployment {
     }
 }
 
-pub(super) async fn delete(
-    call: Call,
+async fn delete(
+    scope: Scope,
     PathKey(resource_key): PathKey,
     OptionalBody(request): OptionalBody<Deletion>,
 ) -> Result<Json> {
-    call.run(Operation::DeleteResource, async |scope| {
-        let (reference, history) = (request.operation_reference.0, request.delete_history);
-        let operation =
-            scope.delete_resource(resource_key, reference, history.unwrap_or(false)).await?;
-        Ok(Json::of(&ResourceDeletion {
-            resource_key: Key::try_from(resource_key).unwrap_or(NO_KEY).into(),
-            batch_operation: operation
-                .map(|it| created(it.batch_operation_key, it.batch_operation_type())),
-        }))
-    })
-    .await
+    let (reference, history) = (request.operation_reference.0, request.delete_history);
+    let operation =
+        scope.delete_resource(resource_key, reference, history.unwrap_or(false)).await?;
+    Ok(Json::of(&ResourceDeletion {
+        resource_key: validate::key(resource_key).into(),
+        batch_operation: operation
+            .map(|it| created(it.batch_operation_key, it.batch_operation_type())),
+    }))
 }

@@ -6,9 +6,8 @@ use skep_rest_model::secrets::{
 
 use crate::error::Result;
 use crate::json::Json;
-use crate::service::{Call, Operation};
-use crate::transport::http::route::{Route, route};
-use crate::transport::http::{Body, OptionalBody};
+use crate::service::{Call, Operation as Op};
+use crate::transport::http::{Body, OptionalBody, Route, route};
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -21,7 +20,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::ResolveSecrets, async |scope| {
+        .run(Op::ResolveSecrets, async |scope| {
             Ok(Json::of(&scope.resolve_secrets(request.references).await?))
         })
         .await
@@ -29,7 +28,7 @@ async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Js
 
 async fn list(call: Call, OptionalBody(request): OptionalBody<SecretListing>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::ListSecrets, async |scope| {
+        .run(Op::ListSecrets, async |scope| {
             Ok(Json::of(&SecretReferences { references: scope.secret_references().await? }))
         })
         .await

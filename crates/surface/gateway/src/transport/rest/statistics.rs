@@ -11,25 +11,20 @@ use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate};
 use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
 use crate::service::query::statistics::{Aggregation, Report, activity, reports};
-use crate::service::{Call, Operation};
-use crate::transport::http::openapi::{Schema, Searchable};
-use crate::transport::http::route::{Route, route};
-use crate::transport::http::{OptionalBody, PathKey, Query};
+use crate::service::{Call, Operation as Op, Scope};
+use crate::transport::http::{OptionalBody, PathKey, Query, Route, Schema, Searchable, scoped};
 
 /// A route that returns a page of a report.
 pub(super) fn report(
     endpoint: &'static str,
     summary: &'static str,
-    operation: Operation,
+    operation: Op,
     report: &'static Report,
 ) -> Route {
-    let handler = move |call: Call, OptionalBody(request): OptionalBody<Value>| async move {
-        call.run(operation, async |scope| {
-            Ok(scope.report(&Aggregation::read(report, &request)?).await?.json())
-        })
-        .await
+    let handler = move |scope: Scope, OptionalBody(request): OptionalBody<Value>| async move {
+        Ok(scope.report(&Aggregation::read(report, &request)?).await?.json())
     };
-    route(endpoint, summary, handler)
+    scoped(endpoint, summary, operation, handler)
         .searches(Searchable::Report(report, &[]), Schema::Group(report))
 }
 
@@ -44,66 +39,40 @@ fn elements(groups: Vec<Group>) -> Json {
     Json::of(&Items { items: items.collect() })
 }
 
-pub(super) async fn elements_of_instance(call: Call, PathKey(key): PathKey) -> Result<Json> {
-    call.run(Operation::ReadStatistics, async |scope| {
-        scope.aggregate_instance(&reports::ELEMENTS, key).await.map(elements)
-    })
-    .await
+pub(super) async fn elements_of_instance(scope: Scope, PathKey(key): PathKey) -> Result<Json> {
+    scope.aggregate_instance(&reports::ELEMENTS, key).await.map(elements)
 }
 
 pub(super) async fn elements_of_definition(
-    call: Call,
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json> {
-    call.run(Operation::ReadStatistics, async |scope| {
-        let request = Aggregation::read(&reports::ELEMENTS, &request)?;
-        scope.aggregate(&request.with_key("processDefinitionKey", key)).await.map(elements)
-    })
-    .await
-}
-
-pub(super) async fn sequence_flows(call: Call, PathKey(key): PathKey) -> Result<Json> {
-    call.run(Operation::GetProcessInstance, async |scope| {
-        Ok(Json::of(&Items { items: scope.sequence_flows(key).await? }))
-    })
-    .await
-}
-
-pub(super) async fn call_hierarchy(call: Call, PathKey(key): PathKey) -> Result<Json> {
-    let instances = call
-        .run(Operation::GetProcessInstance, async |scope| scope.call_hierarchy(key).await)
-        .await?;
-    Ok(Json::of(&instances))
+    let request = Aggregation::read(&reports::ELEMENTS, &request)?;
+    scope.aggregate(&request.with_key("processDefinitionKey", key)).await.map(elements)
 }
 
 pub(super) async fn variable_names(
-    call: Call,
+    scope: Scope,
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json> {
-    call.run(Operation::ReadStatistics, async |scope| {
-        let request = Aggregation::read(&reports::VARIABLE_NAMES, &request)?;
-        Ok(scope.report(&request.with_key(statistic::OF_DEFINITION, key)).await?.json())
-    })
-    .await
+    let request = Aggregation::read(&reports::VARIABLE_NAMES, &request)?;
+    Ok(scope.report(&request.with_key(statistic::OF_DEFINITION, key)).await?.json())
 }
 
 pub(super) async fn time_series(
-    call: Call,
+    scope: Scope,
     OptionalBody(mut request): OptionalBody<Value>,
 ) -> Result<Json> {
     let resolution = request.get_mut("filter").and_then(Value::as_object_mut);
     let resolution = resolution.and_then(|filter| filter.remove("resolution"));
-    call.run(Operation::ReadJobMetrics, async |scope| {
-        let aggregation = Aggregation::read(&reports::JOB_SERIES, &request)?;
-        let step_ms = match resolution {
-            None | Some(Value::Null) => default_step(&aggregation),
-            Some(resolution) => step(&resolution)?,
-        };
-        Ok(scope.report(&aggregation.in_steps(step_ms)).await?.json())
-    })
-    .await
+    let aggregation = Aggregation::read(&reports::JOB_SERIES, &request)?;
+    let step_ms = match resolution {
+        None | Some(Value::Null) => default_step(&aggregation),
+        Some(resolution) => step(&resolution)?,
+    };
+    Ok(scope.report(&aggregation.in_steps(step_ms)).await?.json())
 }
 
 fn default_step(aggregation: &Aggregation) -> i64 {
@@ -133,17 +102,14 @@ pub(super) fn step(resolution: &Value) -> Result<i64> {
 }
 
 pub(super) async fn job_totals(
-    call: Call,
+    scope: Scope,
     Query(JobWindow { from, to, job_type }): Query<JobWindow>,
 ) -> Result<Json> {
     let request = json!({"filter": {"from": from, "to": to, "jobType": job_type}});
-    call.run(Operation::ReadJobMetrics, async |scope| {
-        let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
-        let all = groups.into_iter().next().unwrap_or_default();
-        let [created, completed, failed] = [1, 3, 5].map(|index| activity(&all, index));
-        Ok(Json::of(&JobTotals { created, completed, failed, is_incomplete: false }))
-    })
-    .await
+    let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
+    let all = groups.into_iter().next().unwrap_or_default();
+    let [created, completed, failed] = [1, 3, 5].map(|index| activity(&all, index));
+    Ok(Json::of(&JobTotals { created, completed, failed, is_incomplete: false }))
 }
 
 pub(super) async fn usage(call: Call, Query(window): Query<UsageWindow>) -> Result<Json> {
@@ -153,7 +119,7 @@ pub(super) async fn usage(call: Call, Query(window): Query<UsageWindow>) -> Resu
         Some(tenant_id) => call.for_tenants([tenant_id]),
         None => call,
     };
-    call.run(Operation::ReadUsageMetrics, async |scope| {
+    call.run(Op::ReadUsageMetrics, async |scope| {
         let mut groups = scope.aggregate(&Aggregation::read(&reports::USAGE, &request)?).await?;
         groups.retain(|it| {
             let is_used = it.number(1) + it.number(2) + it.members(3) > 0;

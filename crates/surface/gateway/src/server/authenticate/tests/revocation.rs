@@ -14,6 +14,7 @@ use tokio::sync::Notify;
 use super::login::log_in;
 use super::provider::MockProvider;
 use super::*;
+use crate::error::ErrorKind;
 use crate::service::Scope;
 use crate::service::activation::ActivationRequest;
 use crate::testing::{job, real};

@@ -6,7 +6,6 @@
 
 mod wording;
 
-use futures::future::join_all;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use skep_broker_api::read::{
@@ -18,8 +17,8 @@ use skep_rest_model::buffered_messages::{MessageExplanation, MessageReason, Mess
 use skep_view::entity::{MESSAGE_CORRELATIONS, MESSAGE_SUBSCRIPTIONS, PROCESS_INSTANCES};
 use skep_view::{Entity, Values};
 
-use super::ViewSearch;
 use super::state::buffered_messages::row;
+use super::{ViewSearch, parse_row};
 use crate::error::{GatewayError, Result};
 use crate::json::{non_empty, optional_key, saturate, tenant};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_WINDOW_MAX};
@@ -108,14 +107,10 @@ impl Scope {
         reasons: &mut Reasons,
         problems: &mut Vec<String>,
     ) -> Result<bool> {
-        let partitions = 1..=self.gateway().partitions()?;
-        let mut pending = Vec::new();
-        for partition in partitions.clone() {
-            let query = StateQuery::MessageSubscribers(Box::new(deliveries.clone()));
-            pending.push(self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT));
-        }
-        let (results, before) = (join_all(pending).await, problems.len());
-        for (partition, result) in partitions.zip(results) {
+        let query = StateQuery::MessageSubscribers(Box::new(deliveries.clone()));
+        let results = self.read_all_partitions(query, REQUEST_TIMEOUT_DEFAULT).await?;
+        let before = problems.len();
+        for (partition, result) in (1..).zip(results) {
             match result {
                 Ok(StateResult::MessageSubscribers(found)) => reasons.append(found),
                 Ok(_) => return Err(GatewayError::unexpected_response("a search")),
@@ -172,8 +167,7 @@ impl Scope {
     ) -> Result<Vec<HistoryRow>> {
         let search = ViewSearch::read(entity, request, Values::Cut)?;
         let page = self.search_view(&search).await?.complete()?;
-        let rows: Result<Vec<HistoryRow>, _> = page.items().map(serde_json::from_str).collect();
-        rows.map_err(GatewayError::internal)
+        page.items().map(parse_row).collect()
     }
 }
 

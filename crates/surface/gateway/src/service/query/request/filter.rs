@@ -97,6 +97,12 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
     if !supported_operators(field.kind).contains(&operator) {
         return Err(format!("{} has no operator '{operator}'", field.name));
     }
+    let with = |test: Test, operands| Condition {
+        field: field.number,
+        test: test as i32,
+        operands,
+        ..Condition::default()
+    };
     let has_wildcards = operand.as_str().is_none_or(|it| it.contains(['*', '?', '\\']));
     let test = match operator {
         "$eq" | "$in" if is_prose => Test::Phrase,
@@ -107,12 +113,7 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
             let exists = operand.as_bool().ok_or_else(|| {
                 format!("Expected true or false for $exists of {}, but found {operand}", field.name)
             })?;
-            let test = if exists { Test::Exists } else { Test::Missing };
-            return Ok(Condition {
-                field: field.number,
-                test: test as i32,
-                ..Condition::default()
-            });
+            return Ok(with(if exists { Test::Exists } else { Test::Missing }, Vec::new()));
         }
         "$gt" => Test::Above,
         "$gte" => Test::AtLeast,
@@ -126,15 +127,11 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
     if let (Kind::Choice(choices), "$like", Json::String(pattern)) = (field.kind, operator, operand)
     {
         let operands = choices.iter().filter(|choice| is_like(choice, pattern));
-        let operands = operands.map(|choice| Value::from(*choice)).collect();
-        let test = Test::In as i32;
-        return Ok(Condition { field: field.number, test, operands, ..Condition::default() });
+        return Ok(with(Test::In, operands.map(|choice| Value::from(*choice)).collect()));
     }
     // Keys are strings to clients.
     if let (true, "$like", Json::String(pattern)) = (is_key, operator, operand) {
-        let operands = vec![Value::from(pattern.as_str())];
-        let test = Test::Like as i32;
-        return Ok(Condition { field: field.number, test, operands, ..Condition::default() });
+        return Ok(with(Test::Like, vec![Value::from(pattern.as_str())]));
     }
     let read = |json| match field.kind {
         Kind::Labels => labels::operand(field, test, json),
@@ -152,24 +149,22 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
         }
         (_, one) => vec![read(one)?],
     };
-    Ok(Condition { field: field.number, test: test as i32, operands, ..Condition::default() })
+    Ok(with(test, operands))
 }
 
 fn value(field: &Field, json: &Json) -> Result<Value, String> {
     let name = field.name;
     let expected = |what: &str| format!("Expected {what} for {name}, but found {json}");
     match (field.kind, json) {
-        (Kind::Key, Json::String(text)) => {
-            text.parse::<i64>().map(Value::from).map_err(|_| expected("a key in decimal digits"))
-        }
+        (Kind::Key, Json::String(text)) if let Ok(key) = text.parse::<i64>() => Ok(key.into()),
         // No key is negative.
         (Kind::OpaqueKey, Json::String(text)) => Ok(Value::from(text.parse().unwrap_or(-1_i64))),
-        // What clients before 8.8 send.
-        (Kind::Key | Kind::OpaqueKey, Json::Number(number)) => {
-            number.as_i64().map(Value::from).ok_or_else(|| expected("a key in decimal digits"))
+        // Clients before 8.8 send keys as numbers.
+        (Kind::Key | Kind::OpaqueKey | Kind::Integer, _) if let Some(number) = json.as_i64() => {
+            Ok(number.into())
         }
-        (Kind::Integer, Json::Number(number)) => {
-            number.as_i64().map(Value::from).ok_or_else(|| expected("an integer"))
+        (Kind::Key, _) | (Kind::OpaqueKey, Json::Number(_)) => {
+            Err(expected("a key in decimal digits"))
         }
         (Kind::Integer, _) => Err(expected("an integer")),
         (Kind::Text | Kind::Prose | Kind::All | Kind::Variables, Json::String(text)) => {
@@ -181,15 +176,12 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
                 chosen.ok_or_else(|| expected(&format!("one of {}", choices.join(", "))))?;
             Ok(Value::from(*chosen))
         }
-        (Kind::Time, Json::String(text)) => {
-            let time = text.parse::<jiff::Timestamp>();
-            time.map(|time| Value::from(time.as_millisecond()))
-                .map_err(|_| expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z"))
+        (Kind::Time, Json::String(text)) if let Ok(time) = text.parse::<jiff::Timestamp>() => {
+            Ok(time.as_millisecond().into())
         }
+        (Kind::Time, _) => Err(expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z")),
         (Kind::Boolean, Json::Bool(value)) => Ok(Value::from(i64::from(*value))),
         (Kind::Boolean, _) => Err(expected("true or false")),
-        (Kind::Key, _) => Err(expected("a key in decimal digits")),
-        (Kind::Time, _) => Err(expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z")),
         _ => Err(expected("a string")),
     }
 }

@@ -14,23 +14,21 @@ use crate::limits::{CLOCK_MS_MAX, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::Scope;
 use crate::service::query::not_found;
 
-const FIELDS: &[Field] = &[
-    Field::new("messageKey", Of::MessageKey as i32, Kind::Key),
-    Field::new("name", Of::Name as i32, Kind::Text),
-    Field::new("correlationKey", Of::CorrelationKey as i32, Kind::Text),
-    Field::new("similarCorrelationKey", Of::SimilarCorrelationKey as i32, Kind::Text)
-        .only_filters(),
-    Field::new("messageId", Of::MessageId as i32, Kind::Text),
-    Field::new("businessId", Of::BusinessId as i32, Kind::Text),
-    Field::new("isCorrelated", Of::IsCorrelated as i32, Kind::Boolean).only_filters(),
-    Field::new("publicationDate", Of::PublicationDate as i32, Kind::Time),
-    Field::new("expirationDate", Of::ExpirationDate as i32, Kind::Time),
-    Field::new("tenantId", Of::TenantId as i32, Kind::Text),
-];
-
 impl StateEntity for BufferedMessage {
     fn fields() -> Vec<Field> {
-        FIELDS.to_vec()
+        vec![
+            Field::new("messageKey", Of::MessageKey as i32, Kind::Key),
+            Field::new("name", Of::Name as i32, Kind::Text),
+            Field::new("correlationKey", Of::CorrelationKey as i32, Kind::Text),
+            Field::new("similarCorrelationKey", Of::SimilarCorrelationKey as i32, Kind::Text)
+                .only_filters(),
+            Field::new("messageId", Of::MessageId as i32, Kind::Text),
+            Field::new("businessId", Of::BusinessId as i32, Kind::Text),
+            Field::new("isCorrelated", Of::IsCorrelated as i32, Kind::Boolean).only_filters(),
+            Field::new("publicationDate", Of::PublicationDate as i32, Kind::Time),
+            Field::new("expirationDate", Of::ExpirationDate as i32, Kind::Time),
+            Field::new("tenantId", Of::TenantId as i32, Kind::Text),
+        ]
     }
 
     fn partition_local() -> &'static [&'static str] {

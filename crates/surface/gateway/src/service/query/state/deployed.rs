@@ -14,7 +14,7 @@ use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::command::FIRST_PARTITION;
-use crate::service::query::not_found;
+use crate::service::query::{not_found, parse_row};
 
 const GONE: &str = "it may have been deleted";
 
@@ -29,7 +29,7 @@ struct Task {
 
 impl Scope {
     async fn task(&self, key: i64) -> Result<Task> {
-        serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(GatewayError::internal)
+        parse_row(&self.get(&USER_TASKS, key).await?)
     }
 
     /// The documentation of a user task's element. The right to read the task includes it.

@@ -1,9 +1,11 @@
 //! Queries of the engine's state. It needs no view, but has only what is still active.
 
 pub(super) mod buffered_messages;
+pub(crate) mod cluster_variables;
 pub(crate) mod deployed;
 mod elements;
 mod expression;
+pub(crate) mod global_listeners;
 mod incidents;
 mod timers;
 mod user_tasks;
@@ -72,7 +74,7 @@ macro_rules! queried_as {
         }
     };
 }
-pub(in crate::service) use queried_as;
+pub(crate) use queried_as;
 
 /// The fields that the view declares for an entity, renumbered for the engine.
 ///
@@ -136,7 +138,7 @@ impl Scope {
     }
 
     /// Like [`Scope::search_state`], with another form of the rows.
-    pub(in crate::service) async fn search_state_as<E: StateEntity>(
+    pub(crate) async fn search_state_as<E: StateEntity>(
         &self,
         body: &Value,
         json: fn(&E) -> Json,

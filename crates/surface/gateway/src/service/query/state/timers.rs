@@ -4,7 +4,7 @@ use skep_broker_api::read::{Timer, TimerEvent, TimerField as Of};
 use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{Key, permission};
 use skep_rest_model::timers as model;
-use skep_search::{Condition, Field, FieldKind as Kind, Order, Search, Test, Value};
+use skep_search::{Field, FieldKind as Kind};
 
 use super::{StateEntity, queried_as};
 use crate::error::{GatewayError, Result};
@@ -12,34 +12,32 @@ use crate::json::{Json, optional_key, tenant, time};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
-use crate::service::query::not_found;
+use crate::service::query::{by_key, not_found};
 
 const READ: Permission = permission!(ProcessDefinition: ReadProcessInstance);
-
-/// The first two are the default order, which is that of the engine's index.
-const FIELDS: &[Field] = &[
-    Field::new("dueDate", Of::DueDate as i32, Kind::Time),
-    Field::new("timerKey", Of::TimerKey as i32, Kind::Key),
-    Field::new("originalDueDate", Of::OriginalDueDate as i32, Kind::Time),
-    Field::new("repetitions", Of::Repetitions as i32, Kind::Integer),
-    Field::new("eventType", Of::EventType as i32, Kind::Choice(TimerEvent::EVENT_TYPES)),
-    Field::new("timerType", Of::TimerType as i32, Kind::Choice(TimerEvent::TIMER_TYPES)),
-    Field::new("elementId", Of::ElementId as i32, Kind::Text),
-    Field::new("elementInstanceKey", Of::ElementInstanceKey as i32, Kind::Key),
-    Field::new("processInstanceKey", Of::ProcessInstanceKey as i32, Kind::Key),
-    Field::new("rootProcessInstanceKey", Of::RootProcessInstanceKey as i32, Kind::Key),
-    Field::new("processDefinitionId", Of::ProcessDefinitionId as i32, Kind::Text),
-    Field::new("processDefinitionKey", Of::ProcessDefinitionKey as i32, Kind::Key),
-    Field::new("isSuspended", Of::IsSuspended as i32, Kind::Boolean).only_filters(),
-    Field::new("incidentKey", Of::IncidentKey as i32, Kind::Key).only_filters(),
-    Field::new("tenantId", Of::TenantId as i32, Kind::Text),
-];
 
 impl StateEntity for Timer {
     const KEYS: usize = 2;
 
+    /// The first two are the default order, which is that of the engine's index.
     fn fields() -> Vec<Field> {
-        FIELDS.to_vec()
+        vec![
+            Field::new("dueDate", Of::DueDate as i32, Kind::Time),
+            Field::new("timerKey", Of::TimerKey as i32, Kind::Key),
+            Field::new("originalDueDate", Of::OriginalDueDate as i32, Kind::Time),
+            Field::new("repetitions", Of::Repetitions as i32, Kind::Integer),
+            Field::new("eventType", Of::EventType as i32, Kind::Choice(TimerEvent::EVENT_TYPES)),
+            Field::new("timerType", Of::TimerType as i32, Kind::Choice(TimerEvent::TIMER_TYPES)),
+            Field::new("elementId", Of::ElementId as i32, Kind::Text),
+            Field::new("elementInstanceKey", Of::ElementInstanceKey as i32, Kind::Key),
+            Field::new("processInstanceKey", Of::ProcessInstanceKey as i32, Kind::Key),
+            Field::new("rootProcessInstanceKey", Of::RootProcessInstanceKey as i32, Kind::Key),
+            Field::new("processDefinitionId", Of::ProcessDefinitionId as i32, Kind::Text),
+            Field::new("processDefinitionKey", Of::ProcessDefinitionKey as i32, Kind::Key),
+            Field::new("isSuspended", Of::IsSuspended as i32, Kind::Boolean).only_filters(),
+            Field::new("incidentKey", Of::IncidentKey as i32, Kind::Key).only_filters(),
+            Field::new("tenantId", Of::TenantId as i32, Kind::Text),
+        ]
     }
 
     fn partition_local() -> &'static [&'static str] {
@@ -96,19 +94,7 @@ impl Scope {
     /// Searches the caller's tenants, whatever its permissions.
     async fn find_timer(&self, key: i64) -> Result<Option<Timer>> {
         let (partition, _) = self.gateway().locate(key)?;
-        let field = Of::TimerKey as i32;
-        let operands = vec![Value::from(key)];
-        let search = Search {
-            conditions: vec![Condition {
-                field,
-                test: Test::In as i32,
-                operands,
-                ..Condition::default()
-            }],
-            order: vec![Order { field, descending: false }],
-            limit: 1,
-            ..Search::default()
-        };
+        let search = by_key(Of::TimerKey as i32, key.into());
         let scope = self.with_permission(READ, Ids::All);
         let result =
             scope.read_state(partition, Timer::query(search), REQUEST_TIMEOUT_DEFAULT).await?;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use skep_broker_api::read::{
-    StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
+    StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField as Of,
 };
 use skep_protocol::ListenerEvent;
 use skep_rest_model::search as model;
@@ -17,26 +17,21 @@ use crate::service::Scope;
 
 const KINDS: &[&str] = &["JOB", "MESSAGE", "USER_TASK", "TIMER", "SIGNAL", "CONDITION"];
 
-const fn field(name: &'static str, field: WaitStateField, kind: Kind) -> Field {
-    Field::new(name, field as i32, kind)
-}
-
-const FIELDS: &[Field] = &[
-    field("elementInstanceKey", WaitStateField::ElementInstanceKey, Kind::Key),
-    // A tiebreaker that appears only in cursors.
-    field("", WaitStateField::Number, Kind::Integer).only_filters().only_sorts(),
-    field("processInstanceKey", WaitStateField::ProcessInstanceKey, Kind::Key),
-    field("rootProcessInstanceKey", WaitStateField::RootProcessInstanceKey, Kind::Key),
-    field("elementId", WaitStateField::ElementId, Kind::Text),
-    field("elementType", WaitStateField::ElementType, Kind::Choice(ELEMENT_TYPES)).only_filters(),
-    field("waitStateType", WaitStateField::Kind, Kind::Choice(KINDS)).only_filters(),
-];
-
 impl StateEntity for WaitState {
     const KEYS: usize = 2;
 
     fn fields() -> Vec<Field> {
-        FIELDS.to_vec()
+        vec![
+            Field::new("elementInstanceKey", Of::ElementInstanceKey as i32, Kind::Key),
+            // A tiebreaker that appears only in cursors.
+            Field::new("", Of::Number as i32, Kind::Integer).only_filters().only_sorts(),
+            Field::new("processInstanceKey", Of::ProcessInstanceKey as i32, Kind::Key),
+            Field::new("rootProcessInstanceKey", Of::RootProcessInstanceKey as i32, Kind::Key),
+            Field::new("elementId", Of::ElementId as i32, Kind::Text),
+            Field::new("elementType", Of::ElementType as i32, Kind::Choice(ELEMENT_TYPES))
+                .only_filters(),
+            Field::new("waitStateType", Of::Kind as i32, Kind::Choice(KINDS)).only_filters(),
+        ]
     }
 
     fn partition_local() -> &'static [&'static str] {

@@ -1,20 +1,20 @@
 //! Routes that list, retry and discard the records that an exporter's sink rejected.
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use http::StatusCode;
 use skep_broker_api::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_rest_model::management::exporters::{
     DeadLetterPage as Page, DeadLetterSelection as Selection,
 };
 
-use super::{Management, Reply, ask};
+use super::{Management, Reply, forward};
 use crate::limits::{DEAD_LETTERS_LISTED, DEAD_LETTERS_LISTED_MAX};
 use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
 use crate::transport::management::route::{Route, Rule, route};
 
 async fn list(
-    State(management): State<Management>,
+    management: Management,
     Path(exporter): Path<String>,
     Query(Page { partition, position, after, limit }): Query<Page>,
 ) -> Reply {
@@ -28,26 +28,18 @@ async fn list(
         return Err(needs_partition("after"));
     }
     let action = DeadLetterAction::List { after: after.unwrap_or(0), limit };
-    ask(&management, StatusCode::OK, request(exporter, &Selection { partition, position }, action)?)
-        .await
+    let request = request(exporter, &Selection { partition, position }, action)?;
+    forward(management, StatusCode::OK, request).await
 }
 
-async fn retry(
-    State(management): State<Management>,
-    Path(exporter): Path<String>,
-    Query(selection): Query<Selection>,
-) -> Reply {
-    let request = request(exporter, &selection, DeadLetterAction::Retry)?;
-    ask(&management, StatusCode::ACCEPTED, request).await
-}
-
-async fn discard(
-    State(management): State<Management>,
-    Path(exporter): Path<String>,
-    Query(selection): Query<Selection>,
-) -> Reply {
-    let request = request(exporter, &selection, DeadLetterAction::Discard)?;
-    ask(&management, StatusCode::ACCEPTED, request).await
+/// A route that retries or discards.
+fn change(endpoint: &str, action: DeadLetterAction) -> Route {
+    let handler = move |management: Management,
+                        Path(exporter): Path<String>,
+                        Query(selection): Query<Selection>| async move {
+        forward(management, StatusCode::ACCEPTED, request(exporter, &selection, action)?).await
+    };
+    route(endpoint, Rule::AllData(Operation::ChangeDeadLetters), handler)
 }
 
 fn request(
@@ -70,10 +62,9 @@ fn needs_partition(parameter: &str) -> Problem {
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
-    let change = Rule::AllData(Operation::ChangeDeadLetters);
     vec![
         route("GET /actuator/exporters/{exporter}/dead-letters", Rule::AllData(Operation::ReadRecords), list),
-        route("POST /actuator/exporters/{exporter}/dead-letters/retry", change, retry),
-        route("POST /actuator/exporters/{exporter}/dead-letters/discard", change, discard),
+        change("POST /actuator/exporters/{exporter}/dead-letters/retry", DeadLetterAction::Retry),
+        change("POST /actuator/exporters/{exporter}/dead-letters/discard", DeadLetterAction::Discard),
     ]
 }

@@ -1,4 +1,4 @@
-//! Runtime backups, and their state.
+//! Backups and their state. The runtime and the history backup of an id are one backup, so they share most handlers.
 
 use axum::extract::{MatchedPath, Path};
 use axum::response::{IntoResponse, Response};
@@ -13,96 +13,51 @@ use skep_rest_model::backups::{
     TenantRuntimeBackup, TenantRuntimeBackupState, TenantScheduledRuntimeBackup,
 };
 
-use super::{default_tenant, is_cluster_wide};
-use crate::error::{ErrorKind, GatewayError, Result};
+use super::{default_tenant, history_backups, is_cluster_wide};
+use crate::error::{ErrorKind, Result};
 use crate::json::{Json, time};
 use crate::service::admin::backup_id;
-use crate::service::validate::excerpt;
-use crate::service::{Call, Operation, Scope, physical_tenant, validate};
+use crate::service::{Call, Operation as Op, Scope, physical_tenant, validate};
 use crate::transport::http::{OptionalBody, Query};
-
-/// Runs a request whose physical tenant exists.
-pub(super) async fn run<T: Send, F: Future<Output = Result<T>> + Send>(
-    call: Call,
-    operation: Operation,
-    tenant: Option<String>,
-    request: impl FnOnce(Scope) -> F + Send,
-) -> Result<T> {
-    call.run(operation, |scope| async move {
-        physical_tenant::check(tenant.as_deref())?;
-        request(scope).await
-    })
-    .await
-}
 
 fn id_in_path(text: &str) -> Result<BackupId> {
     backup_id(text.parse().map_err(|_| validate::mismatch("a backup id", text))?)
 }
 
 /// The backups whose ids have the prefix, highest id first.
-pub(super) async fn matching(
-    call: Call,
-    BackupListing { prefix, physical_tenant_id, .. }: BackupListing,
-) -> Result<Vec<BackupStatus>> {
-    run(call, Operation::ReadBackups, physical_tenant_id, async |scope| {
-        let prefix = prefix.as_deref().unwrap_or("*");
-        let digits = prefix.strip_suffix('*').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
-        let digits = digits.ok_or_else(|| {
-            let found = excerpt(prefix);
-            GatewayError::invalid(format!(
-                "Expected a prefix of digits and one *, but found '{found}'"
-            ))
-        })?;
-        let mut backups: Vec<BackupStatus> = scope.backups(BackupCall::List).await?;
-        // A lineage that began after this one is a rehearsal. An earlier one may be what a restore needs.
-        let start_of = |it: &BackupStatus| it.lineage.unwrap_or_default().started_ms;
-        if let Some(own) = backups.iter().filter(|it| it.is_own == Some(true)).map(start_of).min() {
-            backups.retain(|it| it.is_own != Some(false) || start_of(it) <= own);
-        }
-        backups.retain(|it| it.backup_id.to_string().starts_with(digits));
-        backups.sort_by_key(|it| std::cmp::Reverse(it.backup_id));
-        Ok(backups)
-    })
-    .await
+pub(super) async fn list(
+    scope: Scope,
+    path: MatchedPath,
+    Query(listing): Query<BackupListing>,
+) -> Result<Json> {
+    physical_tenant::check(listing.physical_tenant_id.as_deref())?;
+    let prefix = listing.prefix.as_deref().unwrap_or("*");
+    let digits = prefix.strip_suffix('*').filter(|it| it.bytes().all(|it| it.is_ascii_digit()));
+    let digits =
+        digits.ok_or_else(|| validate::mismatch("a prefix of digits and one *", prefix))?;
+    let mut backups: Vec<BackupStatus> = scope.backups(BackupCall::List).await?;
+    // A lineage that began after this one is a rehearsal. An earlier one may be what a restore needs.
+    let start_of = |it: &BackupStatus| it.lineage.unwrap_or_default().started_ms;
+    if let Some(own) = backups.iter().filter(|it| it.is_own == Some(true)).map(start_of).min() {
+        backups.retain(|it| it.is_own != Some(false) || start_of(it) <= own);
+    }
+    backups.retain(|it| it.backup_id.to_string().starts_with(digits));
+    backups.sort_by_key(|it| std::cmp::Reverse(it.backup_id));
+    Ok(Json::of(&backups.iter().map(|it| response(it, &path)).collect::<Vec<_>>()))
 }
 
-pub(super) async fn find(call: Call, id: String, tenant: PhysicalTenant) -> Result<BackupStatus> {
-    run(call, Operation::ReadBackups, tenant.physical_tenant_id, async |scope| {
-        scope.backups(BackupCall::Get { id: id_in_path(&id)? }).await
-    })
-    .await
-}
-
-/// Deletes a backup. The contract counts a missing runtime backup as deleted, but not a missing history backup.
-pub(super) async fn remove(
-    call: Call,
-    id: String,
-    tenant: PhysicalTenant,
-    half: BackupHalf,
-) -> Result<StatusCode> {
-    run(call, Operation::DeleteBackup, tenant.physical_tenant_id, async |scope| {
-        match scope.backups::<()>(BackupCall::Delete { id: id_in_path(&id)? }).await {
-            Err(error) if error.kind == ErrorKind::NotFound && half == BackupHalf::Runtime => {
-                Ok(())
-            }
-            result => result,
-        }
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
-pub(crate) async fn take(
+pub(super) async fn take(
     call: Call,
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
     OptionalBody(request): OptionalBody<RuntimeBackupRequest>,
 ) -> Result<Response> {
-    let taken = run(call, Operation::TakeBackup, tenant.physical_tenant_id, async |scope| {
+    let taken = call.run(Op::TakeBackup, async |scope| {
+        physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
         let id = request.backup_id.map(backup_id).transpose()?;
         scope.backups(BackupCall::TakeHalf { id, half: BackupHalf::Runtime }).await
-    })
-    .await;
+    });
+    let taken = taken.await;
     if !is_cluster_wide(&path) {
         let scheduled = ScheduledRuntimeBackup { backup_id: taken? };
         return Ok((StatusCode::ACCEPTED, Json::of(&scheduled)).into_response());
@@ -125,33 +80,38 @@ pub(crate) async fn take(
     Ok((status, Json::of(&ClusterScheduledRuntimeBackup { physical_tenants })).into_response())
 }
 
-pub(crate) async fn list(
-    call: Call,
-    path: MatchedPath,
-    Query(listing): Query<BackupListing>,
-) -> Result<Json> {
-    let backups = matching(call, listing).await?;
-    Ok(Json::of(&backups.iter().map(|it| response(it, &path)).collect::<Vec<_>>()))
-}
-
-pub(crate) async fn get(
-    call: Call,
+pub(super) async fn get(
+    scope: Scope,
     path: MatchedPath,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
 ) -> Result<Json> {
-    Ok(response(&find(call, id, tenant).await?, &path))
+    physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
+    Ok(response(&scope.backups(BackupCall::Get { id: id_in_path(&id)? }).await?, &path))
 }
 
-pub(crate) async fn delete(
-    call: Call,
+/// The contract counts a missing runtime backup as deleted, but not a missing history backup.
+pub(super) async fn delete(
+    scope: Scope,
+    path: MatchedPath,
     Path(id): Path<String>,
     Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode> {
-    remove(call, id, tenant, BackupHalf::Runtime).await
+) -> Result<()> {
+    physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
+    match scope.backups::<()>(BackupCall::Delete { id: id_in_path(&id)? }).await {
+        Err(error) if error.kind == ErrorKind::NotFound && !is_history(&path) => Ok(()),
+        result => result,
+    }
+}
+
+fn is_history(path: &MatchedPath) -> bool {
+    path.as_str().contains("/backups/history")
 }
 
 fn response(backup: &BackupStatus, path: &MatchedPath) -> Json {
+    if is_history(path) {
+        return history_backups::response(backup, path);
+    }
     let detail = |status: &PartStatus| {
         let part = status.part.as_ref();
         RuntimeBackupPart {
@@ -182,37 +142,19 @@ fn response(backup: &BackupStatus, path: &MatchedPath) -> Json {
     Json::of(&ClusterRuntimeBackup { backup_id, state, failure_reason, physical_tenants })
 }
 
-pub(crate) async fn state(
-    call: Call,
+pub(super) async fn reset_state(scope: Scope, Query(tenant): Query<PhysicalTenant>) -> Result<()> {
+    physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
+    scope.backups(BackupCall::Reset).await
+}
+
+/// The store is the state. Reading it also writes the failures that a broker could not store before, which is all that a
+/// sync has to do.
+pub(super) async fn state(
+    scope: Scope,
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
 ) -> Result<Json> {
-    run(call, Operation::ReadBackups, tenant.physical_tenant_id, |scope| read_state(scope, path))
-        .await
-}
-
-/// The store is the state. Reading it also writes the failures that a broker could not store before.
-pub(crate) async fn sync_state(
-    call: Call,
-    path: MatchedPath,
-    Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json> {
-    run(call, Operation::SyncBackupState, tenant.physical_tenant_id, |scope| {
-        read_state(scope, path)
-    })
-    .await
-}
-
-pub(crate) async fn reset_state(
-    call: Call,
-    Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode> {
-    let reset = async |scope: Scope| scope.backups::<()>(BackupCall::Reset).await;
-    run(call, Operation::ResetBackupState, tenant.physical_tenant_id, reset).await?;
-    Ok(StatusCode::NO_CONTENT)
-}
-
-async fn read_state(scope: Scope, path: MatchedPath) -> Result<Json> {
+    physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
     let backups: Vec<BackupStatus> = scope.backups(BackupCall::SinceReset).await?;
     let windows: Vec<RestoreRange> = scope.backups(BackupCall::Ranges).await?;
     let backup_states: Vec<_> = backups.last().into_iter().flat_map(checkpoints).collect();

@@ -1,21 +1,20 @@
 //! History backups: the same backups as the runtime ones, described by the history in them.
 
-use axum::extract::{MatchedPath, Path};
+use axum::extract::MatchedPath;
 use http::StatusCode;
-use skep_broker_api::{BackupHalf, BackupId, BackupState, BackupStatus, PartStatus};
+use skep_broker_api::{BackupId, BackupState, BackupStatus, PartStatus};
 use skep_protocol::PartitionId;
 use skep_rest_model::backups::{
-    BackupListing, ClusterHistoryBackup, ClusterScheduledHistoryBackup, HistoryBackup,
-    HistoryBackupRequest, HistorySnapshot, PhysicalTenant, ScheduledHistoryBackup,
-    TenantHistoryBackup, TenantScheduledHistoryBackup,
+    ClusterHistoryBackup, ClusterScheduledHistoryBackup, HistoryBackup, HistoryBackupRequest,
+    HistorySnapshot, PhysicalTenant, ScheduledHistoryBackup, TenantHistoryBackup,
+    TenantScheduledHistoryBackup,
 };
 
-use super::backups::{find, matching, remove, run};
 use super::{default_tenant, is_cluster_wide};
 use crate::error::Result;
 use crate::json::{Json, time};
 use crate::service::admin::backup_id;
-use crate::service::{Call, Operation};
+use crate::service::{Scope, physical_tenant};
 use crate::transport::http::{Body, Query};
 
 const NO_HISTORY: &str =
@@ -25,18 +24,15 @@ fn snapshot_name(id: BackupId, partition: PartitionId) -> String {
     format!("{id}/partition-{partition}")
 }
 
-pub(crate) async fn take(
-    call: Call,
+pub(super) async fn take(
+    scope: Scope,
     path: MatchedPath,
     Query(tenant): Query<PhysicalTenant>,
     Body(request): Body<HistoryBackupRequest>,
 ) -> Result<(StatusCode, Json)> {
-    let (backup_id, partitions) =
-        run(call, Operation::TakeBackup, tenant.physical_tenant_id, async |scope| {
-            let id = scope.take_history_backup(backup_id(request.backup_id)?).await?;
-            Ok((id, scope.gateway().node().partitions()))
-        })
-        .await?;
+    physical_tenant::check(tenant.physical_tenant_id.as_deref())?;
+    let backup_id = scope.take_history_backup(backup_id(request.backup_id)?).await?;
+    let partitions = scope.gateway().node().partitions();
     let scheduled_snapshots = (1..=partitions).map(|it| snapshot_name(backup_id, it)).collect();
     let response = if is_cluster_wide(&path) {
         let tenant = TenantScheduledHistoryBackup {
@@ -50,37 +46,11 @@ pub(crate) async fn take(
     Ok((StatusCode::ACCEPTED, response))
 }
 
-pub(crate) async fn list(
-    call: Call,
-    path: MatchedPath,
-    Query(listing): Query<BackupListing>,
-) -> Result<Json> {
-    let backups = matching(call, listing).await?;
-    Ok(Json::of(&backups.iter().map(|it| response(it, &path)).collect::<Vec<_>>()))
-}
-
-pub(crate) async fn get(
-    call: Call,
-    path: MatchedPath,
-    Path(id): Path<String>,
-    Query(tenant): Query<PhysicalTenant>,
-) -> Result<Json> {
-    Ok(response(&find(call, id, tenant).await?, &path))
-}
-
-pub(crate) async fn delete(
-    call: Call,
-    Path(id): Path<String>,
-    Query(tenant): Query<PhysicalTenant>,
-) -> Result<StatusCode> {
-    remove(call, id, tenant, BackupHalf::History).await
-}
-
 fn lacks_history(status: &PartStatus) -> bool {
     status.part.as_ref().is_some_and(|part| part.history.is_none())
 }
 
-fn response(backup: &BackupStatus, path: &MatchedPath) -> Json {
+pub(super) fn response(backup: &BackupStatus, path: &MatchedPath) -> Json {
     let snapshot = |status: &PartStatus| {
         let (state, failure) = match status.state {
             _ if lacks_history(status) => ("FAILED", Some(NO_HISTORY.to_owned())),

@@ -13,23 +13,20 @@ use skep_rest_model::cluster_admin::{
 use super::default_tenant;
 use crate::error::{GatewayError, Result};
 use crate::json::{Json, time};
-use crate::service::{Call, Operation, validate};
+use crate::service::{Call, Operation as Op, Scope, validate};
 use crate::transport::http::{OptionalBody, Query};
 
-pub(crate) async fn status(call: Call) -> Result<Json> {
-    call.run(Operation::ReadManagement, async |scope| {
-        Ok(response(&scope.rebalance(RebalanceCall::Status).await?, false))
-    })
-    .await
+pub(super) async fn status(scope: Scope) -> Result<Json> {
+    Ok(response(&scope.rebalance(RebalanceCall::Status).await?, false))
 }
 
-pub(crate) async fn start(
+pub(super) async fn start(
     call: Call,
     Query(flags): Query<RebalanceFlags>,
     OptionalBody(request): OptionalBody<RebalanceRequest>,
 ) -> Result<(StatusCode, Json)> {
     let dry_run = flags.dry_run.unwrap_or_default();
-    let operation = if dry_run { Operation::PlanRebalance } else { Operation::ChangeCluster };
+    let operation = if dry_run { Op::PlanRebalance } else { Op::ChangeCluster };
     call.run(operation, async |scope| {
         let start = RebalanceCall::Start { dry_run, settings: settings(&request)? };
         Ok((StatusCode::ACCEPTED, response(&scope.rebalance(start).await?, dry_run)))
@@ -37,12 +34,9 @@ pub(crate) async fn start(
     .await
 }
 
-pub(crate) async fn cancel(call: Call) -> Result<Json> {
-    call.run(Operation::ChangeCluster, async |scope| {
-        let was_running = scope.rebalance(RebalanceCall::Cancel).await?;
-        Ok(Json::of(&RebalanceCancellation { was_running }))
-    })
-    .await
+pub(super) async fn cancel(scope: Scope) -> Result<Json> {
+    let was_running = scope.rebalance(RebalanceCall::Cancel).await?;
+    Ok(Json::of(&RebalanceCancellation { was_running }))
 }
 
 fn settings(request: &RebalanceRequest) -> Result<RebalanceSettings> {

@@ -15,7 +15,7 @@ use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate, time};
 use crate::service::admin::backup_id;
 use crate::service::admin::restore::{BrokerProgress, PartitionProgress};
-use crate::service::{Call, Operation, physical_tenant, validate};
+use crate::service::{Call, Operation as Op, Scope, physical_tenant, validate};
 use crate::transport::http::{OptionalBody, Query};
 
 /// The operations that change the mode of a broker.
@@ -31,9 +31,9 @@ fn mode_of(name: &str) -> Result<Mode> {
     mode.ok_or_else(|| validate::mismatch("the mode PROCESSING or RECOVERING", name))
 }
 
-pub(crate) async fn change_mode(call: Call, Query(change): Query<ModeChange>) -> Result<Json> {
+pub(super) async fn change_mode(call: Call, Query(change): Query<ModeChange>) -> Result<Json> {
     let dry_run = change.dry_run.unwrap_or_default();
-    let operation = if dry_run { Operation::PlanModeChange } else { Operation::ChangeMode };
+    let operation = if dry_run { Op::PlanModeChange } else { Op::ChangeMode };
     call.run(operation, async |scope| {
         physical_tenant::check(change.physical_tenant_id.as_deref())?;
         let mode = mode_of(&change.mode)?;
@@ -54,9 +54,8 @@ fn planned_mode_change(plan: &RecoveryPlan, mode: Mode) -> PlannedModeChange {
     PlannedModeChange { change_id: change_id(plan), planned_changes: change.into_iter().collect() }
 }
 
-pub(crate) async fn status(call: Call) -> Result<Json> {
-    let progress =
-        call.run(Operation::PlanRestore, async |scope| scope.restore_progress().await).await?;
+pub(super) async fn status(scope: Scope) -> Result<Json> {
+    let progress = scope.restore_progress().await?;
     let restore = &progress.restore;
     let (status, failure_reason) = match &restore.phase {
         RestorePhase::Staging | RestorePhase::Committed | RestorePhase::Starting => {
@@ -102,13 +101,13 @@ fn broker_status(id: u32, broker: &BrokerProgress, backups: &[u64]) -> BrokerRes
     }
 }
 
-pub(crate) async fn start(
+pub(super) async fn start(
     call: Call,
     Query(flags): Query<RestoreFlags>,
     OptionalBody(request): OptionalBody<RestoreRequest>,
 ) -> Result<(StatusCode, Json)> {
     let dry_run = flags.dry_run.unwrap_or_default();
-    call.run(if dry_run { Operation::PlanRestore } else { Operation::Restore }, async |scope| {
+    call.run(if dry_run { Op::PlanRestore } else { Op::Restore }, async |scope| {
         let selection = select(request, flags.physical_tenant_id.as_deref())?;
         let plan = scope.recover(RecoveryCall::Restore { selection, dry_run }).await?;
         Ok((StatusCode::ACCEPTED, Json::of(&planned_restore(&plan))))

@@ -12,10 +12,10 @@ use super::default_tenant;
 use crate::error::Result;
 use crate::json::Json;
 use crate::service::admin::{Health, is_upgraded};
-use crate::service::{Call, Gateway, Operation};
+use crate::service::{Gateway, Scope};
 use crate::transport::rest::cluster::topology_of;
 
-pub(crate) async fn health(State(gateway): State<Gateway>) -> (StatusCode, Json) {
+pub(super) async fn health(State(gateway): State<Gateway>) -> (StatusCode, Json) {
     let (code, status) = match gateway.cluster_health().await {
         Health::Healthy => (StatusCode::OK, "HEALTHY"),
         Health::Degraded => (StatusCode::OK, "DEGRADED"),
@@ -24,7 +24,7 @@ pub(crate) async fn health(State(gateway): State<Gateway>) -> (StatusCode, Json)
     (code, Json::of(&ClusterHealth { status: status.to_owned() }))
 }
 
-pub(crate) async fn upgrade(State(gateway): State<Gateway>) -> Json {
+pub(super) async fn upgrade(State(gateway): State<Gateway>) -> Json {
     let status = match is_upgraded(&gateway.node().upgrade_status()) {
         Some(true) => "MIGRATED",
         Some(false) => "MIGRATION_IN_PROGRESS",
@@ -33,9 +33,8 @@ pub(crate) async fn upgrade(State(gateway): State<Gateway>) -> Json {
     Json::of(&UpgradeReadiness { status: status.to_owned() })
 }
 
-pub(crate) async fn topology(call: Call) -> Result<Json> {
-    let topology =
-        call.run(Operation::ReadManagement, async |scope| Ok(topology_of(scope.gateway()))).await?;
+pub(super) async fn topology(scope: Scope) -> Result<Json> {
+    let topology = topology_of(scope.gateway());
     let split = |Broker { broker_id, host, port, partitions, version, .. }| {
         let address = BrokerAddress { broker_id: broker_id.clone(), host, port, version };
         (address, BrokerPartitions { broker_id, partitions })

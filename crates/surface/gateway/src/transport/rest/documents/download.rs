@@ -14,7 +14,7 @@ use crate::json::{Json, time};
 use crate::limits::DOCUMENT_LINK_MS_DEFAULT;
 use crate::service::access::Peer;
 use crate::service::documents::Download;
-use crate::service::{Call, Gateway, Operation};
+use crate::service::{Call, Gateway, Operation as Op};
 use crate::transport::http::route::Extractor;
 use crate::transport::http::{BasePath, OptionalBody, Query};
 
@@ -55,26 +55,26 @@ impl IntoResponse for Download {
     }
 }
 
-pub(crate) async fn get(
+pub(super) async fn get(
     call: Call,
     Path(id): Path<String>,
     Query(source): Query<Source>,
 ) -> Result<Download> {
     in_tenant(call, source.tenant_id.as_deref())
-        .run(Operation::GetDocument, async |scope| {
+        .run(Op::GetDocument, async |scope| {
             check_store_id(source.store_id.as_deref())?;
             scope.download_document(id, source.content_hash).await
         })
         .await
 }
 
-pub(crate) async fn delete(
+pub(super) async fn delete(
     call: Call,
     Path(id): Path<String>,
     Query(source): Query<Source>,
 ) -> Result<StatusCode> {
     in_tenant(call, source.tenant_id.as_deref())
-        .run(Operation::DeleteDocument, async |scope| {
+        .run(Op::DeleteDocument, async |scope| {
             check_store_id(source.store_id.as_deref())?;
             scope.delete_document(id, source.content_hash).await.map(|()| StatusCode::NO_CONTENT)
         })
@@ -108,7 +108,7 @@ impl FromRequestParts<Gateway> for BaseUrl {
     }
 }
 
-pub(crate) async fn link(
+pub(super) async fn link(
     call: Call,
     BaseUrl(base): BaseUrl,
     Path(id): Path<String>,
@@ -116,7 +116,7 @@ pub(crate) async fn link(
     OptionalBody(request): OptionalBody<Lifetime>,
 ) -> Result<(StatusCode, Json)> {
     in_tenant(call, source.tenant_id.as_deref())
-        .run(Operation::CreateDocumentLink, async |scope| {
+        .run(Op::CreateDocumentLink, async |scope| {
             check_store_id(source.store_id.as_deref())?;
             let url = format!("{base}/v2/documents/{}/shared", utf8_percent_encode(&id, RESERVED));
             let time_to_live = request.time_to_live.unwrap_or(DOCUMENT_LINK_MS_DEFAULT);
@@ -128,7 +128,7 @@ pub(crate) async fn link(
         .await
 }
 
-pub(crate) async fn get_linked(
+pub(super) async fn get_linked(
     State(gateway): State<Gateway>,
     Path(id): Path<String>,
     Query(link): Query<Signed>,

@@ -10,6 +10,7 @@ use http::{StatusCode, header};
 use multer::{Constraints, Field, Multipart, SizeLimit};
 use skep_documents::Content;
 
+use crate::error::Result;
 use crate::limits::{
     BODY_PAUSE_MAX, UPLOAD_BATCH_FACTOR, UPLOAD_FILES_MAX, UPLOAD_OVERHEAD_BYTES_MAX,
 };

@@ -14,7 +14,7 @@ use super::{check_store_id, in_tenant};
 use crate::error::Result;
 use crate::json::{self, Json};
 use crate::service::documents::STORE_ID;
-use crate::service::{Call, Operation, validate};
+use crate::service::{Call, Operation as Op, validate};
 use crate::transport::http::{Problem, Query, document, parse};
 
 fn complete(given: Given, file: &File) -> Result<Metadata> {
@@ -72,12 +72,11 @@ async fn store(
     request: Request,
     form: &Form,
 ) -> Result<Vec<(String, Result<Header, Problem>)>, Problem> {
-    let upload =
-        in_tenant(call, to.tenant_id.as_deref()).run(Operation::CreateDocument, async |scope| {
-            check_store_id(to.store_id.as_deref())?;
-            to.document_id.as_deref().map(skep_documents::check_id).transpose()?;
-            scope.begin_upload().await
-        });
+    let upload = in_tenant(call, to.tenant_id.as_deref()).run(Op::CreateDocument, async |scope| {
+        check_store_id(to.store_id.as_deref())?;
+        to.document_id.as_deref().map(skep_documents::check_id).transpose()?;
+        scope.begin_upload().await
+    });
     let upload = upload.await?;
     let parts = Parts::read(request, form, &upload).await?;
     let mut outcomes = Vec::new();
@@ -90,7 +89,7 @@ async fn store(
     Ok(outcomes)
 }
 
-pub(crate) async fn create(
+pub(super) async fn create(
     call: Call,
     Query(to): Query<Destination>,
     request: Request,
@@ -99,7 +98,7 @@ pub(crate) async fn create(
     Ok((StatusCode::CREATED, Json::of(&reference(outcome?))))
 }
 
-pub(crate) async fn create_batch(
+pub(super) async fn create_batch(
     call: Call,
     Query(to): Query<Destination>,
     request: Request,

@@ -17,7 +17,7 @@ use crate::error::{GatewayError, Result};
 use crate::json::Json;
 use crate::service::identity::{PermissionQuery, access_of};
 use crate::service::query::identity::entity_json;
-use crate::service::{Call, Gateway, Operation};
+use crate::service::{Call, Gateway, Scope};
 use crate::transport::http::{Body, OptionalBody};
 
 /// The id in a path. An authorization's is a key.
@@ -48,47 +48,40 @@ async fn change(
 }
 
 /// Responds with the caller; without authentication, with the same anonymous user for all.
-pub(super) async fn me(call: Call) -> Result<Json> {
-    let profile = call.run(Operation::GetCaller, async |scope| scope.profile().await).await?;
-    Ok(profile.unwrap_or_else(cluster::anonymous))
+pub(super) async fn me(scope: Scope) -> Result<Json> {
+    Ok(scope.profile().await?.unwrap_or_else(cluster::anonymous))
 }
 
 async fn own_authorizations(
-    call: Call,
+    scope: Scope,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json> {
-    call.run(Operation::SearchOwnAuthorizations, async |scope| {
-        let found = scope.search_own_authorizations(&request).await?.result();
-        let authorizations_enabled = scope.gateway().policy().authorizes;
-        Ok(Json::of(&OwnAuthorizations { found, authorizations_enabled }))
-    })
-    .await
+    let found = scope.search_own_authorizations(&request).await?.result();
+    let authorizations_enabled = scope.gateway().policy().authorizes;
+    Ok(Json::of(&OwnAuthorizations { found, authorizations_enabled }))
 }
 
-async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json> {
-    call.run(Operation::CheckPermission, async |scope| {
-        let PermissionCheck { username, client_id, groups, permission, resource_id, tenant_id } =
-            request;
-        let (id, is_client) = match (username, client_id) {
-            (Some(id), None) => (id, false),
-            (None, Some(id)) => (id, true),
-            _ => return Err(GatewayError::invalid("Expected either username or clientId")),
-        };
-        let resource_id = resource_id.unwrap_or_else(|| WILDCARD.to_owned());
-        let query = PermissionQuery { id, is_client, groups, permission, resource_id, tenant_id };
-        let explanation = scope.explain_permission(query).await?;
-        Ok(Json::of(&PermissionDecision {
-            allowed: explanation.is_allowed,
-            permission: explanation.permission.to_string(),
-            authorization_keys: explanation
-                .authorization_keys
-                .iter()
-                .map(|key| (*key).into())
-                .collect(),
-            reasons: explanation.reasons,
-        }))
-    })
-    .await
+async fn check(scope: Scope, Body(request): Body<PermissionCheck>) -> Result<Json> {
+    let PermissionCheck { username, client_id, groups, permission, resource_id, tenant_id } =
+        request;
+    let (id, is_client) = match (username, client_id) {
+        (Some(id), None) => (id, false),
+        (None, Some(id)) => (id, true),
+        _ => return Err(GatewayError::invalid("Expected either username or clientId")),
+    };
+    let resource_id = resource_id.unwrap_or_else(|| WILDCARD.to_owned());
+    let query = PermissionQuery { id, is_client, groups, permission, resource_id, tenant_id };
+    let explanation = scope.explain_permission(query).await?;
+    Ok(Json::of(&PermissionDecision {
+        allowed: explanation.is_allowed,
+        permission: explanation.permission.to_string(),
+        authorization_keys: explanation
+            .authorization_keys
+            .iter()
+            .map(|key| (*key).into())
+            .collect(),
+        reasons: explanation.reasons,
+    }))
 }
 
 /// Needs no login: there is nobody who could log in yet.

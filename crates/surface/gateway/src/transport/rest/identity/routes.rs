@@ -16,12 +16,11 @@ use super::requests::Request;
 use super::{change, check, own_authorizations, path_id, set_up};
 use crate::error::GatewayError;
 use crate::json::Json;
-use crate::service::Call;
 use crate::service::identity::access_of;
 use crate::service::query::identity::{entity_json, fields, member_fields};
-use crate::transport::http::openapi::{Schema, Searchable};
-use crate::transport::http::route::{JSON, Route, route};
-use crate::transport::http::{Body, OptionalBody};
+use crate::service::{Call, Operation as Op};
+use crate::transport::http::route::JSON;
+use crate::transport::http::{Body, OptionalBody, Route, Schema, Searchable, route, scoped};
 
 /// A route's path and summary.
 type Endpoint = (&'static str, &'static str);
@@ -80,7 +79,7 @@ pub(in crate::transport::rest) fn routes() -> Vec<(&'static str, Vec<Route>)> {
     let mut users = entity!(User "/v2/users" "{username}" "a user", NewUser, UserUpdate, User);
     users.push(route("POST /v2/setup/user", "Create the first administrator", set_up)
         .note("Responds with 403 once the role `admin` has had a member, and whenever authentication is on.")
-        .creates::<User>().errors(&[409, 500, 504]).public());
+        .responds_with::<User>(201).errors(&[409, 500, 504]).public());
 
     let mut groups = entity!(Group "/v2/groups" "{groupId}" "a group", NewGroup, ContainerUpdate, Group);
     groups.extend(members!(Group "/v2/groups/{groupId}": User Client MappingRule));
@@ -100,9 +99,10 @@ pub(in crate::transport::rest) fn routes() -> Vec<(&'static str, Vec<Route>)> {
     let mut authorizations = entity!(Authorization "/v2/authorizations" "{authorizationKey}" "an authorization",
         AuthorizationRequest, AuthorizationRequest, Authorization);
     authorizations.extend([
-        route("POST /v2/authentication/me/authorizations/search", "Search the caller's authorizations", own_authorizations)
+        scoped("POST /v2/authentication/me/authorizations/search", "Search the caller's authorizations",
+            Op::SearchOwnAuthorizations, own_authorizations)
             .filters(Searchable::Fields(|| fields(EntityType::Authorization))).returns::<OwnAuthorizations>(),
-        route("POST /v2/authorizations/check", "Check a permission, and explain the result", check)
+        scoped("POST /v2/authorizations/check", "Check a permission, and explain the result", Op::CheckPermission, check)
             .note("An extension of Skep. Needs `AUTHORIZATION:READ`, unless it is about the caller.")
             .returns::<PermissionDecision>(),
     ]);
