@@ -185,7 +185,7 @@ fn check_name(name: &str) -> Result<()> {
     Err(validate::mismatch(
         format!(
             "the name of a cluster variable to have 1 to {CLUSTER_VARIABLE_NAME_CHARS_MAX} ASCII letters, \
-         digits and _~@.+-"
+             digits and _~@.+-"
         ),
         name,
     ))

@@ -83,7 +83,7 @@ fn check_id(id: &str) -> Result<()> {
     Err(validate::mismatch(
         format!(
             "the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and \
-         _~@.+-"
+             _~@.+-"
         ),
         id,
     ))
