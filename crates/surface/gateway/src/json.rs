@@ -11,7 +11,8 @@ use skep_protocol::{NO_KEY, tenant_or_default};
 use skep_rest_model::{Key, Time};
 use skep_transcode::msgpack_to_json;
 
-use crate::error::{ErrorKind, GatewayError};
+pub(crate) use self::serializer::append_to;
+use crate::error::{GatewayError, Result};
 
 /// Serialized JSON: a response body, or a part that is embedded verbatim.
 #[derive(Default)]
@@ -28,8 +29,8 @@ impl Json {
     }
 
     /// Serializes a value. It fails if stored [`MessagePack`] is corrupt.
-    pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self, GatewayError> {
-        serializer::to_vec(value).map(Self).map_err(corrupt)
+    pub(crate) fn transcoding(value: &impl Serialize) -> Result<Self> {
+        serializer::to_vec(value).map(Self).map_err(GatewayError::internal)
     }
 
     pub(crate) fn into_bytes(self) -> Vec<u8> {
@@ -43,11 +44,7 @@ impl Json {
 
 /// The error for stored variables that are not valid MessagePack.
 pub(crate) fn corrupt_document(error: skep_feel::MsgpackError) -> GatewayError {
-    corrupt(skep_transcode::corrupt(error))
-}
-
-fn corrupt(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, error.to_string())
+    GatewayError::internal(skep_transcode::corrupt(error))
 }
 
 /// Text that is already valid JSON.
@@ -99,6 +96,7 @@ pub(crate) fn saturate(number: impl TryInto<i64>) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::error::ErrorKind;
     use skep_transcode::value_to_msgpack;
 
     #[test]

@@ -1,9 +1,12 @@
 //! Request validation that all transports share.
 
+use std::fmt::Display;
+
 use bytes::Bytes;
+use skep_protocol::{Key, NO_KEY};
 use skep_transcode as transcode;
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::limits::{
     BUSINESS_ID_CHARS_MAX, EXCERPT_CHARS_MAX, NAME_BYTES_MAX, TAG_CHARS_MAX, TAGS_MAX,
     VARIABLES_MAX,
@@ -17,8 +20,28 @@ pub(crate) fn excerpt(text: &str) -> String {
     }
 }
 
+/// The error for a value that is not the `expected` one. It quotes the start of the value.
+pub(crate) fn mismatch(expected: impl Display, found: &str) -> GatewayError {
+    GatewayError::invalid(format!("Expected {expected}, but found '{}'", excerpt(found)))
+}
+
+/// An RFC 3339 timestamp in epoch milliseconds.
+pub(crate) fn timestamp_ms(expected: impl Display, text: &str) -> Result<i64> {
+    text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| mismatch(expected, text))
+}
+
+/// An optional key as the engine has it. Clients send 0 or -1 for none.
+pub(crate) fn key(given: i64) -> Key {
+    Key::try_from(given).unwrap_or(NO_KEY)
+}
+
+/// An optional key that selects something. An invalid one must match nothing; it must not count as absent.
+pub(crate) fn selecting_key(given: Option<skep_rest_model::Key>) -> Key {
+    given.map_or(NO_KEY, |it| Some(key(it.0)).filter(|it| *it != NO_KEY).unwrap_or(Key::MAX))
+}
+
 /// A required name.
-pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
+pub(crate) fn name(what: &str, value: &str) -> Result<()> {
     if value.trim().is_empty() {
         return Err(GatewayError::invalid(format!("Expected {what}, but it was blank")));
     }
@@ -26,7 +49,7 @@ pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
 }
 
 /// An optional string.
-pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
+pub(crate) fn text(what: &str, value: &str) -> Result<()> {
     if value.len() > NAME_BYTES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected {what} of at most {NAME_BYTES_MAX} bytes, but it has {}",
@@ -37,7 +60,7 @@ pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
 }
 
 /// A list of optional strings.
-pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
+pub(crate) fn texts(what: &str, values: &[String]) -> Result<()> {
     if values.len() > VARIABLES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected at most {VARIABLES_MAX} entries, each {what}, but found {}",
@@ -48,7 +71,7 @@ pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
 }
 
 /// A number that must be greater than zero.
-pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
+pub(crate) fn positive(what: &str, value: i64) -> Result<()> {
     if value < 1 {
         return Err(GatewayError::invalid(format!(
             "Expected {what} to be greater than zero, but it was {value}"
@@ -58,7 +81,7 @@ pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
 }
 
 /// Transcodes a JSON object. The empty string means an empty object.
-pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
+pub(crate) fn document(what: &str, json: &str) -> Result<Bytes> {
     match transcode::document_to_msgpack_or_empty(json) {
         Ok(bytes) => Ok(Bytes::from(bytes)),
         Err(error) => {
@@ -68,7 +91,7 @@ pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
 }
 
 /// Validates and deduplicates the tags of a process instance.
-pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
+pub(crate) fn tags(given: &[String]) -> Result<Vec<String>> {
     let mut seen = std::collections::BTreeSet::new();
     let tags: Vec<String> = given.iter().filter(|tag| seen.insert(*tag)).cloned().collect();
     if tags.len() > TAGS_MAX {
@@ -83,17 +106,17 @@ pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
         let goes_on =
             symbols.all(|symbol| symbol.is_ascii_alphanumeric() || "_-:.".contains(symbol));
         if !starts || !goes_on || tag.chars().count() > TAG_CHARS_MAX {
-            return Err(GatewayError::invalid(format!(
-                "Expected a tag of a letter and up to 99 letters, digits or _-:. after it, but found '{}'",
-                excerpt(tag)
-            )));
+            return Err(mismatch(
+                "a tag of a letter and up to 99 letters, digits or _-:. after it",
+                tag,
+            ));
         }
     }
     Ok(tags)
 }
 
 /// An optional business id.
-pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError> {
+pub(crate) fn business_id(business_id: Option<&str>) -> Result<()> {
     let Some(business_id) = business_id else { return Ok(()) };
     let length = business_id.chars().count();
     if length == 0 || length > BUSINESS_ID_CHARS_MAX {
@@ -105,16 +128,14 @@ pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError>
 }
 
 /// An ISO 8601 duration of days or less, in milliseconds.
-pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64, GatewayError> {
+pub(crate) fn duration_ms(name: &str, text: &str) -> Result<i64> {
     let span = jiff::fmt::temporal::SpanParser::new().parse_span(text).ok();
     let days = jiff::SpanRelativeTo::days_are_24_hours();
     let ms = span.and_then(|it| i64::try_from(it.to_duration(days).ok()?.as_millis()).ok());
-    ms.ok_or_else(|| {
-        GatewayError::invalid(format!(
-            "Expected an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, and shorter than 10 000 years, but found '{}'",
-            excerpt(text)
-        ))
-    })
+    let expected = format_args!(
+        "an ISO 8601 duration without months and years for {name}, like PT30S or -P1D, and shorter than 10 000 years"
+    );
+    ms.ok_or_else(|| mismatch(expected, text))
 }
 
 #[cfg(test)]

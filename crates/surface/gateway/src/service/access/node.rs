@@ -12,7 +12,8 @@ use skep_broker_api::{
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
-    AuditIntent, AuditRecord, IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload,
+    AuditIntent, AuditRecord, FeatureLevel, IdentitySetupIntent, IdentitySetupRecord, NO_KEY,
+    Payload,
 };
 use skep_protocol::{Command, JobBatchRecord, JobIntent, JobRecord, Key, PartitionId, key};
 use skep_view::{Changed, ProblemKind, ViewQuery, ViewRequest, ViewResponse as ViewResult};
@@ -23,7 +24,7 @@ use crate::backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream,
     SubmitError, command_error,
 };
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::caveats;
 use crate::service::command::FIRST_PARTITION;
@@ -75,12 +76,17 @@ impl Node {
         fn broker_reports(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<BrokerReport>>>;
     }
 
+    /// The cluster's feature level; `None` if this release does not know it.
+    pub(crate) fn feature_level(&self) -> Option<FeatureLevel> {
+        FeatureLevel::from_number(self.upgrade_status().feature_level)
+    }
+
     /// A page of identity data. Access checks depend on it, so this read has no scope.
     pub(in crate::service) async fn read_identity(
         &self,
         query: IdentityQuery,
         timeout: Duration,
-    ) -> Result<IdentityPage, GatewayError> {
+    ) -> Result<IdentityPage> {
         match self.0.read(FIRST_PARTITION, StateQuery::Identity(query.into()), timeout).await? {
             StateResult::Identity(page) => Ok(page),
             _ => Err(GatewayError::unexpected_response("a query of identity data")),
@@ -217,7 +223,7 @@ impl Scope {
     pub(in crate::service) fn open_job_stream(
         &self,
         request: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, GatewayError> {
+    ) -> Result<Box<dyn JobStream>> {
         self.backend().open_job_stream(self.caller(), request).map_err(command_error)
     }
 
@@ -227,7 +233,7 @@ impl Scope {
         partition: PartitionId,
         query: StateQuery,
         timeout: Duration,
-    ) -> Result<StateResult, GatewayError> {
+    ) -> Result<StateResult> {
         self.trace(partition, "state");
         let needed = query.permissions().and_then(<[_]>::first);
         let result = self.backend().read(partition, self.restrict_state(query)?, timeout).await?;
@@ -242,7 +248,7 @@ impl Scope {
         &self,
         partition: PartitionId,
         query: ViewQuery,
-    ) -> Result<ViewResult, GatewayError> {
+    ) -> Result<ViewResult> {
         self.trace(partition, "view");
         // A selection of keys is acted on, so it cannot be stale.
         let is_selection = matches!(query, ViewQuery::Keys(_));

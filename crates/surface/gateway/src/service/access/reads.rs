@@ -11,12 +11,12 @@ use skep_protocol::permission;
 use skep_view::{Access, Restricted as RestrictedView, ViewQuery};
 
 use super::{Operation, Scope};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{GatewayError, Result};
 use crate::limits::READ_RIGHTS_RECHECK_PAUSE;
 
 impl Scope {
     /// The query for the view, restricted to the caller's rights.
-    pub(super) fn restrict_view(&self, query: ViewQuery) -> Result<ViewQuery, GatewayError> {
+    pub(super) fn restrict_view(&self, query: ViewQuery) -> Result<ViewQuery> {
         if self.rights.is_none() {
             return Ok(query);
         }
@@ -33,7 +33,7 @@ impl Scope {
     }
 
     /// The query for the engine's state, restricted to the caller's rights.
-    pub(super) fn restrict_state(&self, query: StateQuery) -> Result<StateQuery, GatewayError> {
+    pub(super) fn restrict_state(&self, query: StateQuery) -> Result<StateQuery> {
         let Some(rights) = self.rights() else { return Ok(query) };
         let needed = query.permissions().ok_or_else(no_rule)?;
         if rights.covers_all(needed) {
@@ -133,14 +133,11 @@ impl Scope {
 
 /// The error for a read without its permission. It names no resource id, which the caller may not know.
 pub(in crate::service) fn forbidden(permission: Permission) -> GatewayError {
-    GatewayError::new(ErrorKind::Forbidden, permission.denial(None))
+    GatewayError::forbidden(permission.denial(None))
 }
 
 fn no_rule() -> GatewayError {
-    GatewayError::new(
-        ErrorKind::Forbidden,
-        "The query has no access rule, so it is denied; please report this bug",
-    )
+    GatewayError::forbidden("The query has no access rule, so it is denied; please report this bug")
 }
 
 fn is_subset(part: &Ids, whole: &Ids) -> bool {

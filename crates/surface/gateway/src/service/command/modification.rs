@@ -1,12 +1,12 @@
 //! Modification and migration of a running process instance.
 
 use skep_protocol::{
-    Key, MappingInstruction, NO_KEY, Payload, ProcessInstanceMigrationIntent,
+    ActivateInstruction, MappingInstruction, NO_KEY, Payload, ProcessInstanceMigrationIntent,
     ProcessInstanceMigrationRecord, ProcessInstanceModificationIntent,
-    ProcessInstanceModificationRecord, TerminateInstruction,
+    ProcessInstanceModificationRecord, TerminateInstruction, VariableInstruction,
 };
 
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::service::{Scope, validate};
 
 impl Scope {
@@ -16,7 +16,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         mut record: ProcessInstanceModificationRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |key| {
             record.process_instance_key = key;
             Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, record)
@@ -30,7 +30,7 @@ impl Scope {
         key: i64,
         operation_reference: u64,
         mut record: ProcessInstanceMigrationRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let payload = |key| {
             record.process_instance_key = key;
             Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, record)
@@ -39,14 +39,13 @@ impl Scope {
     }
 }
 
-/// The subject of an instruction: one element instance, or all instances of an element. Clients
-/// send 0 or -1 for "no key".
+/// The subject of an instruction: one element instance, or all instances of an element.
 pub(crate) fn source(
     what: &str,
     element_instance_key: Option<i64>,
     element_id: String,
-) -> Result<TerminateInstruction, GatewayError> {
-    let key = element_instance_key.and_then(|key| Key::try_from(key).ok()).unwrap_or(NO_KEY);
+) -> Result<TerminateInstruction> {
+    let key = element_instance_key.map_or(NO_KEY, validate::key);
     let found = match (key != NO_KEY, !element_id.trim().is_empty()) {
         (true, true) => "both",
         (false, false) => "neither",
@@ -64,8 +63,23 @@ pub(crate) fn source(
 pub(crate) fn mapping(
     source_element_id: String,
     target_element_id: String,
-) -> Result<MappingInstruction, GatewayError> {
+) -> Result<MappingInstruction> {
     validate::name("the source element of a mapping", &source_element_id)?;
     validate::name("the target element of a mapping", &target_element_id)?;
     Ok(MappingInstruction { source_element_id, target_element_id })
+}
+
+/// A validated instruction to activate an element. Its variables are read after its id is checked.
+pub(crate) fn activation(
+    element_id: String,
+    ancestor_key: i64,
+    variables: impl IntoIterator<Item = Result<VariableInstruction>>,
+) -> Result<ActivateInstruction> {
+    validate::name("the id of an element to activate", &element_id)?;
+    let variable_instructions = variables.into_iter().collect::<Result<_>>()?;
+    Ok(ActivateInstruction {
+        element_id,
+        ancestor_scope_key: validate::key(ancestor_key),
+        variable_instructions,
+    })
 }

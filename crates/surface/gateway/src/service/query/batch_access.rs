@@ -7,8 +7,8 @@ use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{BatchOperationType, Key, permission};
 use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
 
-use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use super::{ViewSearch, parse_row};
+use crate::error::{ErrorKind, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 use crate::service::access::reads::forbidden;
@@ -56,7 +56,7 @@ fn permissions(kind: BatchOperationType) -> (Permission, Permission) {
 impl Scope {
     /// Checks that the caller may create such an operation. The returned scope reads only the instances that the caller may
     /// both read and change in this way.
-    pub(super) fn selecting(&self, kind: BatchOperationType) -> Result<Self, GatewayError> {
+    pub(super) fn selecting(&self, kind: BatchOperationType) -> Result<Self> {
         let (of_kind, of_item) = permissions(kind);
         if self.ids(permission!(Batch: Create)) != Ids::All && self.ids(of_kind) != Ids::All {
             return Err(forbidden(of_kind));
@@ -77,17 +77,13 @@ impl Scope {
     }
 
     /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.
-    pub(super) async fn migration_tenant(
-        &self,
-        target: Key,
-    ) -> Result<Option<Value>, GatewayError> {
+    pub(super) async fn migration_tenant(&self, target: Key) -> Result<Option<Value>> {
         let Some(rights) = self.rights().filter(|it| !it.covers_all(&[UPDATE])) else {
             return Ok(None);
         };
         let scope = self.with_permission(PROCESS_DEFINITIONS.access.permission(), Ids::All);
-        let target = scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?;
-        let target: Value = serde_json::from_str(&target)
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let target: Value =
+            parse_row(&scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?)?;
         if !target["processDefinitionId"].as_str().is_some_and(|id| rights.allows(UPDATE, id)) {
             return Err(forbidden(UPDATE));
         }
@@ -99,7 +95,7 @@ impl Scope {
         &self,
         instance: i64,
         cause: Option<i64>,
-    ) -> Result<Vec<Key>, GatewayError> {
+    ) -> Result<Vec<Key>> {
         // Without a view, an unrestricted operation itself reports a missing instance.
         if let Err(error) = self.get(&PROCESS_INSTANCES, instance).await
             && (error.kind == ErrorKind::NotFound
@@ -118,10 +114,7 @@ impl Scope {
     ///
     /// An instance as an item includes all processes that it calls. If the caller has only some processes, the items are
     /// therefore the permitted incidents themselves.
-    pub(super) async fn resolvable(
-        &self,
-        mut instances: Vec<Key>,
-    ) -> Result<Vec<Key>, GatewayError> {
+    pub(super) async fn resolvable(&self, mut instances: Vec<Key>) -> Result<Vec<Key>> {
         if self.ids(self.granting(READ)) == Ids::All {
             return Ok(instances);
         }

@@ -11,8 +11,8 @@ use skep_view::entity::{
     DECISION_INSTANCES, DECISION_REQUIREMENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES,
 };
 
-use super::ViewSearch;
-use crate::error::{ErrorKind, GatewayError};
+use super::{ViewSearch, parse_row};
+use crate::error::{ErrorKind, Result};
 use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::Scope;
 
@@ -24,26 +24,19 @@ impl Scope {
     pub(in crate::service) async fn describe_history(
         &self,
         deletion: &mut ResourceDeletionRecord,
-    ) -> Result<(), GatewayError> {
+    ) -> Result<()> {
         let key = deletion.resource_key.cast_signed();
-        let (row, kind, id, permission) = if let Some(row) =
-            self.definition_in_tenants(&PROCESS_DEFINITIONS, key).await?
-        {
-            (
-                row,
-                HistoryType::ProcessDefinition,
-                "processDefinitionId",
-                permission!(Resource: DeleteProcess),
-            )
-        } else if let Some(row) = self.definition_in_tenants(&DECISION_REQUIREMENTS, key).await? {
-            (
-                row,
-                HistoryType::DecisionRequirements,
-                "decisionRequirementsId",
-                permission!(Resource: DeleteDrd),
-            )
+        let (row, kind) = match self.definition_in_tenants(&PROCESS_DEFINITIONS, key).await? {
+            Some(row) => (row, HistoryType::ProcessDefinition),
+            None => match self.definition_in_tenants(&DECISION_REQUIREMENTS, key).await? {
+                Some(row) => (row, HistoryType::DecisionRequirements),
+                None => return Ok(()),
+            },
+        };
+        let (id, permission) = if kind == HistoryType::ProcessDefinition {
+            ("processDefinitionId", permission!(Resource: DeleteProcess))
         } else {
-            return Ok(());
+            ("decisionRequirementsId", permission!(Resource: DeleteDrd))
         };
         deletion.resource_type = kind as i32;
         row[id].as_str().unwrap_or_default().clone_into(&mut deletion.resource_id);
@@ -80,14 +73,9 @@ impl Scope {
         Ok(())
     }
 
-    async fn definition_in_tenants(
-        &self,
-        entity: &Entity,
-        key: i64,
-    ) -> Result<Option<Value>, GatewayError> {
+    async fn definition_in_tenants(&self, entity: &Entity, key: i64) -> Result<Option<Value>> {
         match self.with_permission(entity.access.permission(), Ids::All).get(entity, key).await {
-            Ok(row) => serde_json::from_str(&row)
-                .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string())),
+            Ok(row) => parse_row(&row),
             Err(error) if error.kind == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error),
         }

@@ -4,7 +4,7 @@ use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole, PartitionSta
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
 use skep_transcode as transcode;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{GatewayError, Result};
 use crate::proto;
 use crate::proto::process_instance_creation_runtime_instruction::Instruction;
 use crate::service::{Address, validate};
@@ -13,11 +13,6 @@ use crate::version::COMPATIBLE_VERSION;
 /// A key as clients see it: -1 for none.
 pub(super) fn key_out(key: Key) -> i64 {
     if key == NO_KEY { -1 } else { key.cast_signed() }
-}
-
-/// A key as the engine sees it: clients write "none" as 0 or -1.
-pub(super) fn key_in(key: i64) -> Key {
-    Key::try_from(key).unwrap_or(NO_KEY)
 }
 
 /// The tenant id in a response.
@@ -37,7 +32,7 @@ pub(super) fn version_out(version: u32) -> i32 {
 pub(super) fn creation(
     request: proto::CreateProcessInstanceRequest,
     fetch_variables: Vec<String>,
-) -> Result<(u64, ProcessInstanceCreationRecord), GatewayError> {
+) -> Result<(u64, ProcessInstanceCreationRecord)> {
     validate::business_id(request.business_id.as_deref())?;
     let starts = request.start_instructions.into_iter();
     let ends = request.runtime_instructions.into_iter();
@@ -51,7 +46,7 @@ pub(super) fn creation(
         variables: validate::document("variables", &request.variables)?,
         bpmn_process_id: request.bpmn_process_id,
         version: request.version,
-        process_definition_key: key_in(request.process_definition_key),
+        process_definition_key: validate::key(request.process_definition_key),
         fetch_variables,
         start_element_ids: starts.map(|start| start.element_id).collect(),
         terminate_after_element_ids: ends.map(end).collect::<Result<_, _>>()?,
@@ -63,9 +58,8 @@ pub(super) fn creation(
 }
 
 /// A stored document as JSON text. A corrupt one is an internal error.
-pub(super) fn document_out(bytes: &[u8]) -> Result<String, GatewayError> {
-    transcode::msgpack_to_json(bytes)
-        .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
+pub(super) fn document_out(bytes: &[u8]) -> Result<String> {
+    transcode::msgpack_to_json(bytes).map_err(GatewayError::internal)
 }
 
 pub(super) fn topology(topology: &Topology, address: &Address) -> proto::TopologyResponse {

@@ -8,9 +8,9 @@ use skep_protocol::Caller;
 use subtle::ConstantTimeEq;
 
 use super::Management;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::service::Operation;
-use crate::service::access::Peer;
+use crate::service::access::{Flag, Peer};
 
 /// A header of its own, because `Authorization` belongs to the login.
 pub(super) const HEADER: &str = "skep-recovery-token";
@@ -20,7 +20,7 @@ pub(super) fn admits(
     management: &Management,
     operation: Operation,
     request: &Request,
-) -> Result<bool, GatewayError> {
+) -> Result<bool> {
     let Some(given) = request.headers().get(HEADER) else { return Ok(false) };
     let peer = request.extensions().get::<Peer>().map(|it| it.address);
     let (address, caller) = (peer.map(|it| it.to_string()), Caller::authenticated("", false, peer));
@@ -35,18 +35,9 @@ pub(super) fn admits(
         management.gateway().audit(&caller, "login", "recovery", Some(cause));
         return Err(GatewayError::new(ErrorKind::Unauthenticated, reason));
     }
-    let is_repair = matches!(
-        operation,
-        Operation::ReadMetrics
-            | Operation::ReadManagement
-            | Operation::ReadBackups
-            | Operation::ChangeCluster
-            | Operation::ControlPartitions
-            | Operation::SetLogLevel
-    );
     let denial = if !management.gateway().is_identity_unavailable() {
         Some("The recovery token is valid only while the identity data is unavailable; log in")
-    } else if !is_repair {
+    } else if !operation.has(Flag::Repair) {
         Some(
             "The recovery token allows only status, cluster changes, partition control and log levels",
         )
@@ -62,5 +53,5 @@ pub(super) fn admits(
         "request with a recovery token"
     );
     management.gateway().audit(&caller, "use_recovery_token", &format!("{method} {path}"), denial);
-    denial.map_or(Ok(true), |reason| Err(GatewayError::new(ErrorKind::Forbidden, reason)))
+    denial.map_or(Ok(true), |reason| Err(GatewayError::forbidden(reason)))
 }

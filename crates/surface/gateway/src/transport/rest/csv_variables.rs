@@ -9,8 +9,9 @@ use serde_json::{Map, Value};
 use skep_rest_model::Key;
 use skep_view::entity::VARIABLES;
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::Result;
 use crate::limits::{CSV_PAGE_ROWS, CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
+use crate::service::query::parse_row;
 use crate::service::{Scope, validate};
 use crate::transport::http::route::LinkedVariables;
 use crate::transport::http::{Problem, Query};
@@ -75,31 +76,27 @@ impl VariableColumns {
     }
 
     /// Reads the variables of a page.
-    pub(super) async fn load(&mut self, scope: &Scope, page: &[Row]) -> Result<(), GatewayError> {
+    pub(super) async fn load(&mut self, scope: &Scope, page: &[Row]) -> Result<()> {
         self.by_instance.clear();
         if self.names.is_empty() || page.is_empty() {
             return Ok(());
         }
         let instances: Vec<&Value> = page.iter().filter_map(|row| row.get(INSTANCE_KEY)).collect();
         for json in scope.root_variables(&instances, &self.names).await? {
-            let variable = parse(&json)?;
+            let variable: Variable = parse_row(&json)?;
             self.by_instance.entry(variable.scope_key.clone()).or_default().push(variable);
         }
         Ok(())
     }
 
     /// Adds its variables to a row of the page. Returns whether one was long, so that the row should be sent at once.
-    pub(super) async fn fill(
-        &mut self,
-        scope: &Scope,
-        row: &mut Row,
-    ) -> Result<bool, GatewayError> {
+    pub(super) async fn fill(&mut self, scope: &Scope, row: &mut Row) -> Result<bool> {
         let instance = row.get(INSTANCE_KEY).and_then(Value::as_str);
         let variables = instance.and_then(|key| self.by_instance.remove(key)).unwrap_or_default();
         let mut is_long = false;
         for mut variable in variables {
             if variable.is_truncated {
-                variable = parse(&scope.get(&VARIABLES, variable.variable_key.0).await?)?;
+                variable = parse_row(&scope.get(&VARIABLES, variable.variable_key.0).await?)?;
                 is_long = true;
             }
             row.insert(header(&variable.name), cell(variable.value));
@@ -110,10 +107,6 @@ impl VariableColumns {
 
 fn header(name: &str) -> String {
     format!("variables.{name}")
-}
-
-fn parse(json: &str) -> Result<Variable, GatewayError> {
-    serde_json::from_str(json).map_err(|it| GatewayError::new(ErrorKind::Internal, it.to_string()))
 }
 
 /// A string loses its quotes. Other values stay JSON text, so numbers keep all their digits.

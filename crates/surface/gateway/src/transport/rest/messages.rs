@@ -5,16 +5,30 @@ use skep_protocol::{MessageCorrelationRecord, MessageRecord, SignalRecord};
 use skep_rest_model::messages::{
     Broadcast, BroadcastSignal, CorrelatedMessage, Correlation, Publication, PublishedMessage,
 };
+use skep_view::entity;
 
-use crate::error::GatewayError;
+use super::search::search;
+use crate::error::Result;
 use crate::json::{Json, tenant};
-use crate::service::{Call, Dispatched, Operation, validate};
-use crate::transport::http::{Body, document, variables};
+use crate::service::{Call, Dispatched, Operation as Op, validate};
+use crate::transport::http::{Body, Route, document, route, variables};
 
-pub(super) async fn publish(
-    call: Call,
-    Body(request): Body<Publication>,
-) -> Result<Json, GatewayError> {
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route("POST /v2/messages/publication", "Publish a message", publish)
+            .returns::<PublishedMessage>(),
+        route("POST /v2/messages/correlation", "Correlate a message without buffering it", correlate)
+            .returns::<CorrelatedMessage>(),
+        route("POST /v2/signals/broadcast", "Broadcast a signal", broadcast).returns::<BroadcastSignal>(),
+        search("POST /v2/message-subscriptions/search", "Search message subscriptions",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_SUBSCRIPTIONS),
+        search("POST /v2/correlated-message-subscriptions/search", "Search message correlations",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_CORRELATIONS),
+    ]
+}
+
+async fn publish(call: Call, Body(request): Body<Publication>) -> Result<Json> {
     published(&mut dispatch_publication(call, request, None)).await
 }
 
@@ -38,7 +52,7 @@ pub(super) fn dispatch_publication(
 }
 
 /// The response to [`dispatch_publication`].
-pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json, GatewayError> {
+pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json> {
     dispatched
         .respond(|scope, key, _| {
             let tenant_id = tenant(&scope.record_tenant());
@@ -47,12 +61,9 @@ pub(super) async fn published(dispatched: &mut Dispatched) -> Result<Json, Gatew
         .await
 }
 
-pub(super) async fn correlate(
-    call: Call,
-    Body(request): Body<Correlation>,
-) -> Result<Json, GatewayError> {
+async fn correlate(call: Call, Body(request): Body<Correlation>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::CorrelateMessage, async |scope| {
+        .run(Op::CorrelateMessage, async |scope| {
             validate::business_id(request.business_id.as_deref())?;
             let record = MessageCorrelationRecord {
                 business_id: request.business_id.unwrap_or_default(),
@@ -72,12 +83,9 @@ pub(super) async fn correlate(
         .await
 }
 
-pub(super) async fn broadcast(
-    call: Call,
-    Body(request): Body<Broadcast>,
-) -> Result<Json, GatewayError> {
+async fn broadcast(call: Call, Body(request): Body<Broadcast>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::BroadcastSignal, async |scope| {
+        .run(Op::BroadcastSignal, async |scope| {
             let record = SignalRecord {
                 signal_name: request.signal_name,
                 variables: document("variables", request.variables.as_deref())?,

@@ -4,11 +4,10 @@ use skep_rest_model::secrets::{
     ResolvedSecrets, SecretListing, SecretReferences, SecretResolution,
 };
 
-use crate::error::GatewayError;
+use crate::error::Result;
 use crate::json::Json;
-use crate::service::{Call, Operation};
-use crate::transport::http::route::{Route, route};
-use crate::transport::http::{Body, OptionalBody};
+use crate::service::{Call, Operation as Op};
+use crate::transport::http::{Body, OptionalBody, Route, route};
 
 #[rustfmt::skip]
 pub(super) fn routes() -> Vec<Route> {
@@ -19,20 +18,17 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Json, GatewayError> {
+async fn resolve(call: Call, Body(request): Body<SecretResolution>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::ResolveSecrets, async |scope| {
+        .run(Op::ResolveSecrets, async |scope| {
             Ok(Json::of(&scope.resolve_secrets(request.references).await?))
         })
         .await
 }
 
-async fn list(
-    call: Call,
-    OptionalBody(request): OptionalBody<SecretListing>,
-) -> Result<Json, GatewayError> {
+async fn list(call: Call, OptionalBody(request): OptionalBody<SecretListing>) -> Result<Json> {
     call.for_tenants(request.tenant_id)
-        .run(Operation::ListSecrets, async |scope| {
+        .run(Op::ListSecrets, async |scope| {
             Ok(Json::of(&SecretReferences { references: scope.secret_references().await? }))
         })
         .await

@@ -6,7 +6,6 @@
 
 mod wording;
 
-use futures::future::join_all;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use skep_broker_api::read::{
@@ -18,9 +17,9 @@ use skep_rest_model::buffered_messages::{MessageExplanation, MessageReason, Mess
 use skep_view::entity::{MESSAGE_CORRELATIONS, MESSAGE_SUBSCRIPTIONS, PROCESS_INSTANCES};
 use skep_view::{Entity, Values};
 
-use super::ViewSearch;
 use super::state::buffered_messages::row;
-use crate::error::{ErrorKind, GatewayError};
+use super::{ViewSearch, parse_row};
+use crate::error::{GatewayError, Result};
 use crate::json::{non_empty, optional_key, saturate, tenant};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_WINDOW_MAX};
 use crate::service::Scope;
@@ -61,10 +60,7 @@ fn process(message: &MessageRecord, bpmn_process_id: &str) -> Recipient {
 
 impl Scope {
     /// Explains the message with this key, from what the caller may read.
-    pub(crate) async fn explain_message(
-        &self,
-        key: i64,
-    ) -> Result<MessageExplanation, GatewayError> {
+    pub(crate) async fn explain_message(&self, key: i64) -> Result<MessageExplanation> {
         let diagnosis = *self.diagnose_message(key).await?;
         let (mut deliveries, mut reasons) = (diagnosis.deliveries, diagnosis.reasons);
         let mut problems = Vec::new();
@@ -110,15 +106,11 @@ impl Scope {
         deliveries: &Deliveries,
         reasons: &mut Reasons,
         problems: &mut Vec<String>,
-    ) -> Result<bool, GatewayError> {
-        let partitions = 1..=self.gateway().partitions()?;
-        let mut pending = Vec::new();
-        for partition in partitions.clone() {
-            let query = StateQuery::MessageSubscribers(Box::new(deliveries.clone()));
-            pending.push(self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT));
-        }
-        let (results, before) = (join_all(pending).await, problems.len());
-        for (partition, result) in partitions.zip(results) {
+    ) -> Result<bool> {
+        let query = StateQuery::MessageSubscribers(Box::new(deliveries.clone()));
+        let results = self.read_all_partitions(query, REQUEST_TIMEOUT_DEFAULT).await?;
+        let before = problems.len();
+        for (partition, result) in (1..).zip(results) {
             match result {
                 Ok(StateResult::MessageSubscribers(found)) => reasons.append(found),
                 Ok(_) => return Err(GatewayError::unexpected_response("a search")),
@@ -132,7 +124,7 @@ impl Scope {
     }
 
     /// The correlations of a message, each with whether its instance is suspended.
-    async fn receivers(&self, key: i64) -> Result<Vec<(HistoryRow, bool)>, GatewayError> {
+    async fn receivers(&self, key: i64) -> Result<Vec<(HistoryRow, bool)>> {
         let page = json!({"limit": SEARCH_WINDOW_MAX});
         let request = json!({"filter": {"messageKey": key.to_string()}, "page": page});
         let correlations = self.history_rows(&MESSAGE_CORRELATIONS, &request).await?;
@@ -151,10 +143,7 @@ impl Scope {
     }
 
     /// The last subscription that would have taken the message.
-    async fn closed_subscription(
-        &self,
-        message: &MessageRecord,
-    ) -> Result<Option<HistoryRow>, GatewayError> {
+    async fn closed_subscription(&self, message: &MessageRecord) -> Result<Option<HistoryRow>> {
         if message.correlation_key.is_empty() {
             return Ok(None);
         }
@@ -175,11 +164,10 @@ impl Scope {
         &self,
         entity: &'static Entity,
         request: &Value,
-    ) -> Result<Vec<HistoryRow>, GatewayError> {
+    ) -> Result<Vec<HistoryRow>> {
         let search = ViewSearch::read(entity, request, Values::Cut)?;
         let page = self.search_view(&search).await?.complete()?;
-        let rows: Result<Vec<HistoryRow>, _> = page.items().map(serde_json::from_str).collect();
-        rows.map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))
+        page.items().map(parse_row).collect()
     }
 }
 

@@ -8,29 +8,27 @@ use skep_rest_model::buffered_messages as model;
 use skep_search::{Field, FieldKind as Kind};
 
 use super::{StateEntity, queried_as};
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, MessagePack, non_empty, tenant, time};
 use crate::limits::{CLOCK_MS_MAX, REQUEST_TIMEOUT_DEFAULT};
 use crate::service::Scope;
 use crate::service::query::not_found;
 
-const FIELDS: &[Field] = &[
-    Field::new("messageKey", Of::MessageKey as i32, Kind::Key),
-    Field::new("name", Of::Name as i32, Kind::Text),
-    Field::new("correlationKey", Of::CorrelationKey as i32, Kind::Text),
-    Field::new("similarCorrelationKey", Of::SimilarCorrelationKey as i32, Kind::Text)
-        .only_filters(),
-    Field::new("messageId", Of::MessageId as i32, Kind::Text),
-    Field::new("businessId", Of::BusinessId as i32, Kind::Text),
-    Field::new("isCorrelated", Of::IsCorrelated as i32, Kind::Boolean).only_filters(),
-    Field::new("publicationDate", Of::PublicationDate as i32, Kind::Time),
-    Field::new("expirationDate", Of::ExpirationDate as i32, Kind::Time),
-    Field::new("tenantId", Of::TenantId as i32, Kind::Text),
-];
-
 impl StateEntity for BufferedMessage {
     fn fields() -> Vec<Field> {
-        FIELDS.to_vec()
+        vec![
+            Field::new("messageKey", Of::MessageKey as i32, Kind::Key),
+            Field::new("name", Of::Name as i32, Kind::Text),
+            Field::new("correlationKey", Of::CorrelationKey as i32, Kind::Text),
+            Field::new("similarCorrelationKey", Of::SimilarCorrelationKey as i32, Kind::Text)
+                .only_filters(),
+            Field::new("messageId", Of::MessageId as i32, Kind::Text),
+            Field::new("businessId", Of::BusinessId as i32, Kind::Text),
+            Field::new("isCorrelated", Of::IsCorrelated as i32, Kind::Boolean).only_filters(),
+            Field::new("publicationDate", Of::PublicationDate as i32, Kind::Time),
+            Field::new("expirationDate", Of::ExpirationDate as i32, Kind::Time),
+            Field::new("tenantId", Of::TenantId as i32, Kind::Text),
+        ]
     }
 
     fn partition_local() -> &'static [&'static str] {
@@ -67,17 +65,14 @@ pub(in crate::service) fn row<V: Default>(
 
 impl Scope {
     /// The message with this key, with its variables.
-    pub(crate) async fn buffered_message(&self, key: i64) -> Result<Json, GatewayError> {
+    pub(crate) async fn buffered_message(&self, key: i64) -> Result<Json> {
         let diagnosis = self.diagnose_message(key).await?;
         let variables = Some(MessagePack(&diagnosis.variables));
         Json::transcoding(&row(&diagnosis.deliveries.message, variables))
     }
 
     /// What the partition of a message knows about it.
-    pub(in crate::service) async fn diagnose_message(
-        &self,
-        key: i64,
-    ) -> Result<Box<Diagnosis>, GatewayError> {
+    pub(in crate::service) async fn diagnose_message(&self, key: i64) -> Result<Box<Diagnosis>> {
         const GONE: &str =
             "it may have expired or been deleted, and one without a time to live is never buffered";
         let (partition, key) = self.gateway().locate(key)?;

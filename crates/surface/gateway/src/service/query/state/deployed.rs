@@ -9,12 +9,12 @@ use skep_protocol::{
 use skep_rest_model::resources::{Form, ResourceMetadata};
 use skep_view::entity::{PROCESS_DEFINITIONS, USER_TASKS};
 
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::command::FIRST_PARTITION;
-use crate::service::query::not_found;
+use crate::service::query::{not_found, parse_row};
 
 const GONE: &str = "it may have been deleted";
 
@@ -27,40 +27,33 @@ struct Task {
     element_id: String,
 }
 
-fn internal(error: impl std::fmt::Display) -> GatewayError {
-    GatewayError::new(ErrorKind::Internal, error.to_string())
-}
-
 impl Scope {
-    async fn task(&self, key: i64) -> Result<Task, GatewayError> {
-        serde_json::from_str(&self.get(&USER_TASKS, key).await?).map_err(internal)
+    async fn task(&self, key: i64) -> Result<Task> {
+        parse_row(&self.get(&USER_TASKS, key).await?)
     }
 
     /// The documentation of a user task's element. The right to read the task includes it.
-    pub(crate) async fn user_task_documentation(&self, key: i64) -> Result<String, GatewayError> {
+    pub(crate) async fn user_task_documentation(&self, key: i64) -> Result<String> {
         let task = self.task(key).await?;
         let scope =
             self.with_permission(permission!(ProcessDefinition: ReadProcessDefinition), Ids::All);
         let file =
             scope.definition_file(&PROCESS_DEFINITIONS, task.process_definition_key.0).await?;
         let text = tokio::task::spawn_blocking(move || {
-            let xml = skep_text::xml(&file).map_err(internal)?;
+            let xml = skep_text::xml(&file).map_err(GatewayError::internal)?;
             Ok(skep_bpmn::documentation(&xml, &task.element_id))
         });
-        text.await.map_err(internal)?
+        text.await.map_err(GatewayError::internal)?
     }
 
     /// The form with this key.
-    pub(crate) async fn form(&self, key: i64) -> Result<FormRecord, GatewayError> {
+    pub(crate) async fn form(&self, key: i64) -> Result<FormRecord> {
         let (_, key) = self.gateway().locate(key)?;
         self.form_of(key, key).await
     }
 
     /// The latest version of a form in the request's tenant, if it is deployed.
-    pub(crate) async fn latest_form(
-        &self,
-        form_id: String,
-    ) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn latest_form(&self, form_id: String) -> Result<Option<FormRecord>> {
         let query = StateQuery::LatestForm(FormId { tenant_id: self.record_tenant(), form_id });
         match self.read_state(FIRST_PARTITION, query, REQUEST_TIMEOUT_DEFAULT).await? {
             StateResult::Form(form) => Ok(Some(form).filter(|it| it.form_key != NO_KEY)),
@@ -69,10 +62,7 @@ impl Scope {
     }
 
     /// The form of a user task, if it has a deployed one.
-    pub(crate) async fn user_task_form(
-        &self,
-        user_task_key: i64,
-    ) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn user_task_form(&self, user_task_key: i64) -> Result<Option<FormRecord>> {
         let (_, near) = self.gateway().locate(user_task_key)?;
         let task = self.task(user_task_key).await?;
         let form_key = task.form_key.and_then(|key| key.parse().ok());
@@ -87,7 +77,7 @@ impl Scope {
     }
 
     /// Reads a form from the partition of the key `near`.
-    async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord, GatewayError> {
+    async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord> {
         let query = StateQuery::Form(key);
         match self.read_state(partition_of(near), query, REQUEST_TIMEOUT_DEFAULT).await? {
             StateResult::Form(form) if form.form_key == key => Ok(form),
@@ -97,7 +87,7 @@ impl Scope {
     }
 
     /// The form of the start event of a process, if it has one.
-    pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>, GatewayError> {
+    pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>> {
         let (partition, key) = self.gateway().locate(key)?;
         let query = StateQuery::StartForm(key);
         // The right to start a process includes its start form.
@@ -118,20 +108,17 @@ impl Scope {
             return Err(not_found("a process definition", key, GONE));
         }
         if found.form.is_none() && !found.form_id.is_empty() {
-            return Err(GatewayError::new(
-                ErrorKind::NotFound,
-                format!(
-                    "Expected the form '{}' of the start event of process definition '{key}', but it is not \
+            return Err(GatewayError::not_found(format!(
+                "Expected the form '{}' of the start event of process definition '{key}', but it is not \
                      deployed; deploy it",
-                    found.form_id
-                ),
-            ));
+                found.form_id
+            )));
         }
         Ok(found.form)
     }
 
     /// The file with this key that is neither process, decision nor form.
-    pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord, GatewayError> {
+    pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord> {
         let (partition, key) = self.gateway().locate(key)?;
         let query = StateQuery::Resource(key);
         match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {

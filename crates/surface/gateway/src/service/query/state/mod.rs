@@ -1,9 +1,11 @@
 //! Queries of the engine's state. It needs no view, but has only what is still active.
 
 pub(super) mod buffered_messages;
+pub(crate) mod cluster_variables;
 pub(crate) mod deployed;
 mod elements;
 mod expression;
+pub(crate) mod global_listeners;
 mod incidents;
 mod timers;
 mod user_tasks;
@@ -21,7 +23,7 @@ use skep_view::Entity;
 
 use super::merge::{Chunk, Page, candidates, keyed};
 use super::request::Query;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::Json;
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
@@ -72,7 +74,7 @@ macro_rules! queried_as {
         }
     };
 }
-pub(in crate::service) use queried_as;
+pub(crate) use queried_as;
 
 /// The fields that the view declares for an entity, renumbered for the engine.
 ///
@@ -98,7 +100,7 @@ fn declared<E: StateEntity, F: TryFrom<i32> + Into<i32> + Copy + Debug>(
 }
 
 /// Rejects a filter for ended rows: an empty result would be misleading.
-fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<(), GatewayError> {
+fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<()> {
     let state = fields.iter().find(|field| field.name == "state").map(|field| field.number);
     let alternatives = query.any.iter().flat_map(|group| &group.conditions);
     let conditions = query.conditions.iter().chain(alternatives);
@@ -131,19 +133,16 @@ fn fold_constants(query: &mut Query, constants: &[(&str, Cell<'_>)]) -> bool {
 
 impl Scope {
     /// One page of matches. Partitions that fail are listed in [`Page::missing`].
-    pub(crate) async fn search_state<E: StateEntity>(
-        &self,
-        body: &Value,
-    ) -> Result<Page, GatewayError> {
+    pub(crate) async fn search_state<E: StateEntity>(&self, body: &Value) -> Result<Page> {
         self.search_state_as(body, E::json).await
     }
 
     /// Like [`Scope::search_state`], with another form of the rows.
-    pub(in crate::service) async fn search_state_as<E: StateEntity>(
+    pub(crate) async fn search_state_as<E: StateEntity>(
         &self,
         body: &Value,
         json: fn(&E) -> Json,
-    ) -> Result<Page, GatewayError> {
+    ) -> Result<Page> {
         let fields = E::fields();
         let mut query = Query::read(body, &fields, E::KEYS)?;
         reject_ended::<E>(&query, &fields)?;
@@ -167,7 +166,7 @@ impl Scope {
         partition: PartitionId,
         search: Search,
         json: fn(&E) -> Json,
-    ) -> Result<Chunk, GatewayError> {
+    ) -> Result<Chunk> {
         let (order, limit) = (search.order.clone(), search.limit as usize);
         let result = self.read_state(partition, E::query(search), REQUEST_TIMEOUT_DEFAULT).await?;
         let page = E::rows(result).ok_or_else(|| GatewayError::unexpected_response("a search"))?;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use skep_broker_api::read::{
-    StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
+    StateQuery, StateResult, Wait, WaitCounts, WaitKind, WaitState, WaitStateField as Of,
 };
 use skep_protocol::ListenerEvent;
 use skep_rest_model::search as model;
@@ -10,33 +10,28 @@ use skep_search::{Field, FieldKind as Kind};
 use skep_view::entity::ELEMENT_TYPES;
 
 use super::{StateEntity, queried_as};
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::{ErrorKind, GatewayError, Result};
 use crate::json::{Json, non_empty, optional_key, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 
 const KINDS: &[&str] = &["JOB", "MESSAGE", "USER_TASK", "TIMER", "SIGNAL", "CONDITION"];
 
-const fn field(name: &'static str, field: WaitStateField, kind: Kind) -> Field {
-    Field::new(name, field as i32, kind)
-}
-
-const FIELDS: &[Field] = &[
-    field("elementInstanceKey", WaitStateField::ElementInstanceKey, Kind::Key),
-    // A tiebreaker that appears only in cursors.
-    field("", WaitStateField::Number, Kind::Integer).only_filters().only_sorts(),
-    field("processInstanceKey", WaitStateField::ProcessInstanceKey, Kind::Key),
-    field("rootProcessInstanceKey", WaitStateField::RootProcessInstanceKey, Kind::Key),
-    field("elementId", WaitStateField::ElementId, Kind::Text),
-    field("elementType", WaitStateField::ElementType, Kind::Choice(ELEMENT_TYPES)).only_filters(),
-    field("waitStateType", WaitStateField::Kind, Kind::Choice(KINDS)).only_filters(),
-];
-
 impl StateEntity for WaitState {
     const KEYS: usize = 2;
 
     fn fields() -> Vec<Field> {
-        FIELDS.to_vec()
+        vec![
+            Field::new("elementInstanceKey", Of::ElementInstanceKey as i32, Kind::Key),
+            // A tiebreaker that appears only in cursors.
+            Field::new("", Of::Number as i32, Kind::Integer).only_filters().only_sorts(),
+            Field::new("processInstanceKey", Of::ProcessInstanceKey as i32, Kind::Key),
+            Field::new("rootProcessInstanceKey", Of::RootProcessInstanceKey as i32, Kind::Key),
+            Field::new("elementId", Of::ElementId as i32, Kind::Text),
+            Field::new("elementType", Of::ElementType as i32, Kind::Choice(ELEMENT_TYPES))
+                .only_filters(),
+            Field::new("waitStateType", Of::Kind as i32, Kind::Choice(KINDS)).only_filters(),
+        ]
     }
 
     fn partition_local() -> &'static [&'static str] {
@@ -103,7 +98,7 @@ fn details(state: &WaitState) -> model::WaitDetails<'_> {
 
 impl Scope {
     /// How many instances of each element of a process instance wait.
-    pub(crate) async fn wait_counts(&self, key: i64) -> Result<WaitCounts, GatewayError> {
+    pub(crate) async fn wait_counts(&self, key: i64) -> Result<WaitCounts> {
         let (partition, key) = match self.gateway().locate(key) {
             // As for any other instance that does not exist: the contract has no 404 here.
             Err(error) if error.kind == ErrorKind::NotFound => return Ok(WaitCounts::default()),

@@ -11,12 +11,11 @@ use skep_rest_model::restore::{
 };
 
 use super::default_tenant;
-use crate::error::GatewayError;
+use crate::error::{GatewayError, Result};
 use crate::json::{Json, saturate, time};
 use crate::service::admin::backup_id;
 use crate::service::admin::restore::{BrokerProgress, PartitionProgress};
-use crate::service::validate::excerpt;
-use crate::service::{Call, Operation, physical_tenant};
+use crate::service::{Call, Operation as Op, Scope, physical_tenant, validate};
 use crate::transport::http::{OptionalBody, Query};
 
 /// The operations that change the mode of a broker.
@@ -26,22 +25,15 @@ fn change_id(plan: &RecoveryPlan) -> String {
     plan.change_id.map_or_else(|| "-1".to_owned(), |id| id.to_string())
 }
 
-fn mode_of(name: &str) -> Result<Mode, GatewayError> {
+fn mode_of(name: &str) -> Result<Mode> {
     let mut modes = [Mode::Processing, Mode::Recovering].into_iter();
-    modes.find(|it| it.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
-        let found = excerpt(name);
-        GatewayError::invalid(format!(
-            "Expected the mode PROCESSING or RECOVERING, but found '{found}'"
-        ))
-    })
+    let mode = modes.find(|it| it.name().eq_ignore_ascii_case(name));
+    mode.ok_or_else(|| validate::mismatch("the mode PROCESSING or RECOVERING", name))
 }
 
-pub(crate) async fn change_mode(
-    call: Call,
-    Query(change): Query<ModeChange>,
-) -> Result<Json, GatewayError> {
+pub(super) async fn change_mode(call: Call, Query(change): Query<ModeChange>) -> Result<Json> {
     let dry_run = change.dry_run.unwrap_or_default();
-    let operation = if dry_run { Operation::PlanModeChange } else { Operation::ChangeMode };
+    let operation = if dry_run { Op::PlanModeChange } else { Op::ChangeMode };
     call.run(operation, async |scope| {
         physical_tenant::check(change.physical_tenant_id.as_deref())?;
         let mode = mode_of(&change.mode)?;
@@ -62,9 +54,8 @@ fn planned_mode_change(plan: &RecoveryPlan, mode: Mode) -> PlannedModeChange {
     PlannedModeChange { change_id: change_id(plan), planned_changes: change.into_iter().collect() }
 }
 
-pub(crate) async fn status(call: Call) -> Result<Json, GatewayError> {
-    let progress =
-        call.run(Operation::PlanRestore, async |scope| scope.restore_progress().await).await?;
+pub(super) async fn status(scope: Scope) -> Result<Json> {
+    let progress = scope.restore_progress().await?;
     let restore = &progress.restore;
     let (status, failure_reason) = match &restore.phase {
         RestorePhase::Staging | RestorePhase::Committed | RestorePhase::Starting => {
@@ -110,13 +101,13 @@ fn broker_status(id: u32, broker: &BrokerProgress, backups: &[u64]) -> BrokerRes
     }
 }
 
-pub(crate) async fn start(
+pub(super) async fn start(
     call: Call,
     Query(flags): Query<RestoreFlags>,
     OptionalBody(request): OptionalBody<RestoreRequest>,
-) -> Result<(StatusCode, Json), GatewayError> {
+) -> Result<(StatusCode, Json)> {
     let dry_run = flags.dry_run.unwrap_or_default();
-    call.run(if dry_run { Operation::PlanRestore } else { Operation::Restore }, async |scope| {
+    call.run(if dry_run { Op::PlanRestore } else { Op::Restore }, async |scope| {
         let selection = select(request, flags.physical_tenant_id.as_deref())?;
         let plan = scope.recover(RecoveryCall::Restore { selection, dry_run }).await?;
         Ok((StatusCode::ACCEPTED, Json::of(&planned_restore(&plan))))
@@ -151,7 +142,7 @@ fn planned_restore(plan: &RecoveryPlan) -> PlannedRestore {
     }
 }
 
-fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, GatewayError> {
+fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection> {
     let RestoreRequest { from, to, backup_ids, overrides } = request;
     physical_tenant::check(tenant)?;
     let mut selection = RestoreSelection { from, to, backup_ids };
@@ -185,14 +176,7 @@ fn select(request: RestoreRequest, tenant: Option<&str>) -> Result<Selection, Ga
     Err(GatewayError::invalid(problem))
 }
 
-fn instant(name: &str, text: Option<String>) -> Result<Option<i64>, GatewayError> {
-    let parse = |text: String| {
-        text.parse().map(jiff::Timestamp::as_millisecond).map_err(|_| {
-            GatewayError::invalid(format!(
-                "Expected an RFC 3339 timestamp like 2026-01-31T12:00:00Z for {name}, but found '{}'",
-                excerpt(&text)
-            ))
-        })
-    };
-    text.map(parse).transpose()
+fn instant(name: &str, text: Option<String>) -> Result<Option<i64>> {
+    let expected = format!("an RFC 3339 timestamp like 2026-01-31T12:00:00Z for {name}");
+    text.map(|text| validate::timestamp_ms(expected, &text)).transpose()
 }
