@@ -103,6 +103,8 @@ pub struct GatewayError {
     pub may_have_been_applied: bool,
     /// The engine rejected the command, so the log and the audit log already have this error.
     pub(crate) is_rejection: bool,
+    /// The offset of the reason in `message`.
+    pub(crate) reason_start: usize,
 }
 
 impl GatewayError {
@@ -114,6 +116,7 @@ impl GatewayError {
             causes: Vec::new(),
             may_have_been_applied: false,
             is_rejection: false,
+            reason_start: 0,
         }
     }
 
@@ -166,7 +169,13 @@ impl GatewayError {
             rejection.kind.name(),
             rejection.reason
         );
-        Self { is_rejection: true, ..Self::new(kind, message) }
+        let reason_start = message.len() - rejection.reason.len();
+        Self { is_rejection: true, reason_start, ..Self::new(kind, message) }
+    }
+
+    /// The message, without the command and the code that precede the reason of a rejection.
+    pub(crate) fn reason(&self) -> &str {
+        self.message.get(self.reason_start..).unwrap_or(&self.message)
     }
 }
 
@@ -201,6 +210,7 @@ mod tests {
             assert_eq!(error.kind.code(), code);
             assert_eq!(error.kind.status().as_u16(), status);
             assert_eq!(error.kind.title(), title);
+            assert_eq!(error.reason(), "because");
             assert_eq!(
                 error.message,
                 format!("Command 'COMPLETE' rejected with code '{}': because", kind.name())

@@ -113,7 +113,7 @@ const LAW: &[(&str, &[&str])] = &[
             "transcode",
         ],
     ),
-    ("rest-model", &[]),
+    ("rest-model", &["protocol"]),
     ("client", &["http"]),
     (
         "connectors",

@@ -1,5 +1,6 @@
 //! Imports and exports of buffered messages.
 
+use bytes::Bytes;
 use futures::future::join_all;
 use skep_broker_api::read::ExportKind;
 use skep_protocol::{
@@ -10,7 +11,8 @@ use skep_rest_model::imports::{
     ExportedMessage, ImportResult, ImportStatus, MessageImport, MessagePage,
 };
 
-use super::{IMPORT, check_count, check_source, decode, encode};
+use super::convert::Convert;
+use super::{IMPORT, check_count, check_source, encode};
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::{optional_key, time};
 use crate::limits::{IMPORTS_IN_FLIGHT_MAX, REQUEST_BYTES_MAX};
@@ -26,7 +28,7 @@ fn record(given: &MovedMessage) -> Result<MessageRecord, GatewayError> {
     validate::business_id(Some(given.business_id.as_str()).filter(|it| !it.is_empty()))?;
     check_count("correlated processes", given.correlated_processes.len())?;
     validate::texts("a process id", &given.correlated_processes)?;
-    let variables = decode::variables(&given.variables)?;
+    let variables: Bytes = given.variables.to_engine()?;
     if variables.len() > REQUEST_BYTES_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected variables of at most {REQUEST_BYTES_MAX} bytes"
@@ -37,7 +39,7 @@ fn record(given: &MovedMessage) -> Result<MessageRecord, GatewayError> {
         correlation_key: given.correlation_key.clone(),
         message_id: given.message_id.clone(),
         business_id: given.business_id.clone(),
-        deadline_ms: decode::date(&given.expiration_date)?,
+        deadline_ms: given.expiration_date.to_engine()?,
         variables,
         ..MessageRecord::default()
     })
@@ -45,7 +47,7 @@ fn record(given: &MovedMessage) -> Result<MessageRecord, GatewayError> {
 
 fn exported(stored: MessageImportRecord) -> Result<ExportedMessage, GatewayError> {
     let (key, message) = (stored.source_key, stored.message.unwrap_or_default());
-    let variables = encode::variables(&message.variables).map_err(|error| {
+    let variables = Convert::from_engine(message.variables).map_err(|error| {
         let reason = format!(
             "The variables of the buffered message '{key}' have no JSON form: {error}. Delete it"
         );

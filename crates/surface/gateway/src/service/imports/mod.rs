@@ -2,6 +2,7 @@
 //!
 //! A hierarchy goes to one of the initial partitions, which never change, so that a repeated import finds it after scaling.
 
+mod convert;
 mod decode;
 mod encode;
 mod export;
