@@ -11,112 +11,35 @@ use crate::json::Json;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, LargeBody, OptionalBody};
 
-pub(super) async fn instances(
-    call: Call,
-    LargeBody(request): LargeBody<InstanceImport>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ImportInstances, async |scope| {
-        Ok(Json::of(&Items { items: scope.import_instances(&request).await? }))
-    })
-    .await
+/// Declares handlers that run an operation in the tenant that their body names, and respond with its result as JSON.
+macro_rules! handlers {
+    ($($name:ident($body:ident<$type:ty>, $operation:ident) = |$scope:ident, $request:ident| $result:expr;)*) => {$(
+        pub(super) async fn $name(call: Call, $body($request): $body<$type>) -> Result<Json, GatewayError> {
+            let call = call.for_tenants([$request.tenant_id.clone()]);
+            call.run(Operation::$operation, async |$scope| Ok(Json::of(&$result))).await
+        }
+    )*};
 }
 
-pub(super) async fn deployment(
-    call: Call,
-    LargeBody(request): LargeBody<DeploymentImport>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ImportDeployment, async |scope| {
-        Ok(Json::of(&scope.import_deployment(&request).await?))
-    })
-    .await
-}
-
-pub(super) async fn resume(
-    call: Call,
-    Body(request): Body<ImportResumption>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ResumeImports, async |scope| {
-        Ok(Json::of(&scope.resume_imports(&request.source).await?))
-    })
-    .await
-}
-
-pub(super) async fn readback(
-    call: Call,
-    Body(request): Body<ImportReadback>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ReadImports, async |scope| {
-        Ok(Json::of(&scope.read_imports(request).await?))
-    })
-    .await
-}
-
-pub(super) async fn suspended(
-    call: Call,
-    Body(request): Body<SuspendedImports>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ReadImports, async |scope| {
-        Ok(Json::of(&scope.suspended_imports(request).await?))
-    })
-    .await
-}
-
-pub(super) async fn export_instances(
-    call: Call,
-    OptionalBody(request): OptionalBody<InstanceExport>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ExportInstances, async |scope| {
-        Ok(Json::of(&scope.export_instances(request).await?))
-    })
-    .await
-}
-
-pub(super) async fn export_deployments(
-    call: Call,
-    OptionalBody(request): OptionalBody<DeploymentExport>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ExportDeployments, async |scope| {
-        Ok(Json::of(&scope.export_deployments(request).await?))
-    })
-    .await
-}
-
-pub(super) async fn messages(
-    call: Call,
-    LargeBody(request): LargeBody<MessageImport>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ImportMessages, async |scope| {
-        Ok(Json::of(&Items { items: scope.import_messages(&request).await? }))
-    })
-    .await
-}
-
-pub(super) async fn export_messages(
-    call: Call,
-    OptionalBody(request): OptionalBody<TenantPage>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ExportMessages, async |scope| {
-        Ok(Json::of(&scope.export_messages(request.after).await?))
-    })
-    .await
-}
-
-pub(super) async fn holds(
-    call: Call,
-    OptionalBody(request): OptionalBody<TenantPage>,
-) -> Result<Json, GatewayError> {
-    let call = call.for_tenants([request.tenant_id.clone()]);
-    call.run(Operation::ReadDefinitionHolds, async |scope| {
-        Ok(Json::of(&scope.definition_holds(request.after).await?))
-    })
-    .await
+handlers! {
+    instances(LargeBody<InstanceImport>, ImportInstances) =
+        |scope, request| Items { items: scope.import_instances(&request).await? };
+    deployment(LargeBody<DeploymentImport>, ImportDeployment) =
+        |scope, request| scope.import_deployment(&request).await?;
+    messages(LargeBody<MessageImport>, ImportMessages) =
+        |scope, request| Items { items: scope.import_messages(&request).await? };
+    resume(Body<ImportResumption>, ResumeImports) =
+        |scope, request| scope.resume_imports(&request.source).await?;
+    readback(Body<ImportReadback>, ReadImports) =
+        |scope, request| scope.read_imports(request).await?;
+    suspended(Body<SuspendedImports>, ReadImports) =
+        |scope, request| scope.suspended_imports(request).await?;
+    holds(OptionalBody<TenantPage>, ReadDefinitionHolds) =
+        |scope, request| scope.definition_holds(request.after).await?;
+    export_instances(OptionalBody<InstanceExport>, ExportInstances) =
+        |scope, request| scope.export_instances(request).await?;
+    export_deployments(OptionalBody<DeploymentExport>, ExportDeployments) =
+        |scope, request| scope.export_deployments(request).await?;
+    export_messages(OptionalBody<TenantPage>, ExportMessages) =
+        |scope, request| scope.export_messages(request.after).await?;
 }
