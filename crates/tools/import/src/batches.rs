@@ -65,37 +65,10 @@ pub(crate) trait Sink {
 
 #[derive(Default)]
 struct Batches {
-    by_tenant: BTreeMap<String, Vec<Pending>>,
+    instances: BTreeMap<String, Vec<Pending>>,
     messages: BTreeMap<String, Vec<Message>>,
     count: usize,
     bytes: usize,
-}
-
-impl Batches {
-    fn flush(&mut self, sink: &mut impl Sink, report: &mut Report<'_>) -> Result<(), Failure> {
-        let Self { by_tenant, messages, .. } = std::mem::take(self);
-        for batch in messages.values() {
-            sink.messages(batch)?.iter().try_for_each(|it| report.add(it))?;
-        }
-        by_tenant.into_iter().try_for_each(|(tenant, batch)| sink.instances(&tenant, batch, report))
-    }
-
-    /// Counts an item of this size, after sending the batches if it does not fit.
-    fn reserve(
-        &mut self,
-        bytes: usize,
-        sink: &mut impl Sink,
-        report: &mut Report<'_>,
-        done: Option<f64>,
-    ) -> Result<(), Failure> {
-        if self.count >= BATCH_HIERARCHIES_MAX || self.bytes + bytes > BATCH_JSON_BYTES_MAX {
-            self.flush(sink, report)?;
-            report.progress(done);
-        }
-        self.count += 1;
-        self.bytes += bytes;
-        Ok(())
-    }
 }
 
 /// The tenant that an item goes to, or why it goes nowhere.
@@ -112,117 +85,146 @@ fn target_tenant(own: &str, options: &Options) -> Result<String, String> {
     }
 }
 
-/// Warns if an item changes its tenant. A later run without the option would import it a second time.
-fn note_tenant(item: &Item, options: &Options, report: &mut Report<'_>) {
-    let own = match item {
-        Item::Deployment { tenant_id, .. } | Item::JobLimit { tenant_id, .. } => tenant_id,
-        Item::Message(message) => &message.tenant_id,
-        Item::Instance(instance) => &instance.tenant_id,
-        Item::Blocked { .. } => return,
-    };
-    let given = stored_tenant(options.tenant_id.as_deref().unwrap_or_default());
-    if !given.is_empty() && stored_tenant(own).is_empty() {
-        report.summary.run_warnings.insert(format!(
-            "entries of the default tenant go to the tenant '{given}', because --tenant or SKEP_TENANT names it. \
-             Name it in every run: a run without it imports them a second time"
-        ));
+/// Passes the items of a source to a sink, each under its target tenant.
+struct Dispatcher<'a, 'b, S> {
+    options: &'a Options,
+    sink: &'a mut S,
+    report: &'a mut Report<'b>,
+    batches: Batches,
+    /// They come last: each with its target tenant, or its outcome if it has none.
+    limits: Vec<(Result<String, Outcome>, MovedJobLimit)>,
+    /// The progress of the source.
+    done: Option<f64>,
+}
+
+impl<S: Sink> Dispatcher<'_, '_, S> {
+    fn add(&mut self, item: Item) -> Result<(), Failure> {
+        match item {
+            Item::Deployment { tenant_id, deployment } => {
+                let outcome = match self.tenant(&tenant_id) {
+                    Ok(tenant_id) => self.sink.deployment(tenant_id, deployment)?,
+                    Err(reason) => {
+                        Outcome::of_deployment(&tenant_id, &deployment, S::FAILED).because(reason)
+                    }
+                };
+                self.report.add(&outcome)?;
+                self.report.progress(self.done);
+            }
+            Item::JobLimit { tenant_id, limit } => {
+                let target = self.tenant(&tenant_id);
+                let failed = |reason| limit.outcome(&tenant_id, S::FAILED).because(reason);
+                self.limits.push((target.map_err(failed), limit));
+            }
+            Item::Message(message) => match self.tenant(&message.tenant_id) {
+                Ok(tenant_id) => {
+                    self.reserve(to_json(&message.message).len())?;
+                    let batch = self.batches.messages.entry(tenant_id.clone()).or_default();
+                    batch.push(Message { tenant_id, ..message });
+                }
+                Err(reason) => self.report.add(&message.outcome(S::FAILED).because(reason))?,
+            },
+            Item::Instance(instance) => self.add_instance(instance)?,
+            Item::Blocked { tenant_id, key, reason } => self.block(&tenant_id, &key, reason)?,
+        }
+        Ok(())
+    }
+
+    fn add_instance(&mut self, mut instance: Instance) -> Result<(), Failure> {
+        if self.options.ignores_suspension {
+            let processes =
+                instance.hierarchy.elements.iter_mut().filter_map(|it| it.process.as_mut());
+            processes.for_each(|process| process.suspended = false);
+        }
+        let json = to_json(&instance.hierarchy);
+        let reason = match self.tenant(&instance.tenant_id) {
+            Ok(tenant_id) if json.len() <= FILE_ENTRY_BYTES_MAX => {
+                self.reserve(json.len())?;
+                let batch = self.batches.instances.entry(tenant_id.clone()).or_default();
+                batch.push(Pending { instance: Instance { tenant_id, ..instance }, json });
+                return Ok(());
+            }
+            Ok(_) => format!(
+                "it has more than {FILE_ENTRY_BYTES_MAX} bytes of JSON. Move large variables to documents"
+            ),
+            Err(reason) => reason,
+        };
+        self.block(&instance.tenant_id, instance.hierarchy.root_key(), reason)
+    }
+
+    fn block(&mut self, tenant_id: &str, key: &str, reason: String) -> Result<(), Failure> {
+        if let Ok(tenant_id) = target_tenant(tenant_id, self.options) {
+            self.sink.blocked(&tenant_id, key);
+        }
+        self.report.add(&Outcome::of_instance(tenant_id, key, S::FAILED).because(reason))
+    }
+
+    /// Like [`target_tenant`], with a warning if the tenant changes: a later run without the option would import the
+    /// item a second time.
+    fn tenant(&mut self, own: &str) -> Result<String, String> {
+        let target = target_tenant(own, self.options)?;
+        if target != stored_tenant(own) {
+            self.report.summary.run_warnings.insert(format!(
+                "entries of the default tenant go to the tenant '{target}', because --tenant or SKEP_TENANT names it. \
+                 Name it in every run: a run without it imports them a second time"
+            ));
+        }
+        Ok(target)
+    }
+
+    /// Counts an item of this size, after sending the batches if it does not fit.
+    fn reserve(&mut self, bytes: usize) -> Result<(), Failure> {
+        if self.batches.count >= BATCH_HIERARCHIES_MAX
+            || self.batches.bytes + bytes > BATCH_JSON_BYTES_MAX
+        {
+            self.flush()?;
+            self.report.progress(self.done);
+        }
+        self.batches.count += 1;
+        self.batches.bytes += bytes;
+        Ok(())
+    }
+
+    fn flush(&mut self) -> Result<(), Failure> {
+        let Batches { instances, messages, .. } = std::mem::take(&mut self.batches);
+        for batch in messages.values() {
+            self.sink.messages(batch)?.iter().try_for_each(|it| self.report.add(it))?;
+        }
+        for (tenant_id, batch) in instances {
+            self.sink.instances(&tenant_id, batch, self.report)?;
+        }
+        Ok(())
     }
 }
 
-fn prepare(mut instance: Instance, options: &Options) -> Result<Pending, String> {
-    instance.tenant_id = target_tenant(&instance.tenant_id, options)?;
-    if options.ignores_suspension {
-        let processes = instance.hierarchy.elements.iter_mut().filter_map(|it| it.process.as_mut());
-        processes.for_each(|process| process.suspended = false);
-    }
-    let json = to_json(&instance.hierarchy);
-    if json.len() > FILE_ENTRY_BYTES_MAX {
-        return Err(format!(
-            "it has more than {FILE_ENTRY_BYTES_MAX} bytes of JSON. Move large variables to documents"
-        ));
-    }
-    Ok(Pending { instance, json })
-}
-
-pub(crate) fn read_all<S: Sink>(
+/// If the source fails, the items before that are still passed on.
+pub(crate) fn read_all(
     source: &mut dyn Source,
     options: &Options,
-    sink: &mut S,
+    sink: &mut impl Sink,
     report: &mut Report<'_>,
 ) -> Result<(), Failure> {
     if source.name().trim().is_empty() || source.name().len() > SOURCE_KEY_BYTES_MAX {
         let message = format!("the name of the source must have 1 to {SOURCE_KEY_BYTES_MAX} bytes");
         return Err(Failure::Usage(message));
     }
-    let (mut batches, mut limits) = (Batches::default(), Vec::new());
+    let (batches, limits) = Default::default();
+    let mut dispatcher = Dispatcher { options, sink, report, batches, limits, done: None };
     let end = loop {
         let read = source.read();
-        if let Ok(Some(item)) = &read {
-            note_tenant(item, options, report);
+        dispatcher.done = source.progress();
+        match read {
+            Ok(Some(item)) => dispatcher.add(item)?,
+            end => break end.map(drop),
         }
-        let (tenant_id, key, reason) = match read {
-            Ok(None) => break Ok(()),
-            Err(failure) => break Err(failure),
-            Ok(Some(Item::Blocked { tenant_id, key, reason })) => (tenant_id, key, reason),
-            Ok(Some(Item::Deployment { tenant_id, deployment })) => {
-                report.add(&match target_tenant(&tenant_id, options) {
-                    Ok(tenant_id) => sink.deployment(tenant_id, deployment)?,
-                    Err(reason) => {
-                        Outcome::of_deployment(&tenant_id, &deployment, S::FAILED).because(reason)
-                    }
-                })?;
-                report.progress(source.progress());
-                continue;
-            }
-            Ok(Some(Item::JobLimit { tenant_id, limit })) => {
-                limits.push((tenant_id, limit));
-                continue;
-            }
-            Ok(Some(Item::Message(message))) => {
-                match target_tenant(&message.tenant_id, options) {
-                    Ok(tenant_id) => {
-                        batches.reserve(
-                            to_json(&message.message).len(),
-                            sink,
-                            report,
-                            source.progress(),
-                        )?;
-                        batches
-                            .messages
-                            .entry(tenant_id.clone())
-                            .or_default()
-                            .push(Message { tenant_id, ..message });
-                    }
-                    Err(reason) => report.add(&message.outcome(S::FAILED).because(reason))?,
-                }
-                continue;
-            }
-            Ok(Some(Item::Instance(instance))) => {
-                let (tenant_id, key) =
-                    (instance.tenant_id.clone(), instance.hierarchy.root_key().to_owned());
-                match prepare(instance, options) {
-                    Err(reason) => (tenant_id, key, reason),
-                    Ok(pending) => {
-                        batches.reserve(pending.json.len(), sink, report, source.progress())?;
-                        let tenant_id = pending.instance.tenant_id.clone();
-                        batches.by_tenant.entry(tenant_id).or_default().push(pending);
-                        continue;
-                    }
-                }
-            }
-        };
-        if let Ok(tenant_id) = target_tenant(&tenant_id, options) {
-            sink.blocked(&tenant_id, &key);
-        }
-        report.add(&Outcome::of_instance(&tenant_id, &key, S::FAILED).because(reason))?;
     };
-    report.summary.run_warnings.extend(source.run_warnings());
-    batches.flush(sink, report)?;
-    for (tenant_id, limit) in limits {
-        report.add(&match target_tenant(&tenant_id, options) {
+    dispatcher.report.summary.run_warnings.extend(source.run_warnings());
+    dispatcher.flush()?;
+    for (target, limit) in dispatcher.limits {
+        let outcome = match target {
             Ok(tenant_id) => sink.job_limit(&tenant_id, &limit, &report.summary)?,
-            Err(reason) => limit.outcome(&tenant_id, S::FAILED).because(reason),
-        })?;
+            Err(outcome) => outcome,
+        };
+        report.add(&outcome)?;
     }
     report.progress(source.progress());
     end

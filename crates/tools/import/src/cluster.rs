@@ -1,43 +1,38 @@
 //! The REST API of a Skep cluster. Every request of the importer is idempotent, so it is retried.
 
-use std::cell::Cell;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
-use skep_rest_model::Key;
-use skep_rest_model::imports::TenantPage;
+use skep_rest_model::imports::{DefinitionHold, ImportResult, TenantPage};
+use skep_rest_model::{Items, Key};
 use skep_terminal::access;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
-use crate::limits::{IMPORT_PAUSE_MAX, IMPORT_PAUSE_MIN, IMPORT_RETRIES_MAX, IMPORT_TIMEOUT_MIN};
+use crate::http::{Client, Reply, Retries, Transport, Unavailable};
+use crate::limits::IMPORT_TIMEOUT_MIN;
 
 /// What the HTTP client adds when a new connection is closed. It misleads once the cluster has responded.
 const TLS_HINT: &str = "; if the server requires TLS, use https://";
 
-/// The status and the body of a response, or why there is none.
-pub(crate) type Attempt = Result<(u16, String), String>;
-
-/// Sends a method and a path with a body.
-type Transport = Box<dyn Fn((&str, &str), Option<&str>) -> Result<Attempt, Failure>>;
-
 /// The cluster that is imported into or exported from.
-pub struct Cluster {
-    transport: Transport,
-    pause: fn(Duration),
-    /// Until then, no response means a wrong address and is not retried.
-    has_responded: Cell<bool>,
-}
+pub struct Cluster(Client);
 
 /// The cluster has rejected a request as invalid or conflicting, for this reason.
+#[derive(Clone)]
 pub(crate) struct Rejected(pub(crate) String);
 
-/// The retries since the last progress.
-#[derive(Default)]
-pub(crate) struct Retries(u32);
+/// A failure ends the run. A rejection concerns only the items of its request.
+pub(crate) type Rejectable<T> = Result<Result<T, Rejected>, Failure>;
+
+#[derive(Deserialize)]
+struct Page<T> {
+    items: Vec<T>,
+    next: Option<Key>,
+}
 
 /// The form of a tenant id in records and files: empty for the default tenant.
 pub(crate) fn stored_tenant(tenant_id: &str) -> String {
@@ -53,24 +48,26 @@ pub(crate) fn unexpected(what: impl std::fmt::Display) -> Failure {
     Failure::guided(1, format!("unexpected response: {what}"), advice)
 }
 
-fn detail(path: &str, status: u16, text: &str) -> String {
-    let problem: Value = serde_json::from_str(text).unwrap_or_default();
-    let detail = problem["detail"].as_str().map(str::to_owned);
-    detail.unwrap_or_else(|| format!("{path} responded with status {status}"))
+fn unavailable(cause: String) -> Failure {
+    let advice = "Run the same command again when the cluster is available: nothing is done twice.";
+    Failure::guided(7, cause, advice)
 }
 
-fn result<T: DeserializeOwned>(
-    path: &str,
-    status: u16,
-    text: &str,
-) -> Result<Result<T, Rejected>, Failure> {
-    if (200..300).contains(&status) {
-        let text = if text.is_empty() { "null" } else { text };
+fn detail(path: &str, reply: &Reply) -> String {
+    let problem: Value = String::from_utf8_lossy(&reply.body).parse().unwrap_or_default();
+    let detail = problem["detail"].as_str().map(str::to_owned);
+    detail.unwrap_or_else(|| format!("{path} responded with status {}", reply.status))
+}
+
+fn result<T: DeserializeOwned>(path: &str, reply: &Reply) -> Rejectable<T> {
+    let text = String::from_utf8_lossy(&reply.body);
+    if reply.is_success() {
+        let text = if text.is_empty() { "null" } else { &text };
         return serde_json::from_str(text).map(Ok).map_err(unexpected);
     }
-    access::check(status, text)?;
-    let detail = detail(path, status, text);
-    match status {
+    access::check(reply.status, &text)?;
+    let detail = detail(path, reply);
+    match reply.status {
         400 | 409 | 413 => Ok(Err(Rejected(detail))),
         404 | 405 | 501 => {
             let advice = "Check that --rest-address is the REST port of a Skep that has imports.";
@@ -80,66 +77,80 @@ fn result<T: DeserializeOwned>(
     }
 }
 
+/// One result for each of the `count` items of an import request, which are named `what`.
+pub(crate) fn import_results(
+    response: Result<Items<ImportResult>, Rejected>,
+    count: usize,
+    what: &str,
+) -> Result<Vec<ImportResult>, Failure> {
+    match response {
+        Ok(results) if results.items.len() == count => Ok(results.items),
+        Ok(_) => Err(unexpected(format!("it has not one result for each {what}"))),
+        Err(Rejected(reason)) => {
+            Ok(vec![ImportResult { reason: Some(reason), ..ImportResult::default() }; count])
+        }
+    }
+}
+
+/// Repeats a request with the cursor of each page. Only the first request counts as rejected; a later one fails.
+fn follow_cursor<T>(
+    mut request: Value,
+    send: impl Fn(&str) -> Rejectable<Page<T>>,
+    mut visit: impl FnMut(Vec<T>) -> Result<(), Failure>,
+) -> Rejectable<()> {
+    let mut page = match send(&request.to_string())? {
+        Ok(page) => page,
+        Err(rejected) => return Ok(Err(rejected)),
+    };
+    loop {
+        visit(page.items)?;
+        let Some(next) = page.next else { return Ok(Ok(())) };
+        request["after"] = json!(next);
+        page = send(&request.to_string())?.map_err(Rejected::into_failure)?;
+    }
+}
+
 impl Cluster {
     /// The cluster behind this REST port.
     #[must_use]
     pub fn new(server: Server, timeout: Duration) -> Self {
         let timeout = timeout.max(IMPORT_TIMEOUT_MIN);
-        let send = move |request: (&str, &str), body: Option<&str>| -> Result<Attempt, Failure> {
-            Ok(match server.send(request, body, timeout)? {
-                Ok(response) => Ok((response.status.as_u16(), response.text().into_owned())),
-                Err(error) => Err(format!("no response from the REST API at {server}: {error}")),
-            })
-        };
-        Self::over(Box::new(send), std::thread::sleep)
+        let transport: Transport = Box::new(move |request, body| {
+            let reply = server.send(request, body, timeout)?.map(|it| Reply::of(&it));
+            Ok(reply.map_err(|error| format!("no response from the REST API at {server}: {error}")))
+        });
+        Self::over(transport, std::thread::sleep)
     }
 
     pub(crate) fn over(transport: Transport, pause: fn(Duration)) -> Self {
-        Self { transport, pause, has_responded: Cell::new(false) }
+        Self(Client::new(transport, pause))
     }
 
     /// Pauses before a retry, or gives up with its cause.
     pub(crate) fn back_off(&self, retries: &mut Retries, cause: String) -> Result<(), Failure> {
-        if retries.0 >= IMPORT_RETRIES_MAX {
-            let advice =
-                "Run the same command again when the cluster is available: nothing is done twice.";
-            return Err(Failure::guided(7, cause, advice));
-        }
-        (self.pause)(IMPORT_PAUSE_MIN.saturating_mul(1 << retries.0).min(IMPORT_PAUSE_MAX));
-        retries.0 += 1;
-        Ok(())
+        if self.0.back_off(retries, None) { Ok(()) } else { Err(unavailable(cause)) }
     }
 
-    /// The status and the body of the first response that is not retried.
-    fn respond(&self, request: (&str, &str), body: Option<&str>) -> Result<(u16, String), Failure> {
-        let mut retries = Retries::default();
-        loop {
-            let cause = match (self.transport)(request, body)? {
-                Ok((status, text)) => {
-                    self.has_responded.set(true);
-                    if !matches!(status, 429 | 502..=504) {
-                        return Ok((status, text));
-                    }
-                    detail(request.1, status, &text)
-                }
-                Err(cause) if self.has_responded.get() => cause.replace(TLS_HINT, ""),
-                Err(cause) => {
-                    let advice = "Check that the cluster is up and that the address is correct. Then run the same \
-                        command again: nothing is done twice.";
-                    return Err(Failure::guided(7, cause, advice));
-                }
-            };
-            self.back_off(&mut retries, cause)?;
-        }
+    /// The first response that is not retried.
+    fn send(&self, request: (&str, &str), body: Option<&str>) -> Result<Reply, Failure> {
+        let reply = self.0.send(request, body, |status, _| matches!(status, 429 | 502..=504))?;
+        reply.map_err(|cause| match cause {
+            Unavailable::Busy(reply) => unavailable(detail(request.1, &reply)),
+            Unavailable::Lost(cause) => unavailable(cause.replace(TLS_HINT, "")),
+            Unavailable::Unreachable(cause) => {
+                let advice = "Check that the cluster is up and that the address is correct. Then run the same \
+                    command again: nothing is done twice.";
+                Failure::guided(7, cause, advice)
+            }
+        })
     }
 
     pub(crate) fn call<T: DeserializeOwned>(
         &self,
         request: (&str, &str),
         body: Option<&str>,
-    ) -> Result<Result<T, Rejected>, Failure> {
-        let (status, text) = self.respond(request, body)?;
-        result(request.1, status, &text)
+    ) -> Rejectable<T> {
+        result(request.1, &self.send(request, body)?)
     }
 
     /// Like [`Self::call`], for a route that the caller may lack the permission for, or an earlier release may not have.
@@ -147,51 +158,52 @@ impl Cluster {
         &self,
         request: (&str, &str),
         body: Option<&str>,
-    ) -> Result<Result<T, Rejected>, Failure> {
-        match self.respond(request, body)? {
-            (status @ 403..=405, text) => Ok(Err(Rejected(detail(request.1, status, &text)))),
-            (status, text) => result(request.1, status, &text),
+    ) -> Rejectable<T> {
+        let reply = self.send(request, body)?;
+        match reply.status {
+            403..=405 => Ok(Err(Rejected(detail(request.1, &reply)))),
+            _ => result(request.1, &reply),
         }
     }
 
     pub(crate) fn is_forbidden(&self, path: &str) -> Result<bool, Failure> {
-        Ok(self.respond(("GET", path), None)?.0 == 403)
+        Ok(self.send(("GET", path), None)?.status == 403)
     }
 
-    /// Visits the items of all pages of such a route.
+    /// Visits each page of a route.
     pub(crate) fn pages<T: DeserializeOwned>(
         &self,
         path: &str,
-        tenant_id: &str,
-        visit: &mut dyn FnMut(T) -> Result<(), Failure>,
-    ) -> Result<Result<(), Rejected>, Failure> {
-        #[derive(Deserialize)]
-        struct Page<T> {
-            items: Vec<T>,
-            next: Option<Key>,
-        }
-        let mut request = TenantPage { tenant_id: tenant_id.to_owned(), after: None };
-        loop {
-            let page: Page<T> =
-                match self.call_optional(("POST", path), Some(&to_json(&request)))? {
-                    Ok(page) => page,
-                    Err(rejected) if request.after.is_none() => return Ok(Err(rejected)),
-                    Err(rejected) => return Err(rejected.into_failure()),
-                };
-            page.items.into_iter().try_for_each(&mut *visit)?;
-            request.after = page.next;
-            if page.next.is_none() {
-                return Ok(Ok(()));
-            }
-        }
+        request: &impl Serialize,
+        visit: impl FnMut(Vec<T>) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let send = |body: &str| self.try_post(path, body);
+        follow_cursor(json!(request), send, visit)?.map_err(Rejected::into_failure)
     }
 
-    /// A request whose rejection concerns only its items.
-    pub(crate) fn try_post<T: DeserializeOwned>(
+    /// Visits the items of a tenant, from all pages of a route that is optional as in [`Self::call_optional`].
+    pub(crate) fn optional_items<T: DeserializeOwned>(
         &self,
         path: &str,
-        body: &str,
-    ) -> Result<Result<T, Rejected>, Failure> {
+        tenant_id: &str,
+        mut visit: impl FnMut(T) -> Result<(), Failure>,
+    ) -> Rejectable<()> {
+        let request = json!(TenantPage { tenant_id: tenant_id.to_owned(), after: None });
+        let send = |body: &str| self.call_optional(("POST", path), Some(body));
+        follow_cursor(request, send, |items| items.into_iter().try_for_each(&mut visit))
+    }
+
+    /// The imported definitions of a tenant whose start events are closed. A release without this route has none.
+    pub(crate) fn holds(&self, tenant_id: &str) -> Result<Vec<DefinitionHold>, Failure> {
+        let mut holds = Vec::new();
+        let _ = self.optional_items("/v2/imports/definitions", tenant_id, |hold| {
+            holds.push(hold);
+            Ok(())
+        })?;
+        Ok(holds)
+    }
+
+    pub(crate) fn try_post<T: DeserializeOwned>(&self, path: &str, body: &str) -> Rejectable<T> {
         self.call(("POST", path), Some(body))
     }
 
@@ -220,11 +232,11 @@ impl Cluster {
         let ids: Vec<String> =
             tenants.filter_map(|it| it["tenantId"].as_str()).map(stored_tenant).collect();
         if ids.is_empty() {
-            let advice = "Ask an administrator for a tenant membership.";
+            let message = "the caller is a member of no tenant".to_owned();
             return Err(Failure::guided(
                 3,
-                "the caller is a member of no tenant".to_owned(),
-                advice,
+                message,
+                "Ask an administrator for a tenant membership.",
             ));
         }
         Ok(ids)
@@ -233,10 +245,7 @@ impl Cluster {
 
 impl Rejected {
     fn into_failure(self) -> Failure {
-        Failure::guided(
-            3,
-            self.0,
-            "Correct that, and run the command again: nothing is done twice.",
-        )
+        let advice = "Correct that, and run the command again: nothing is done twice.";
+        Failure::guided(3, self.0, advice)
     }
 }

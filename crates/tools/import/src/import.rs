@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
+use skep_rest_model::Key;
 use skep_rest_model::hierarchy::{DefinitionType, HierarchyProcess, VersionedDeployment};
 use skep_rest_model::imports::{
-    DefinitionHold, DeploymentImport, ImportResult, ImportResumption, ImportStatus,
-    ImportedDeployment, ResumedImports,
+    DeploymentImport, ImportResult, ImportResumption, ImportStatus, ImportedDeployment,
+    ResumedImports,
 };
-use skep_rest_model::{Items, Key};
 use skep_terminal::failure::Failure;
 
 use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check;
-use crate::cluster::{Cluster, Rejected, Retries, to_json, unexpected};
-use crate::job_limits::MovedJobLimit;
+use crate::cluster::{Cluster, Rejectable, Rejected, import_results, to_json};
+use crate::http::Retries;
+use crate::job_limits::{LimitCache, MovedJobLimit};
 use crate::messages::{self, Message};
 use crate::models::Definitions;
 use crate::rehearsal::Rehearsal;
@@ -48,6 +49,7 @@ pub fn import(
         is_dry_run: options.is_dry_run,
         rehearsal: None,
         definitions: Definitions::default(),
+        limits: LimitCache::default(),
         rejected: BTreeSet::new(),
         deleted: Vec::new(),
     };
@@ -97,15 +99,9 @@ pub fn resume(
             total.definitions += resumed_definitions;
             progress(total.hierarchies);
         }
-        // A release without this route has no holds.
-        let _ = cluster.pages(
-            "/v2/imports/definitions",
-            &request.tenant_id,
-            &mut |hold: DefinitionHold| {
-                total.closed.extend(hold.source.is_none().then_some(hold.process_definition_id));
-                Ok(())
-            },
-        )?;
+        let closed =
+            cluster.holds(&request.tenant_id)?.into_iter().filter(|it| it.source.is_none());
+        total.closed.extend(closed.map(|it| it.process_definition_id));
     }
     Ok(total)
 }
@@ -117,6 +113,7 @@ struct Importer<'a> {
     /// Has the deployments of a dry run.
     rehearsal: Option<Rehearsal>,
     definitions: Definitions,
+    limits: LimitCache,
     /// The tenant, id and version of the processes in rejected deployments. The cluster may have another model under them.
     rejected: BTreeSet<(String, String, u32)>,
     /// The process definitions to delete when their instances are imported.
@@ -124,10 +121,7 @@ struct Importer<'a> {
 }
 
 impl Importer<'_> {
-    fn deploy(
-        &mut self,
-        request: &DeploymentImport,
-    ) -> Result<Result<ImportedDeployment, Rejected>, Failure> {
+    fn deploy(&mut self, request: &DeploymentImport) -> Rejectable<ImportedDeployment> {
         let response = self.cluster.try_post("/v2/imports/deployments", &to_json(request))?;
         if !self.is_dry_run || response.is_err() {
             return Ok(response);
@@ -159,17 +153,11 @@ impl Importer<'_> {
             self.is_dry_run,
             hierarchies.join(",")
         );
-        match self.cluster.try_post::<Items<ImportResult>>("/v2/imports/instances", &body)? {
-            Ok(results) if results.items.len() == batch.len() => Ok(results.items),
-            Ok(_) => Err(unexpected("it has not one result for each hierarchy")),
-            Err(Rejected(reason)) => {
-                let result = ImportResult { reason: Some(reason), ..ImportResult::default() };
-                Ok(vec![result; batch.len()])
-            }
-        }
+        let response = self.cluster.try_post("/v2/imports/instances", &body)?;
+        import_results(response, batch.len(), "hierarchy")
     }
 
-    fn outcome(&mut self, instance: Instance, mut result: ImportResult) -> Outcome {
+    fn outcome(&mut self, mut instance: Instance, mut result: ImportResult) -> Outcome {
         let Instance { tenant_id, hierarchy, .. } = &instance;
         if result.status == ImportStatus::MissingDefinition
             && let Some(rehearsal) = &mut self.rehearsal
@@ -177,25 +165,20 @@ impl Importer<'_> {
             result = rehearsal.import(&self.source, tenant_id, hierarchy);
         }
         let status = Status::from(result.status);
-        let outcome = Outcome {
+        let mut outcome = Outcome {
             process_instance_key: result.process_instance_key,
             reasons: result.reason.into_iter().collect(),
             ..Outcome::of_instance(tenant_id, hierarchy.root_key(), status)
         };
-        if matches!(status, Status::Duplicate | Status::Rejected) {
-            let mut outcome = Outcome { warnings: result.warnings, ..outcome };
+        if status == Status::Rejected {
             // The cluster's reason for such a number does not name its variable.
-            outcome.reasons.extend(
-                check::numbers::of_hierarchy(hierarchy)
-                    .into_iter()
-                    .filter(|_| status == Status::Rejected),
-            );
-            return outcome;
+            outcome.reasons.extend(check::numbers::of_hierarchy(hierarchy));
         }
-        let found = check::findings(&self.definitions, &instance);
-        let Instance { hierarchy, mut derived, mut warnings, mut risks, .. } = instance;
-        risks.extend(found.risks);
-        warnings.extend(found.warnings);
+        if matches!(status, Status::Duplicate | Status::Rejected) {
+            return outcome.warned(result.warnings);
+        }
+        check::findings(&self.definitions, &instance).add_to(&mut instance);
+        let Instance { hierarchy, mut derived, mut warnings, risks, .. } = instance;
         derived.extend(result.derived);
         warnings.extend(result.warnings);
         if hierarchy.processes().any(|it| it.suspended) {
@@ -258,7 +241,7 @@ impl Sink for Importer<'_> {
             false if self.is_dry_run => Status::Valid,
             false => Status::Imported,
         };
-        Ok(Outcome { warnings, ..outcome(status) })
+        Ok(outcome(status).warned(warnings))
     }
 
     fn job_limit(
@@ -268,20 +251,16 @@ impl Sink for Importer<'_> {
         summary: &Summary,
     ) -> Result<Outcome, Failure> {
         let Summary { deployments, instances, .. } = summary;
-        let mut is_pending =
+        let is_first_run =
             instances.duplicate == 0 && (instances.total() > 0 || deployments.duplicate == 0);
-        if !is_pending {
-            // Without that route, the deployments were rejected.
-            let _ = self.cluster.pages(
-                "/v2/imports/definitions",
-                tenant_id,
-                &mut |hold: DefinitionHold| {
-                    is_pending |= hold.source.as_ref() == Some(&self.source);
-                    Ok(())
-                },
-            )?;
-        }
-        limit.import(self.cluster, tenant_id, self.is_dry_run, is_pending)
+        let is_pending = is_first_run
+            || self
+                .cluster
+                .holds(tenant_id)?
+                .iter()
+                .any(|it| it.source.as_ref() == Some(&self.source));
+        let found = self.limits.find(self.cluster, tenant_id, &limit.job_type)?;
+        limit.import(self.cluster, tenant_id, found, self.is_dry_run, is_pending)
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {

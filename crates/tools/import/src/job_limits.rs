@@ -1,6 +1,7 @@
 //! Job limits and pauses. They are moved with the routes that set them.
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_protocol::tenant_or_default;
@@ -8,7 +9,8 @@ use skep_rest_model::Items;
 use skep_rest_model::job_limits::JobLimit;
 use skep_terminal::failure::Failure;
 
-use crate::cluster::{Cluster, Rejected, stored_tenant};
+use crate::cluster::{Cluster, Rejectable, Rejected, stored_tenant};
+use crate::http::escaped;
 use crate::report::{Kind, Outcome, Status};
 
 /// The limit or the pause of a job type.
@@ -35,32 +37,55 @@ struct Rate {
 
 const DIFFERS: &str = "the job type has another limit or pause here";
 
-fn escaped(text: &str) -> String {
-    utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
+/// The limits of the caller's tenants, each with its tenant.
+type Listed = Vec<(String, MovedJobLimit)>;
+
+/// What the cluster has for a job type.
+type Found = Result<Option<MovedJobLimit>, Rejected>;
+
+fn path(job_type: &str, action: &str, tenant_id: &str) -> String {
+    let (job_type, tenant_id) = (escaped(job_type), escaped(tenant_or_default(tenant_id)));
+    format!("/v2/job-limits/{job_type}{action}?tenantId={tenant_id}")
 }
 
 /// Whether [`list`] may omit limits without an error: the caller may not read every job type.
 pub(crate) fn may_be_hidden(cluster: &Cluster, tenant_id: &str) -> Result<bool, Failure> {
-    cluster.is_forbidden(&format!(
-        "/v2/job-limits/any-job-type?tenantId={}",
-        escaped(tenant_or_default(tenant_id))
-    ))
+    cluster.is_forbidden(&path("any-job-type", "", tenant_id))
 }
 
-/// The limits of the caller's tenants, each with its tenant.
-pub(crate) fn list(
-    cluster: &Cluster,
-) -> Result<Result<Vec<(String, MovedJobLimit)>, Rejected>, Failure> {
+pub(crate) fn list(cluster: &Cluster) -> Rejectable<Listed> {
     let moved = |it: JobLimit| {
         let JobLimit { job_type, max_active, per_header, paused, .. } = it;
         let rate = it.rate.map(|it| Rate { count: it.count, period_ms: it.period_ms });
-        (
-            stored_tenant(&it.tenant_id),
-            MovedJobLimit { job_type, max_active, rate, per_header, paused },
-        )
+        let limit = MovedJobLimit { job_type, max_active, rate, per_header, paused };
+        (stored_tenant(&it.tenant_id), limit)
     };
     let listed = cluster.call_optional::<Items<JobLimit>>(("GET", "/v2/job-limits"), None)?;
     Ok(listed.map(|it| it.items.into_iter().map(moved).collect()))
+}
+
+/// Caches [`list`] during a run.
+#[derive(Default)]
+pub(crate) struct LimitCache {
+    listed: Option<Result<Listed, Rejected>>,
+    /// The tenants and job types that were looked up. The run may have changed their limits since.
+    stale: BTreeSet<(String, String)>,
+}
+
+impl LimitCache {
+    pub(crate) fn find(
+        &mut self,
+        cluster: &Cluster,
+        tenant_id: &str,
+        job_type: &str,
+    ) -> Result<Found, Failure> {
+        let is_fresh = self.stale.insert((tenant_id.to_owned(), job_type.to_owned()));
+        let listed = self.listed.take().filter(|_| is_fresh).map_or_else(|| list(cluster), Ok)?;
+        let listed = self.listed.insert(listed).as_ref().map_err(Rejected::clone);
+        let is_same =
+            |it: &&(String, MovedJobLimit)| it.0 == tenant_id && it.1.job_type == job_type;
+        Ok(listed.map(|all| all.iter().find(is_same).map(|it| it.1.clone())))
+    }
 }
 
 impl MovedJobLimit {
@@ -72,83 +97,66 @@ impl MovedJobLimit {
         self.max_active.is_some() || self.rate.is_some()
     }
 
-    fn find(
-        &self,
-        cluster: &Cluster,
-        tenant_id: &str,
-    ) -> Result<Result<Option<Self>, Rejected>, Failure> {
-        let is_same = |it: &(String, Self)| it.0 == tenant_id && it.1.job_type == self.job_type;
-        Ok(list(cluster)?.map(|all| all.into_iter().find(is_same).map(|it| it.1)))
+    /// Whether an earlier run has ended between the two requests of [`Self::set`].
+    fn is_half_set(&self, found: &Self) -> bool {
+        self.paused && self.is_limited() && !found.is_limited()
     }
 
-    /// What the cluster has for this job type stays: it may protect work that runs there. Unless the import
-    /// `is_pending`, it has been resumed, and a limit that is missing may have been removed on purpose.
+    fn set(&self, cluster: &Cluster, tenant_id: &str) -> Rejectable<Value> {
+        if self.paused {
+            let path = path(&self.job_type, "/pause", tenant_id);
+            let response = cluster.call_optional(("POST", &path), None)?;
+            if response.is_err() || !self.is_limited() {
+                return Ok(response);
+            }
+        }
+        let limit =
+            json!({"maxActive": self.max_active, "rate": self.rate, "perHeader": self.per_header});
+        cluster
+            .call_optional(("PUT", &path(&self.job_type, "", tenant_id)), Some(&limit.to_string()))
+    }
+
+    /// A limit that is `found` stays: it may protect work that runs in the cluster. Unless the import `is_pending`, it
+    /// has been resumed, and a limit that is missing may have been removed on purpose.
     pub(crate) fn import(
         &self,
         cluster: &Cluster,
         tenant_id: &str,
+        found: Found,
         is_dry_run: bool,
         is_pending: bool,
     ) -> Result<Outcome, Failure> {
-        let rejected =
-            |Rejected(reason)| Ok(self.outcome(tenant_id, Status::Rejected).because(reason));
-        let warned = |status, warning: Option<String>| {
-            Ok(Outcome {
-                warnings: warning.into_iter().collect(),
-                ..self.outcome(tenant_id, status)
-            })
-        };
-        match self.find(cluster, tenant_id)? {
-            Err(denial) => return rejected(denial),
-            Ok(None) if is_pending => {}
-            Ok(None) => {
+        let (job_type, outcome) = (&self.job_type, |status| self.outcome(tenant_id, status));
+        let result = match found {
+            Ok(None) if !is_pending => {
                 let warning = format!(
-                    "'{}' is not limited or paused again, because this import has been resumed",
-                    self.job_type
+                    "'{job_type}' is not limited or paused again, because this import has been resumed"
                 );
-                return warned(Status::Duplicate, Some(warning));
+                return Ok(outcome(Status::Duplicate).warned([warning]));
             }
-            // An earlier run has ended between the two requests.
-            Ok(Some(found))
-                if is_pending && self.paused && self.is_limited() && !found.is_limited() => {}
-            Ok(Some(found)) => {
-                let warning = (found != *self)
-                    .then(|| format!("'{}': {DIFFERS}, which stays", self.job_type));
-                return warned(Status::Duplicate, warning);
+            Ok(Some(found)) if !(is_pending && self.is_half_set(&found)) => {
+                let warning = format!("'{job_type}': {DIFFERS}, which stays");
+                return Ok(outcome(Status::Duplicate).warned((found != *self).then_some(warning)));
             }
-        }
-
-        let path = format!("/v2/job-limits/{}", escaped(&self.job_type));
-        let query = format!("?tenantId={}", escaped(tenant_or_default(tenant_id)));
-        let limit =
-            json!({"maxActive": self.max_active, "rate": self.rate, "perHeader": self.per_header});
-        for (is_needed, method, action, body) in [
-            (self.paused, "POST", "/pause", None),
-            (self.is_limited() || !self.paused, "PUT", "", Some(limit.to_string())),
-        ] {
-            let request = (method, &*format!("{path}{action}{query}"));
-            if is_needed
-                && !is_dry_run
-                && let Err(denial) = cluster.call_optional::<Value>(request, body.as_deref())?
-            {
-                return rejected(denial);
-            }
-        }
+            Ok(_) if is_dry_run => Ok(Status::Valid),
+            Ok(_) => self.set(cluster, tenant_id)?.map(|_| Status::Imported),
+            Err(rejected) => Err(rejected),
+        };
         let warning =
-            format!("the job type '{}' is paused, until `skep job-limits resume`", self.job_type);
-        warned(
-            if is_dry_run { Status::Valid } else { Status::Imported },
-            self.paused.then_some(warning),
-        )
+            format!("the job type '{job_type}' is paused, until `skep job-limits resume`");
+        Ok(match result {
+            Ok(status) => outcome(status).warned(self.paused.then_some(warning)),
+            Err(Rejected(reason)) => outcome(Status::Rejected).because(reason),
+        })
     }
 
-    pub(crate) fn verify(&self, cluster: &Cluster, tenant_id: &str) -> Result<Outcome, Failure> {
-        let reason = match self.find(cluster, tenant_id)? {
-            Ok(Some(found)) if found == *self => return Ok(self.outcome(tenant_id, Status::Equal)),
+    pub(crate) fn verify(&self, tenant_id: &str, found: Found) -> Outcome {
+        let reason = match found {
+            Ok(Some(found)) if found == *self => return self.outcome(tenant_id, Status::Equal),
             Ok(Some(_)) => DIFFERS.to_owned(),
             Ok(None) => "the job type is neither limited nor paused here".to_owned(),
             Err(Rejected(reason)) => reason,
         };
-        Ok(self.outcome(tenant_id, Status::Different).because(reason))
+        self.outcome(tenant_id, Status::Different).because(reason)
     }
 }

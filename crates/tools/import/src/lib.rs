@@ -8,7 +8,7 @@
 //! The grade of an instance comes from `check`, which follows the paths that it can still take.
 //!
 //! Not here: arguments and output, which belong to `skep_commands`, and the validation of a hierarchy, which is the engine's.
-// It runs at a terminal: it may look at the clock, and sleep between retries.
+// It runs at a terminal: it may sleep between retries.
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 
@@ -19,6 +19,7 @@ mod check;
 mod cluster;
 mod export;
 mod file;
+mod http;
 mod import;
 mod job_limits;
 mod limits;

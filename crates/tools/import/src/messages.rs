@@ -1,12 +1,12 @@
 //! Imports and verifies buffered messages.
 
-use skep_rest_model::Items;
 use skep_rest_model::hierarchy::MovedMessage;
-use skep_rest_model::imports::{ImportResult, ImportStatus, MessageImport};
+use skep_rest_model::imports::{ImportStatus, MessageImport};
 use skep_terminal::failure::Failure;
 
 use crate::check::numbers;
-use crate::cluster::{Cluster, Rejected, Retries, to_json, unexpected};
+use crate::cluster::{Cluster, import_results, to_json};
+use crate::http::Retries;
 use crate::report::{Kind, Outcome, Status};
 
 /// A message, with what its source has to say about it.
@@ -20,7 +20,7 @@ pub struct Message {
 impl Message {
     pub(crate) fn outcome(&self, status: Status) -> Outcome {
         let outcome = Outcome::of(Kind::Message, &self.tenant_id, &self.message.key, status);
-        Outcome { warnings: self.warnings.clone(), ..outcome }
+        outcome.warned(self.warnings.clone())
     }
 }
 
@@ -36,24 +36,15 @@ pub(crate) fn import(
         let messages = left.iter().map(|it| it.message.clone()).collect();
         let (source, tenant_id) = (source.to_owned(), first.tenant_id.clone());
         let body = to_json(&MessageImport { source, messages, tenant_id, dry_run });
-        let results = match cluster
-            .call_optional::<Items<ImportResult>>(("POST", "/v2/imports/messages"), Some(&body))?
-        {
-            Ok(results) if results.items.len() == left.len() => results.items,
-            Ok(_) => return Err(unexpected("it has not one result for each message")),
-            Err(Rejected(reason)) => {
-                vec![ImportResult { reason: Some(reason), ..ImportResult::default() }; left.len()]
-            }
-        };
-        for (message, result) in left.iter().zip(results) {
+        let response = cluster.call_optional(("POST", "/v2/imports/messages"), Some(&body))?;
+        for (message, result) in left.iter().zip(import_results(response, left.len(), "message")?) {
             if result.status == ImportStatus::Retry {
                 cluster.back_off(&mut retries, result.reason.unwrap_or_default())?;
                 break;
             }
             retries = Retries::default();
-            let mut outcome = message.outcome(result.status.into());
+            let mut outcome = message.outcome(result.status.into()).warned(result.warnings);
             outcome.reasons.extend(result.reason);
-            outcome.warnings.extend(result.warnings);
             outcome.risks = numbers::of_document(message.message.variables.as_ref());
             outcomes.push(outcome);
         }

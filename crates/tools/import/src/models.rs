@@ -6,7 +6,7 @@ use std::rc::Rc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use skep_bpmn::Process;
-use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent};
+use skep_bpmn::model::{Binding, Element, ElementKind, EventDefinition, Form, TimerEvent, Value};
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, HierarchyProcess, VersionedDeployment, VersionedResource,
 };
@@ -37,6 +37,43 @@ pub(crate) fn start_timers(process: &Process) -> impl Iterator<Item = (&str, &Ti
     })
 }
 
+/// Whether it is a gateway that waits for the tokens of several flows.
+pub(crate) fn is_join(element: &Element) -> bool {
+    element.kind.joins() && element.incoming.len() > 1
+}
+
+pub(crate) fn throws_compensation(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::IntermediateThrowEvent(_) | ElementKind::EndEvent(_))
+        && matches!(element.kind.event(), Some(EventDefinition::Compensation { .. }))
+}
+
+/// The type, the id and the binding of a definition that a model uses.
+pub(crate) type Reference<'a> = (DefinitionType, &'a Value, &'a Binding);
+
+/// The process or decision that an element calls, or the form of a user task.
+pub(crate) fn reference(element: &Element) -> Option<Reference<'_>> {
+    match &element.kind {
+        ElementKind::CallActivity(it) => {
+            Some((DefinitionType::Process, &it.process_id, &it.binding))
+        }
+        ElementKind::BusinessRuleTaskDecision(it) => {
+            Some((DefinitionType::Decision, &it.decision_id, &it.binding))
+        }
+        ElementKind::UserTask(task) => form_reference(task.details.form.as_ref()?),
+        ElementKind::UserTaskJob(details) => form_reference(details.form.as_ref()?),
+        _ => None,
+    }
+}
+
+pub(crate) fn form_reference(form: &Form) -> Option<Reference<'_>> {
+    let Form::Deployed { id, binding } = form else { return None };
+    Some((DefinitionType::Form, id, binding))
+}
+
+pub(crate) fn version(r#type: DefinitionType, id: &str, version: u32) -> DefinitionVersion {
+    DefinitionVersion { r#type, id: id.to_owned(), version, ..DefinitionVersion::default() }
+}
+
 /// The version tag of a decision or a form, if this file has it.
 fn version_tag(text: &str, definition: &DefinitionVersion) -> Option<String> {
     if definition.r#type == DefinitionType::Decision {
@@ -60,7 +97,11 @@ pub(crate) struct Version {
 }
 
 /// The tenant, type and id of a definition.
-type Name = (String, u8, String);
+pub(crate) type Name = (String, u8, String);
+
+pub(crate) fn name(tenant_id: &str, kind: DefinitionType, id: &str) -> Name {
+    (tenant_id.to_owned(), kind as u8, id.to_owned())
+}
 
 /// What the cluster has after an import.
 #[derive(Default)]
@@ -77,7 +118,7 @@ impl Definitions {
         let mut parsed: Option<Vec<Rc<Process>>> = None;
         let files = || deployment.resources.iter();
         for definition in &deployment.versions {
-            let name = (tenant_id.to_owned(), definition.r#type as u8, definition.id.clone());
+            let name = name(tenant_id, definition.r#type, &definition.id);
             let version = self.versions.entry(name).or_default().entry(definition.version);
             let version = version.or_insert_with(|| {
                 let (mut process, mut tag) = (None, None);
@@ -104,7 +145,7 @@ impl Definitions {
     /// Adds the cluster's definitions of a tenant, once.
     pub(crate) fn load(&mut self, cluster: &Cluster, tenant_id: &str) -> Result<(), Failure> {
         if !self.loaded.contains_key(tenant_id) {
-            let read = cluster.pages("/v2/exports/deployments", tenant_id, &mut |it| {
+            let read = cluster.optional_items("/v2/exports/deployments", tenant_id, |it| {
                 self.add(tenant_id, &it);
                 Ok(())
             })?;
@@ -119,7 +160,7 @@ impl Definitions {
 
     /// The versions that can be started or used, the latest first.
     pub(crate) fn usable(&self, tenant_id: &str, kind: DefinitionType, id: &str) -> Vec<&Version> {
-        let versions = self.versions.get(&(tenant_id.to_owned(), kind as u8, id.to_owned()));
+        let versions = self.versions.get(&name(tenant_id, kind, id));
         versions.iter().flat_map(|it| it.values().rev()).filter(|it| !it.is_deleted).collect()
     }
 
@@ -129,7 +170,6 @@ impl Definitions {
         if process.version == 0 {
             return self.usable(tenant_id, kind, &process.id).first().copied();
         }
-        let name = (tenant_id.to_owned(), kind as u8, process.id.clone());
-        self.versions.get(&name)?.get(&process.version)
+        self.versions.get(&name(tenant_id, kind, &process.id))?.get(&process.version)
     }
 }

@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use skep_engine::state::NoBacking;
 use skep_engine::{Effect, Engine, Outcome, RequestId, Response, Settings};
+use skep_env::{Clock, SystemClock};
 use skep_gateway::{GatewayError, deployment_command, import_command, import_result};
 use skep_protocol::{Command, NO_KEY, Payload};
 use skep_rest_model::hierarchy::{Hierarchy, VersionedDeployment};
 use skep_rest_model::imports::ImportResult;
 
-use crate::check::now_ms;
 use crate::cluster::Rejected;
 
 pub(crate) struct Rehearsal {
@@ -51,12 +51,8 @@ impl Rehearsal {
 
     fn execute(&mut self, payload: Payload) -> Result<Payload, GatewayError> {
         let mut outcome = Outcome::default();
-        self.engine.process(
-            Command::new(NO_KEY, payload),
-            Some(RequestId(1)),
-            now_ms(),
-            &mut outcome,
-        );
+        let command = Command::new(NO_KEY, payload);
+        self.engine.process(command, Some(RequestId(1)), SystemClock.now_ms(), &mut outcome);
         let response = outcome.effects.into_iter().find_map(|effect| match effect {
             Effect::Respond { response, .. } => Some(response),
             _ => None,

@@ -1,6 +1,5 @@
 //! A read-only HTTP client for the REST API of another engine, with bounded retries.
 
-use std::cell::Cell;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -9,10 +8,8 @@ use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
 use crate::cluster::stored_tenant;
-use crate::limits::{
-    IMPORT_PAUSE_MAX, IMPORT_PAUSE_MIN, IMPORT_RETRIES_MAX, IMPORT_TIMEOUT_MIN,
-    SHOWN_ERROR_CHARS_MAX, SOURCE_ERROR_RETRIES_MAX,
-};
+use crate::http::{Client, Reply, Transport, Unavailable};
+use crate::limits::{IMPORT_TIMEOUT_MIN, SHOWN_ERROR_CHARS_MAX, SOURCE_ERROR_RETRIES_MAX};
 
 const CREDENTIALS: &str = "Give the source's credentials: --from-username with SKEP_FROM_PASSWORD, \
     --from-client-id with --from-token-url and SKEP_FROM_CLIENT_SECRET, or --from-token-file. They need \
@@ -36,31 +33,10 @@ impl Selection {
     }
 }
 
-/// A response.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Reply {
-    pub(crate) status: u16,
-    pub(crate) body: Vec<u8>,
-    pub(crate) retry_after: Option<Duration>,
-}
-
-/// Sends a method and a path with a body. The inner error says why there is no response.
-pub(crate) type Transport =
-    Box<dyn Fn((&str, &str), Option<&str>) -> Result<Result<Reply, String>, Failure>>;
-
 /// The engine that is imported from. It offers only GET, and POST for queries.
-pub struct Remote {
-    transport: Transport,
-    pause: fn(Duration),
-    /// Until then, no response means a wrong address and is not retried.
-    has_responded: Cell<bool>,
-}
+pub struct Remote(Client);
 
 impl Reply {
-    pub(crate) fn is_success(&self) -> bool {
-        (200..300).contains(&self.status)
-    }
-
     /// The failure that ends a run because of this response to `path`.
     pub(crate) fn failure(&self, path: &str) -> Failure {
         let problem: Value = serde_json::from_slice(&self.body).unwrap_or_default();
@@ -100,36 +76,28 @@ impl Remote {
     #[must_use]
     pub fn new(server: Server, timeout: Duration) -> Self {
         let timeout = timeout.max(IMPORT_TIMEOUT_MIN);
-        let send = move |request: (&str, &str),
-                         body: Option<&str>|
-              -> Result<Result<Reply, String>, Failure> {
-            match server.send(request, body, timeout) {
-                Ok(Ok(response)) => Ok(Ok(Reply {
-                    status: response.status.as_u16(),
-                    body: response.body.to_vec(),
-                    retry_after: response.retry_after(),
-                })),
-                Ok(Err(error)) => {
-                    Ok(Err(format!("no response from the source at {server}: {error}")))
-                }
-                // The usual advice names the flags of the cluster.
-                Err(failure) => Err(Failure::guided(
-                    failure.exit_code(),
-                    format!("cannot read the source at {server}: {}", failure.text()),
-                    "Check the URL's scheme, --from-ca-cert, and the other --from- options.",
-                )),
-            }
-        };
-        Self::over(Box::new(send), std::thread::sleep)
+        let transport: Transport = Box::new(move |request, body| {
+            // The usual advice names the flags of the cluster.
+            let response = server.send(request, body, timeout).map_err(|failure| {
+                let message = format!("cannot read the source at {server}: {}", failure.text());
+                let advice =
+                    "Check the URL's scheme, --from-ca-cert, and the other --from- options.";
+                Failure::guided(failure.exit_code(), message, advice)
+            })?;
+            let reply =
+                response.map(|it| Reply { retry_after: it.retry_after(), ..Reply::of(&it) });
+            Ok(reply.map_err(|error| format!("no response from the source at {server}: {error}")))
+        });
+        Self::over(transport, std::thread::sleep)
     }
 
     pub(crate) fn over(transport: Transport, pause: fn(Duration)) -> Self {
-        Self { transport, pause, has_responded: Cell::new(false) }
+        Self(Client::new(transport, pause))
     }
 
     /// Waits, for a source that lags.
     pub(crate) fn pause(&self, duration: Duration) {
-        (self.pause)(duration);
+        (self.0.pause)(duration);
     }
 
     /// A GET, or with `query` a POST of it, which the caller knows to change nothing. The response may have any status
@@ -137,28 +105,15 @@ impl Remote {
     pub(crate) fn read(&self, path: &str, query: Option<&Value>) -> Result<Reply, Failure> {
         let method = if query.is_some() { "POST" } else { "GET" };
         let body = query.map(Value::to_string);
-        let mut retries = 0;
-        loop {
-            let (failure, requested) = match (self.transport)((method, path), body.as_deref())? {
-                Ok(reply) => {
-                    self.has_responded.set(true);
-                    let is_transient = matches!(reply.status, 408 | 429 | 502..=504)
-                        || (reply.status == 500 && retries < SOURCE_ERROR_RETRIES_MAX);
-                    if !is_transient {
-                        return Ok(reply);
-                    }
-                    (reply.failure(path), reply.retry_after)
-                }
-                Err(cause) if self.has_responded.get() => (unavailable(cause), None),
-                Err(cause) => return Err(Failure::guided(7, cause, "Check the source's URL.")),
-            };
-            if retries >= IMPORT_RETRIES_MAX {
-                return Err(failure);
-            }
-            let backoff = IMPORT_PAUSE_MIN.saturating_mul(1 << retries).min(IMPORT_PAUSE_MAX);
-            self.pause(requested.unwrap_or(backoff));
-            retries += 1;
-        }
+        let is_transient = |status, retries| {
+            matches!(status, 408 | 429 | 502..=504)
+                || (status == 500 && retries < SOURCE_ERROR_RETRIES_MAX)
+        };
+        self.0.send((method, path), body.as_deref(), is_transient)?.map_err(|cause| match cause {
+            Unavailable::Busy(reply) => reply.failure(path),
+            Unavailable::Lost(cause) => unavailable(cause),
+            Unavailable::Unreachable(cause) => Failure::guided(7, cause, "Check the source's URL."),
+        })
     }
 
     /// The JSON at a path.
@@ -178,9 +133,11 @@ impl Remote {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
     use std::rc::Rc;
 
     use super::*;
+    use crate::limits::IMPORT_RETRIES_MAX;
 
     /// The result of a GET, and the number of attempts. The last status repeats, and 0 is no response.
     fn get(statuses: &'static [u16]) -> (Result<u8, Failure>, usize) {

@@ -133,6 +133,11 @@ impl Outcome {
         self.reasons.push(reason);
         self
     }
+
+    pub(crate) fn warned(mut self, warnings: impl IntoIterator<Item = String>) -> Self {
+        self.warnings.extend(warnings);
+        self
+    }
 }
 
 /// The items with each [`Status`].
@@ -224,22 +229,12 @@ impl<'a> Report<'a> {
     }
 
     pub(crate) fn add(&mut self, outcome: &Outcome) -> Result<(), Failure> {
-        let Summary {
-            deployments,
-            instances,
-            messages,
-            job_limits,
-            grades,
-            derived,
-            risks,
-            warnings,
-            ..
-        } = &mut self.summary;
+        let summary = &mut self.summary;
         let counts = match outcome.kind {
-            Kind::Deployment => deployments,
-            Kind::Instance => instances,
-            Kind::Message => messages,
-            Kind::JobLimit => job_limits,
+            Kind::Deployment => &mut summary.deployments,
+            Kind::Instance => &mut summary.instances,
+            Kind::Message => &mut summary.messages,
+            Kind::JobLimit => &mut summary.job_limits,
         };
         match outcome.status {
             Status::Exported => counts.exported += 1,
@@ -251,15 +246,15 @@ impl<'a> Report<'a> {
             Status::Different => counts.different += 1,
         }
         match outcome.grade {
-            Some(Grade::Exact) => grades.exact += 1,
-            Some(Grade::Derived) => grades.derived += 1,
-            Some(Grade::AtRisk) => grades.at_risk += 1,
-            Some(Grade::Blocked) => grades.blocked += 1,
+            Some(Grade::Exact) => summary.grades.exact += 1,
+            Some(Grade::Derived) => summary.grades.derived += 1,
+            Some(Grade::AtRisk) => summary.grades.at_risk += 1,
+            Some(Grade::Blocked) => summary.grades.blocked += 1,
             None => {}
         }
-        tally(derived, &outcome.derived);
-        tally(risks, &outcome.risks);
-        tally(warnings, &outcome.warnings);
+        tally(&mut summary.derived, &outcome.derived);
+        tally(&mut summary.risks, &outcome.risks);
+        tally(&mut summary.warnings, &outcome.warnings);
         self.observer.outcome(outcome)
     }
 

@@ -87,3 +87,24 @@ pub struct Instance {
     /// Empty if the hierarchy is what the source has stated.
     pub(crate) facts: Facts,
 }
+
+/// The texts of an [`Instance`], while a reader or a check collects them.
+#[derive(Default)]
+pub(crate) struct Notes {
+    pub(crate) derived: BTreeSet<String>,
+    pub(crate) warnings: BTreeSet<String>,
+    pub(crate) risks: BTreeSet<String>,
+}
+
+impl Notes {
+    /// Notes what was inferred, in the wording of the engine's notes.
+    pub(crate) fn derive(&mut self, what: &str, element_id: &str) {
+        self.derived.insert(format!("{what} of '{element_id}'"));
+    }
+
+    pub(crate) fn add_to(self, instance: &mut Instance) {
+        instance.derived.extend(self.derived);
+        instance.warnings.extend(self.warnings);
+        instance.risks.extend(self.risks);
+    }
+}

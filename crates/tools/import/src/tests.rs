@@ -8,8 +8,11 @@ use serde_json::{Value, json};
 use skep_terminal::failure::Failure;
 
 use super::*;
-use crate::cluster::Attempt;
+use crate::http::Reply;
 use crate::limits::{BATCH_HIERARCHIES_MAX, FILE_ENTRY_BYTES_MAX, IMPORT_RETRIES_MAX};
+
+/// The status and the body of a response, or why there is none.
+type Attempt = Result<(u16, String), String>;
 
 const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
     xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"><process id="p" isExecutable="true"><startEvent id="start"/>
@@ -79,7 +82,12 @@ fn run(
             sent.borrow_mut().push(body);
             Ok(response)
         };
-    let cluster = Cluster::over(Box::new(transport), drop);
+    let reply =
+        |(status, body): (u16, String)| Reply { status, body: body.into(), retry_after: None };
+    let cluster = Cluster::over(
+        Box::new(move |request, body| Ok(transport(request, body)?.map(reply))),
+        drop,
+    );
     let mut source = FileSource::of(Cursor::new(file), None, None).unwrap();
     let mut outcomes: Vec<Outcome> = Vec::new();
     let mut report = Report::new(&mut outcomes);

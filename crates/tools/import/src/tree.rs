@@ -1,9 +1,13 @@
-//! The links between the elements of a hierarchy, by their positions.
+//! The scopes of a hierarchy, linked by their positions, and the variables of each.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
+use serde::Serialize;
 use serde_json::value::RawValue;
 use skep_rest_model::hierarchy::{Hierarchy, HierarchyElement, RawObject};
+
+use crate::cluster::to_json;
 
 pub(crate) struct Node<'a> {
     pub(crate) element: &'a HierarchyElement,
@@ -17,6 +21,18 @@ pub(crate) struct Node<'a> {
 /// The members of a document. The cluster rejects one that is no object.
 pub(crate) fn members(document: Option<&RawObject>) -> BTreeMap<String, &RawValue> {
     document.and_then(|it| serde_json::from_str(it.0.get()).ok()).unwrap_or_default()
+}
+
+/// The document with these members, whose values are JSON text that stays as it is. `None` if there are none.
+pub(crate) fn document(
+    members: &BTreeMap<impl Serialize, impl Display>,
+) -> serde_json::Result<Option<RawObject>> {
+    if members.is_empty() {
+        return Ok(None);
+    }
+    let members =
+        Vec::from_iter(members.iter().map(|(name, value)| format!("{}:{value}", to_json(name))));
+    RawValue::from_string(format!("{{{}}}", members.join(","))).map(RawObject).map(Some)
 }
 
 /// One node for each element. A parent precedes its children.

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
 use super::rows::{Count, Row};
+use crate::http::Reply;
 use crate::limits::{CAMUNDA7_CONNECTIONS, CAMUNDA7_PAGE_ROWS, IMPORT_TIMEOUT_MIN};
-use crate::remote::{Remote, Reply};
+use crate::remote::Remote;
 
 /// A path, and the body of a query.
 pub(super) type Request<'a> = (String, Option<&'a Value>);
@@ -55,12 +55,6 @@ pub(super) fn changed(cause: String) -> Failure {
     Failure::guided(5, cause, advice)
 }
 
-/// An id as a path segment or a query value.
-pub(super) fn escaped(id: &str) -> String {
-    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
-    utf8_percent_encode(id, RESERVED).to_string()
-}
-
 pub(super) fn page_path(list: &str, first: usize) -> String {
     let separator = if list.contains('?') { '&' } else { '?' };
     format!("{list}{separator}firstResult={first}&maxResults={CAMUNDA7_PAGE_ROWS}")
@@ -102,35 +96,23 @@ impl Api {
                 ((method, path.as_str()), body.as_deref())
             });
             let timeout = timeout.max(IMPORT_TIMEOUT_MIN);
-            let responses = server.send_all(requests, CAMUNDA7_CONNECTIONS, timeout).into_iter();
-            let replies = responses.map(|it| Reply {
-                status: it.status.as_u16(),
-                body: it.body.to_vec(),
-                ..Reply::default()
-            });
-            replies.collect()
+            server.send_all(requests, CAMUNDA7_CONNECTIONS, timeout).iter().map(Reply::of).collect()
         };
         Self { remote, concurrent: Box::new(concurrent) }
     }
 
-    /// The reply to each GET. One that fails in the concurrent attempt is retried alone.
-    fn replies(&self, paths: &[String]) -> Result<Vec<Reply>, Failure> {
-        let requests: Vec<Request<'_>> = paths.iter().map(|it| (it.clone(), None)).collect();
-        let mut attempts = (self.concurrent)(&requests).into_iter();
-        let reply = |path: &String| match attempts.next() {
-            Some(reply) if reply.is_success() || reply.status == 404 => Ok(reply),
-            _ => self.remote.read(path, None),
-        };
-        paths.iter().map(reply).collect()
-    }
-
-    /// The JSON at each path.
+    /// The JSON at each path. A GET that fails in the concurrent attempt is retried alone.
     pub(super) fn each<T: DeserializeOwned>(
         &self,
-        paths: &[String],
+        paths: impl IntoIterator<Item = String>,
     ) -> Result<Vec<Read<T>>, Failure> {
-        let replies = paths.iter().zip(self.replies(paths)?);
-        Ok(replies.map(|(path, reply)| parsed(path, reply)).collect())
+        let requests: Vec<Request<'_>> = paths.into_iter().map(|path| (path, None)).collect();
+        let mut attempts = (self.concurrent)(&requests).into_iter();
+        let read = |(path, _): &Request<'_>| match attempts.next() {
+            Some(reply) if reply.is_success() || reply.status == 404 => Ok(parsed(path, reply)),
+            _ => Ok(parsed(path, self.remote.read(path, None)?)),
+        };
+        requests.iter().map(read).collect()
     }
 
     /// The bytes at a path.
@@ -140,9 +122,8 @@ impl Api {
 
     /// All rows of each list. Most have one page.
     pub(super) fn each_list<T: Row>(&self, lists: &[String]) -> Result<Vec<Read<Vec<T>>>, Failure> {
-        let paths: Vec<String> = lists.iter().map(|list| page_path(list, 0)).collect();
-        let pages = lists.iter().zip(self.each::<Vec<T>>(&paths)?);
-        let lists = pages.map(|(list, page)| match page {
+        let pages = self.each::<Vec<T>>(lists.iter().map(|list| page_path(list, 0)))?;
+        let lists = lists.iter().zip(pages).map(|(list, page)| match page {
             Ok(rows) if rows.len() >= CAMUNDA7_PAGE_ROWS => self.list(list, None),
             page => page,
         });

@@ -12,11 +12,13 @@ use skep_rest_model::hierarchy::{
 };
 use skep_terminal::failure::Failure;
 
-use super::api::{Api, Fault, Read, escaped};
+use super::api::{Api, Fault, Read};
 use super::models::{Converted, Models};
 use super::rows::{Count, Date, Deployment, JobDefinition, ProcessDefinition};
 use super::timers;
+use crate::http::escaped;
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
+use crate::models::version;
 use crate::source::Item;
 
 /// A definition of the source that has a converted model.
@@ -202,7 +204,7 @@ fn in_use<'a>(
     let paths = older
         .iter()
         .map(|row| format!("/process-instance/count?processDefinitionId={}", escaped(&row.id)));
-    let counts = api.each::<Count>(&paths.collect::<Vec<_>>())?;
+    let counts = api.each::<Count>(paths)?;
     for (row, count) in older.into_iter().zip(counts) {
         if count?.count > 0 {
             deployments.insert(&row.deployment_id);
@@ -251,13 +253,10 @@ fn deployment(group: &[&Match<'_>], models: &Models) -> Item {
             deployment.resources.push((*it.converted.file).clone());
         }
         deployment.versions.push(DefinitionVersion {
-            r#type: DefinitionType::Process,
-            id: it.row.key.clone(),
-            version: it.row.version,
             superseded: !it.opens_start_events,
             suspended: it.opens_start_events && it.row.suspended == Some(true),
             start_timers: it.start_timers.clone(),
-            ..DefinitionVersion::default()
+            ..version(DefinitionType::Process, &it.row.key, it.row.version)
         });
     }
     let mut texts = deployment.resources.iter().filter_map(|it| it.content.as_deref());
@@ -279,7 +278,7 @@ impl Catalog {
         for chunk in in_use(api, rows, models)?.chunks(CAMUNDA7_BATCH_INSTANCES) {
             let paths =
                 chunk.iter().map(|it| format!("/process-definition/{}/xml", escaped(&it.0.id)));
-            let texts = api.each::<Xml>(&paths.collect::<Vec<_>>())?;
+            let texts = api.each::<Xml>(paths)?;
             for (&(row, is_latest), xml) in chunk.iter().zip(texts) {
                 let is_moved = is_latest && (selected.is_empty() || selected.contains(&row.key));
                 let chosen = original(&xml?.bpmn20_xml, &row.key)
@@ -313,17 +312,15 @@ impl Catalog {
         }
         catalog.warn_of_shared_models(&matches);
         if models.are_deployed {
-            let has_start_events = |it: &&Match<'_>| {
-                it.converted
-                    .process
-                    .root()
-                    .kind
-                    .scope()
-                    .is_some_and(|it| !it.event_starts.is_empty())
-            };
-            catalog.notes.extend(matches.iter().filter(|it| it.opens_start_events).filter(has_start_events).map(|it| {
-    format!("'{}' has start events, which are active at once unless --models has deployed it", it.row.key)
-}));
+            for it in matches.iter().filter(|it| it.opens_start_events) {
+                let scope = it.converted.process.root().kind.scope();
+                if scope.is_some_and(|it| !it.event_starts.is_empty()) {
+                    catalog.notes.push(format!(
+                        "'{}' has start events, which are active at once unless --models has deployed it",
+                        it.row.key
+                    ));
+                }
+            }
         } else {
             let deployed = api.list::<Deployment>("/deployment", None)?;
             let times: Times<'_> =
@@ -345,18 +342,12 @@ impl Catalog {
         for it in
             matches.iter_mut().filter(|it| it.opens_start_events && it.row.suspended != Some(true))
         {
-            let own = starts
-                .iter()
-                .copied()
-                .filter(|job| job.process_definition_id.as_ref() == Some(&it.row.id));
-            let warnings;
+            let mut own = starts.clone();
+            own.retain(|job| job.process_definition_id.as_ref() == Some(&it.row.id));
             let deployed = times.get(it.row.deployment_id.as_str()).copied().flatten();
-            (it.start_timers, warnings) = timers::of_start_events(
-                api,
-                &it.converted.process,
-                &own.collect::<Vec<_>>(),
-                deployed,
-            )?;
+            let (timers, warnings) =
+                timers::of_start_events(api, &it.converted.process, &own, deployed)?;
+            it.start_timers = timers;
             self.notes.extend(warnings);
         }
         Ok(())

@@ -7,7 +7,8 @@ use super::api::{Api, Request};
 use super::rows::{Named, User};
 use crate::camunda8::{IdentityMode, IdentityOutcome, import_directory};
 use crate::cluster::Cluster;
-use crate::remote::{Remote, Reply};
+use crate::http::Reply;
+use crate::remote::Remote;
 
 const AUTHORIZATIONS: &str = "Camunda 7's authorizations have no equivalent, and are not imported: give the groups \
     their roles or permissions here";

@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use skep_bpmn::Process;
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, VersionedDeployment, VersionedResource,
 };
-use skep_rest_model::imports::{DeploymentExport, DeploymentPage};
+use skep_rest_model::imports::DeploymentExport;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::Cluster;
+use crate::models::{self, version};
 
 /// One process of a converted file.
 pub(super) struct Converted {
@@ -33,23 +32,11 @@ pub(super) struct Models {
     pub(super) are_deployed: bool,
 }
 
-fn first_version(r#type: DefinitionType, id: &str) -> DefinitionVersion {
-    DefinitionVersion { r#type, id: id.to_owned(), version: 1, ..DefinitionVersion::default() }
-}
-
-fn resource(name: String, bytes: Vec<u8>) -> VersionedResource {
-    let (content, content_base64) = match String::from_utf8(bytes) {
-        Ok(text) => (Some(text), None),
-        Err(error) => (None, Some(STANDARD.encode(error.into_bytes()))),
-    };
-    VersionedResource { name, content, content_base64 }
-}
-
 fn form_versions(bytes: &[u8]) -> Result<Vec<DefinitionVersion>, String> {
     let text = skep_text::plain(bytes).map_err(|it| it.reason)?;
     let form: serde_json::Value = serde_json::from_str(&text).map_err(|it| it.to_string())?;
     let id = form["id"].as_str().ok_or("the form has no id")?;
-    Ok(vec![first_version(DefinitionType::Form, id)])
+    Ok(vec![version(DefinitionType::Form, id, 1)])
 }
 
 fn decision_versions(bytes: &[u8]) -> Result<Vec<DefinitionVersion>, String> {
@@ -59,8 +46,8 @@ fn decision_versions(bytes: &[u8]) -> Result<Vec<DefinitionVersion>, String> {
     let id = graph.attribute("id").ok_or("its definitions have no id")?;
     let decisions = graph.children().filter(|it| it.tag_name().name() == "decision");
     let ids = decisions.filter_map(|it| it.attribute("id"));
-    let mut versions = vec![first_version(DefinitionType::DecisionRequirements, id)];
-    versions.extend(ids.map(|id| first_version(DefinitionType::Decision, id)));
+    let mut versions = vec![version(DefinitionType::DecisionRequirements, id, 1)];
+    versions.extend(ids.map(|id| version(DefinitionType::Decision, id, 1)));
     Ok(versions)
 }
 
@@ -111,7 +98,7 @@ impl Models {
             _ => None,
         };
         if let Some(versions) = versions {
-            let resources = vec![resource(name, bytes)];
+            let resources = vec![VersionedResource::new(name, &bytes)];
             self.others.push((tenant_id, VersionedDeployment { resources, versions }));
             return Ok(());
         }
@@ -119,7 +106,7 @@ impl Models {
         let processes = skep_bpmn::parse(&text).map_err(|it| it.to_string())?;
         let marker = name.rsplit_once('@').and_then(|it| it.1.split_once('.'));
         let version = marker.and_then(|it| it.0.parse().ok());
-        let file = Rc::new(resource(name, bytes));
+        let file = Rc::new(VersionedResource::new(name, &bytes));
         self.processes.extend(processes.into_iter().map(|process| Converted {
             file: Rc::clone(&file),
             process: Rc::new(process),
@@ -136,12 +123,11 @@ impl Models {
         source_tenant: &str,
         tenant_id: &str,
     ) -> Result<(), Failure> {
-        let mut request = DeploymentExport { tenant_id: tenant_id.to_owned(), after: None };
-        loop {
-            let page: DeploymentPage = cluster.post("/v2/exports/deployments", &request)?;
-            for VersionedDeployment { resources, versions } in page.items {
+        let request = DeploymentExport { tenant_id: tenant_id.to_owned(), after: None };
+        cluster.pages("/v2/exports/deployments", &request, |page| {
+            for VersionedDeployment { resources, versions } in page {
                 for file in resources {
-                    let processes = crate::models::processes(&file);
+                    let processes = models::processes(&file);
                     let file = Rc::new(VersionedResource { name: file.name, ..Default::default() });
                     for process in processes {
                         let mut live = versions.iter().filter(|it| !it.deleted);
@@ -157,10 +143,7 @@ impl Models {
                     }
                 }
             }
-            request.after = page.next;
-            if page.next.is_none() {
-                return Ok(());
-            }
-        }
+            Ok(())
+        })
     }
 }

@@ -10,13 +10,14 @@ use serde_json::{Value, json};
 use skep_bpmn::model::ElementKind;
 use skep_terminal::failure::Failure;
 
-use super::api::{Api, Fault, Read, escaped};
+use super::api::{Api, Fault, Read};
 use super::catalog::Catalog;
 use super::rows::{
     Activity, Date, ExternalTask, HistoricActivity, HistoricInstance, IdentityLink, Incident, Job,
     ProcessInstance, Row, Subscription, Task, Variable,
 };
 use super::{BinaryVariables, Values};
+use crate::http::escaped;
 use crate::limits::CAMUNDA7_BATCH_INSTANCES;
 
 /// The API has no query for them, only two requests for each task in the history.
@@ -108,7 +109,7 @@ impl Reader<'_> {
         let paths = instances
             .iter()
             .map(|it| format!("/process-instance/{}/activity-instances", escaped(&it.id)));
-        let trees = self.api.each::<Activity>(&paths.collect::<Vec<_>>())?;
+        let trees = self.api.each::<Activity>(paths)?;
         let mut histories =
             self.bulk("/history/process-instance", query, |it: &HistoricInstance| Some(&it.id))?;
         // Deserializing runs application code in the source, and can write the value back.
@@ -215,7 +216,7 @@ impl Reader<'_> {
             tasks.extend(it.tasks.iter().map(|task| (it.instance.id.clone(), task.id.clone())));
         }
         let paths = tasks.iter().map(|it| format!("/task/{}/identity-links", escaped(&it.1)));
-        let links = self.api.each::<Vec<IdentityLink>>(&paths.collect::<Vec<_>>())?;
+        let links = self.api.each::<Vec<IdentityLink>>(paths)?;
         for ((id, task), links) in tasks.into_iter().zip(links) {
             apply(snapshots, &id, links, |it, links| drop(it.links.insert(task, links)))?;
         }
@@ -260,7 +261,7 @@ impl Reader<'_> {
                 }
             }
         }
-        let lists = self.api.each::<Vec<IgnoredAny>>(&paths)?;
+        let lists = self.api.each::<Vec<IgnoredAny>>(paths)?;
         for ((id, subject), rows) in subjects.into_iter().zip(lists) {
             let warning = match rows {
                 Ok(rows) if rows.is_empty() => continue,

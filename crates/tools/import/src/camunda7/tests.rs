@@ -9,9 +9,10 @@ use serde_json::{Value, json};
 use super::api::Request;
 use super::rows::creation_rank;
 use super::*;
+use crate::http::Reply;
 use crate::limits::CAMUNDA7_PAGE_ROWS;
 use crate::rehearsal::Rehearsal;
-use crate::remote::{Remote, Reply};
+use crate::remote::Remote;
 use crate::source::Instance;
 
 const NINE: &str = "2030-01-07T09:00:00.000+0100";

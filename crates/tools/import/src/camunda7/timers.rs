@@ -7,8 +7,9 @@ use skep_bpmn::timer::{Cron, Interval};
 use skep_rest_model::Time;
 use skep_rest_model::hierarchy::{HierarchyTimer, StartTimer};
 
-use super::api::{Api, Read, escaped};
+use super::api::{Api, Read};
 use super::rows::{Count, Date, Job, JobDefinition};
+use crate::http::escaped;
 use crate::models::start_timers;
 
 #[derive(Default)]
@@ -134,9 +135,8 @@ pub(super) fn of_start_events(
             timer.firings = slots;
         } else if is_counted {
             // Each firing creates the next job.
-            let created = api
-                .each::<Count>(&[format!("/history/job-log/count?creationLog=true&{filter}")])?
-                .pop();
+            let path = format!("/history/job-log/count?creationLog=true&{filter}");
+            let created = api.each::<Count>([path])?.pop();
             match created.and_then(Result::ok).and_then(|it| it.count.checked_sub(1)) {
                 Some(firings) => timer.firings = u32::try_from(firings).unwrap_or(u32::MAX),
                 None => warn("has no job log in the source's history, so its repetitions restart"),

@@ -11,8 +11,9 @@ use skep_protocol::fnv;
 use skep_terminal::failure::Failure;
 
 use super::rows::{Key, PageInfo};
+use crate::http::Reply;
 use crate::limits::{CAMUNDA8_IN_KEYS_MAX, CAMUNDA8_OR_KEYS_MAX, CAMUNDA8_PAGE_ROWS};
-use crate::remote::{Remote, Reply};
+use crate::remote::Remote;
 
 pub(super) const INSTANCES: &str = "/v2/process-instances/search";
 pub(super) const ELEMENTS: &str = "/v2/element-instances/search";

@@ -3,21 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use skep_bpmn::model::{ElementIndex, ElementKind, EventDefinition};
+use skep_bpmn::model::ElementIndex;
 use skep_rest_model::hierarchy::HierarchyCompensation;
 
 use super::Obstacle;
 use super::convert::{Converted, Converter, blocked, unsettled};
 use super::rows::Key;
 use super::tree::{Node, Role, Tree};
-
-pub(super) fn throws(kind: &ElementKind) -> bool {
-    matches!(
-        kind,
-        ElementKind::IntermediateThrowEvent(EventDefinition::Compensation { .. })
-            | ElementKind::EndEvent(EventDefinition::Compensation { .. })
-    )
-}
+use crate::models::throws_compensation;
 
 fn handler_of(tree: &Tree, node: &Node) -> Option<ElementIndex> {
     let is_whole = node.role != Role::Inner && !tree.is_iteration(node);
@@ -75,7 +68,7 @@ pub(super) fn of(converter: &mut Converter<'_>) -> Converted<Vec<HierarchyCompen
                             Let the instance end in the source";
                 return Err(blocked(activity, what));
             }
-            converter.derive("pending compensation", &activity.row.element_id);
+            converter.notes.derive("pending compensation", &activity.row.element_id);
             let mut order = (activity.ended_ms, activity.key);
             for node in chain {
                 let entry = open.entry(node.key).or_insert((order, node));
@@ -98,7 +91,7 @@ pub(super) fn of(converter: &mut Converter<'_>) -> Converted<Vec<HierarchyCompen
     }
     for handler in tree.active().filter(|it| tree.is_handler(it)) {
         entries.push(running(tree, handler, &activities)?);
-        converter.derive("throw event", &handler.row.element_id);
+        converter.notes.derive("throw event", &handler.row.element_id);
     }
     Ok(entries)
 }
@@ -109,7 +102,7 @@ fn running(
     activities: &BTreeMap<ElementIndex, Vec<&Node>>,
 ) -> Converted<HierarchyCompensation> {
     let mut thrown =
-        tree.active().filter(|it| throws(&tree.element(it).kind) && it.key < handler.key);
+        tree.active().filter(|it| throws_compensation(tree.element(it)) && it.key < handler.key);
     let activity = activities.get(&handler.index).and_then(|it| it.first());
     let (Some(throw), Some(activity)) = (thrown.next(), activity) else {
         return Err(unsettled(handler, "compensates, but lacks its throw event or its activity"));

@@ -6,7 +6,7 @@ use std::fmt::Display;
 use serde_json::value::RawValue;
 use skep_bpmn::model::{ElementKind, EventDefinition, Listening};
 use skep_rest_model::hierarchy::{
-    ElementState, Headers, Hierarchy, HierarchyElement, HierarchyJob, HierarchyMultiInstance,
+    ElementState, Headers, HierarchyElement, HierarchyJob, HierarchyMultiInstance,
     HierarchyProcess, HierarchyTaskAttributes, HierarchyUserTask, RawObject,
 };
 
@@ -15,8 +15,10 @@ use super::rows::{Job, Key, ProcessInstance};
 use super::snapshot::Snapshot;
 use super::tree::{Node, Role, Tree};
 use super::{Obstacle, Reading, compensation, facts, incidents, subscriptions, tokens};
-use crate::cluster::{stored_tenant, to_json};
-use crate::source::Instance;
+use crate::cluster::stored_tenant;
+use crate::models::throws_compensation;
+use crate::source::{Instance, Notes};
+use crate::tree::document;
 
 pub(super) type Converted<T> = Result<T, Obstacle>;
 
@@ -42,9 +44,8 @@ pub(super) struct Converter<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) tree: &'a Tree,
     definitions: &'a Definitions,
-    derived: BTreeSet<String>,
-    warnings: BTreeSet<String>,
-    risks: BTreeSet<String>,
+    /// All process instances of a hierarchy add to them.
+    pub(super) notes: &'a mut Notes,
 }
 
 fn describe(node: &Node, what: impl Display) -> String {
@@ -68,9 +69,8 @@ pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Ke
     if !root.is_running() {
         return Ok(None);
     }
-    let (mut derived, mut warnings) = (BTreeSet::new(), BTreeSet::new());
-    let (mut risks, mut facts) = (BTreeSet::new(), BTreeMap::new());
-    let (mut elements, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut output = Instance { tenant_id: stored_tenant(&root.tenant_id), ..Instance::default() };
+    let (mut notes, mut seen) = (Notes::default(), BTreeSet::new());
     let mut queue: VecDeque<&ProcessInstance> = VecDeque::from([root]);
     while let Some(instance) = queue.pop_front() {
         definitions.process(instance).map_err(Obstacle::Blocked)?;
@@ -84,59 +84,22 @@ pub(super) fn hierarchy(snapshot: &Snapshot, definitions: &Definitions, root: Ke
             let reason = format!("the active element '{}' is not in its model", row.element_id);
             return Err(Obstacle::Unsettled(reason));
         }
-        let remarks = definitions.remarks(instance);
-        let mut converter = Converter {
-            snapshot,
-            tree,
-            definitions,
-            derived: remarks.derived,
-            warnings: remarks.warnings,
-            risks: BTreeSet::new(),
-        };
+        if let Some(bindings) = definitions.notes.get(&instance.process_definition_key) {
+            notes.derived.extend(bindings.derived.iter().cloned());
+            notes.warnings.extend(bindings.warnings.iter().cloned());
+        }
+        let mut converter = Converter { snapshot, tree, definitions, notes: &mut notes };
         for node in tree.active() {
-            elements.push(converter.element(node)?);
+            output.hierarchy.elements.push(converter.element(node)?);
             queue.extend(snapshot.running_calls(node.key));
         }
-        derived.extend(converter.derived);
-        warnings.extend(converter.warnings);
-        risks.extend(converter.risks);
-        facts.insert(key.to_string(), facts::of(snapshot, tree));
+        output.facts.insert(key.to_string(), facts::of(snapshot, tree));
     }
-    Ok(Some(Instance {
-        tenant_id: stored_tenant(&root.tenant_id),
-        hierarchy: Hierarchy { elements, ..Hierarchy::default() },
-        derived: derived.into_iter().collect(),
-        warnings: warnings.into_iter().collect(),
-        risks: risks.into_iter().collect(),
-        facts,
-        ..Instance::default()
-    }))
-}
-
-/// Whether a worker does the work of this element.
-pub(super) fn has_job(kind: &ElementKind) -> bool {
-    matches!(
-        kind,
-        ElementKind::ServiceTask(_)
-            | ElementKind::SendTask(_)
-            | ElementKind::ScriptTaskJob(_)
-            | ElementKind::BusinessRuleTaskJob(_)
-            | ElementKind::UserTaskJob(_)
-            | ElementKind::IntermediateThrowEvent(EventDefinition::MessageJob(_))
-            | ElementKind::EndEvent(EventDefinition::MessageJob(_))
-    )
+    notes.add_to(&mut output);
+    Ok(Some(output))
 }
 
 impl Converter<'_> {
-    /// Notes what was inferred, in the words of the engine's notes.
-    pub(super) fn derive(&mut self, what: &str, id: &str) {
-        self.derived.insert(format!("{what} of '{id}'"));
-    }
-
-    pub(super) fn risk(&mut self, text: String) {
-        self.risks.insert(text);
-    }
-
     /// Its wait state is over, but it is still active.
     pub(super) fn stalled(&self, node: &Node, what: &str) -> Obstacle {
         let remedy = if self.tree.instance.state == "SUSPENDED" { HOLDS_EVENT } else { "" };
@@ -158,12 +121,12 @@ impl Converter<'_> {
                     | EventDefinition::Conditional(_)
             )
         }) {
-            self.warnings.insert(HELD_EVENTS.to_owned());
+            self.notes.warnings.insert(HELD_EVENTS.to_owned());
         }
         // The subscription of a non-interrupting event does not show whether its last message was delivered.
         for row in snapshot.messages.of(node.key) {
             if row.message_subscription_state == "CORRELATED" {
-                self.derive("delivery of the last message", &row.element_id);
+                self.notes.derive("delivery of the last message", &row.element_id);
             }
         }
     }
@@ -189,7 +152,8 @@ impl Converter<'_> {
         }
         if tree.element(node).agent.is_some() {
             let id = &node.row.element_id;
-            self.warnings
+            self.notes
+                .warnings
                 .insert(format!("the agent instance and conversation of '{id}' are left out"));
         }
         if tree.is_iteration(node) {
@@ -225,13 +189,13 @@ impl Converter<'_> {
             let mut rows = snapshot.correlations.of(instance.process_instance_key).iter();
             match rows.find(|it| it.element_id == start.row.element_id) {
                 Some(row) => correlation_key.clone_from(&row.correlation_key),
-                None => self.derive("empty correlation key", &start.row.element_id),
+                None => self.notes.derive("empty correlation key", &start.row.element_id),
             }
         } else if instance.parent_element_instance_key == Key::NONE {
-            self.warnings.insert(RUNTIME_INSTRUCTIONS.to_owned());
+            self.notes.warnings.insert(RUNTIME_INSTRUCTIONS.to_owned());
         }
         if tree.is_migrated && tree.process.has_compensation {
-            self.risk(
+            self.notes.risks.insert(
                 "it was migrated, so its history may not show what can be compensated".to_owned(),
             );
         }
@@ -251,7 +215,7 @@ impl Converter<'_> {
 
     /// The local variables, with each value as the source has written it.
     pub(super) fn variables(&self, node: &Node) -> Converted<Option<RawObject>> {
-        let mut members: BTreeMap<&str, String> = BTreeMap::new();
+        let mut members: BTreeMap<&str, &str> = BTreeMap::new();
         for variable in self.snapshot.variables.of(node.key) {
             let name = variable.name.as_str();
             if variable.is_truncated || serde_json::from_str::<&RawValue>(&variable.value).is_err()
@@ -262,18 +226,11 @@ impl Converter<'_> {
                 );
                 return Err(blocked(node, what));
             }
-            if members.insert(name, format!("{}:{}", to_json(&name), variable.value)).is_some() {
+            if members.insert(name, &variable.value).is_some() {
                 return Err(unsettled(node, format!("has the variable '{name}' twice")));
             }
         }
-        if members.is_empty() {
-            return Ok(None);
-        }
-        let members: Vec<String> = members.into_values().collect();
-        let object = RawValue::from_string(format!("{{{}}}", members.join(",")));
-        let invalid =
-            |error: serde_json::Error| blocked(node, format!("has invalid variables: {error}"));
-        Ok(Some(RawObject(object.map_err(invalid)?)))
+        document(&members).map_err(|error| blocked(node, format!("has invalid variables: {error}")))
     }
 
     fn loop_counter(&self, node: &Node) -> Converted<u32> {
@@ -339,11 +296,11 @@ impl Converter<'_> {
         }
         let has_thrown = incident.is_some_and(|it| it.error_type == "UNHANDLED_ERROR_EVENT");
         if has_thrown {
-            self.derive("absence of variables in the thrown error", &node.row.element_id);
+            self.notes.derive("absence of variables in the thrown error", &node.row.element_id);
         } else if incident.is_none() && row.state == "FAILED" {
-            self.derive("end of the retry backoff", &node.row.element_id);
+            self.notes.derive("end of the retry backoff", &node.row.element_id);
         } else if row.state == "CREATED" && row.deadline.is_some() {
-            self.warnings.insert(HELD_JOB.to_owned());
+            self.notes.warnings.insert(HELD_JOB.to_owned());
         }
         let job = HierarchyJob {
             key: row.job_key.to_string(),
@@ -374,8 +331,8 @@ impl Converter<'_> {
             entries.retain(|(name, _)| name != ASSIGNEE_HEADER);
             entries.extend(assignee.clone().map(|it| (ASSIGNEE_HEADER.to_owned(), it)));
         } else {
-            self.derive("assignee", id);
-            self.warnings.insert(format!(
+            self.notes.derive("assignee", id);
+            self.notes.warnings.insert(format!(
                 "Tasklist's API does not return the job-based task '{id}', so it has the assignee that its model gave it"
             ));
         }
@@ -456,15 +413,17 @@ impl Converter<'_> {
                     return Err(blocked(node, what));
                 }
                 if ad_hoc.job.is_some() && has_inside {
-                    self.derive("unfulfilled completion condition", &node.row.element_id);
+                    self.notes.derive("unfulfilled completion condition", &node.row.element_id);
                 }
                 has_inside || ad_hoc.job.is_none() || element.job.is_some()
             }
             _ if tree.is_scope(node) => has_inside || !element.tokens.is_empty(),
             ElementKind::CallActivity(_) => has_inside,
             ElementKind::UserTask(_) => element.user_task.is_some(),
-            kind if has_job(kind) => element.job.is_some(),
-            kind if compensation::throws(kind) => tree.active().any(|it| tree.is_handler(it)),
+            kind if kind.has_job() => element.job.is_some(),
+            _ if throws_compensation(tree.element(node)) => {
+                tree.active().any(|it| tree.is_handler(it))
+            }
             ElementKind::IntermediateCatchEvent(_)
             | ElementKind::ReceiveTask(_)
             | ElementKind::EventBasedGateway { .. } => {

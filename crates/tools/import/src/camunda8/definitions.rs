@@ -15,22 +15,15 @@ use super::rows::{
     UserTask,
 };
 use super::start_timers;
-use crate::cluster::stored_tenant;
 use crate::limits::CAMUNDA8_PAGE_ROWS;
+use crate::models::version;
 use crate::remote::Selection;
-use crate::source::Item;
+use crate::source::{Item, Notes};
 
 const RESOURCES: &str = "/v2/resources/search";
 
 const UNUSED_FORMS: &str = "the API returns only the versions of forms that a user task or a start event has used; \
     deploy newer ones from their files";
-
-/// What applies to every instance of a process definition.
-#[derive(Clone, Default)]
-pub(super) struct Remarks {
-    pub(super) derived: BTreeSet<String>,
-    pub(super) warnings: BTreeSet<String>,
-}
 
 #[derive(Default)]
 pub(super) struct Definitions {
@@ -38,16 +31,14 @@ pub(super) struct Definitions {
     pub(super) processes: BTreeMap<Key, Rc<Process>>,
     /// By key: the id and the version.
     pub(super) forms: BTreeMap<Key, (String, u32)>,
-    pub(super) remarks: BTreeMap<Key, Remarks>,
+    /// By key: what applies to every instance of a process definition.
+    pub(super) notes: BTreeMap<Key, Notes>,
     /// Those of all definitions.
     pub(super) warnings: BTreeSet<String>,
     files: Vec<File>,
 }
 
-fn version(kind: DefinitionType, id: &str, version: u32) -> DefinitionVersion {
-    DefinitionVersion { r#type: kind, id: id.to_owned(), version, ..DefinitionVersion::default() }
-}
-
+/// Unlike `models::processes`, it rejects a file that declares a wrong encoding, as a new deployment does.
 fn parse(content: &[u8], id: &str) -> Option<Process> {
     let processes = skep_bpmn::parse_deployed(&skep_text::xml(content).ok()?).ok()?;
     processes.into_iter().find(|it| *it.id == *id)
@@ -77,19 +68,15 @@ impl Definitions {
         })
     }
 
-    pub(super) fn remarks(&self, instance: &ProcessInstance) -> Remarks {
-        self.remarks.get(&instance.process_definition_key).cloned().unwrap_or_default()
-    }
-
     /// Adds a file with the content at a path. Returns it, unless the source has none.
-    fn add(&mut self, api: &Api, path: &str, mut file: File) -> Read<Option<&File>> {
+    fn add(&mut self, api: &Api, path: &str, mut file: File) -> Read<Option<&mut File>> {
         let Some(reply) = api.find(path)? else {
             self.warnings.insert(format!("the source has no content for {}", file.describe()));
             return Ok(None);
         };
         file.content = reply.body;
         self.files.push(file);
-        Ok(self.files.last())
+        Ok(self.files.last_mut())
     }
 
     /// With a selection, only those processes and the ones that they call, whose start events stay closed.
@@ -136,15 +123,11 @@ impl Definitions {
                 };
                 let key = row.process_definition_key;
                 let file = File::new(key, &row.tenant_id, &row.resource_name, vec![own]);
-                let file = self.add(api, &format!("/v2/process-definitions/{key}/xml"), file)?;
-                let Some(process) = file.and_then(|it| parse(&it.content, &id)) else { continue };
-                if let Some(own) = self
-                    .files
-                    .last_mut()
-                    .and_then(|it| it.versions.first_mut())
-                    .filter(|_| !superseded)
-                {
-                    own.start_timers = start_timers::read(api, key, &process)?;
+                let path = format!("/v2/process-definitions/{key}/xml");
+                let Some(file) = self.add(api, &path, file)? else { continue };
+                let Some(process) = parse(&file.content, &id) else { continue };
+                if !superseded {
+                    file.versions[0].start_timers = start_timers::read(api, key, &process)?;
                 }
                 for call in
                     references(&process).into_iter().filter(|it| it.kind == DefinitionType::Process)
@@ -246,12 +229,9 @@ impl Definitions {
             object => object.to_string(),
         };
         self.warnings.insert(UNUSED_FORMS.to_owned());
-        self.files.push(File {
-            key: form.form_key,
-            tenant_id: stored_tenant(&form.tenant_id),
-            name: format!("{}.form", form.form_id),
-            content: content.into_bytes(),
-            versions: vec![version(DefinitionType::Form, &form.form_id, number)],
-        });
+        let own = version(DefinitionType::Form, &form.form_id, number);
+        let name = format!("{}.form", form.form_id);
+        let file = File::new(form.form_key, &form.tenant_id, &name, vec![own]);
+        self.files.push(File { content: content.into_bytes(), ..file });
     }
 }

@@ -3,17 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use base64::Engine as _;
 use skep_bpmn::Process;
-use skep_bpmn::model::{Binding, ElementKind, Form, Value};
+use skep_bpmn::model::{Binding, ElementKind, Value};
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, VersionedDeployment, VersionedResource,
 };
 
-use super::definitions::{Definitions, Remarks};
+use super::definitions::Definitions;
 use super::rows::Key;
 use crate::cluster::stored_tenant;
-use crate::source::Item;
+use crate::models::{self, Name, name};
+use crate::source::{Item, Notes};
 
 /// A version of a definition, with the file that has it.
 pub(super) struct File {
@@ -47,13 +47,6 @@ impl File {
     }
 }
 
-/// The tenant, type and id of a definition.
-type Name = (String, u8, String);
-
-fn name(tenant_id: &str, kind: DefinitionType, id: &str) -> Name {
-    (tenant_id.to_owned(), kind as u8, id.to_owned())
-}
-
 /// The use of another definition by a process.
 pub(super) struct Reference {
     /// That of the process for its start form.
@@ -67,7 +60,7 @@ pub(super) struct Reference {
 pub(super) fn references(process: &Process) -> Vec<Reference> {
     let mut found = Vec::new();
     for element in &process.elements {
-        let mut add = |kind: DefinitionType, id: &Value, binding: &Binding| {
+        let mut add = |(kind, id, binding): models::Reference<'_>| {
             found.push(Reference {
                 element_id: element.id.to_string(),
                 kind,
@@ -75,28 +68,16 @@ pub(super) fn references(process: &Process) -> Vec<Reference> {
                 is_bound: *binding == Binding::Deployment,
             });
         };
-        let form = match &element.kind {
-            ElementKind::CallActivity(it) => {
-                add(DefinitionType::Process, &it.process_id, &it.binding);
-                continue;
-            }
-            ElementKind::BusinessRuleTaskDecision(it) => {
-                add(DefinitionType::Decision, &it.decision_id, &it.binding);
-                continue;
-            }
+        match &element.kind {
             ElementKind::ServiceTask(task) => {
                 for it in &task.linked_resources {
-                    add(DefinitionType::Resource, &Value::Static(it.id.clone()), &it.binding);
+                    add((DefinitionType::Resource, &Value::Static(it.id.clone()), &it.binding));
                 }
-                continue;
             }
-            ElementKind::Process(_) => &process.start_form,
-            ElementKind::UserTask(task) => &task.details.form,
-            ElementKind::UserTaskJob(details) => &details.form,
-            _ => continue,
-        };
-        if let Some(Form::Deployed { id, binding }) = form {
-            add(DefinitionType::Form, id, binding);
+            ElementKind::Process(_) => {
+                process.start_form.iter().filter_map(models::form_reference).for_each(add)
+            }
+            _ => models::reference(element).into_iter().for_each(add),
         }
     }
     found
@@ -134,14 +115,14 @@ impl Groups<'_> {
     }
 
     /// Joins a process with what it binds to its deployment.
-    fn bind(&mut self, at: usize, process: &Process) -> Remarks {
+    fn bind(&mut self, at: usize, process: &Process) -> Notes {
         let files = self.files;
         let file = &files[at];
         let versions_of = |groups: &Self, kind: DefinitionType, id: &str| {
             groups.versions.get(&name(&file.tenant_id, kind, id)).cloned().unwrap_or_default()
         };
         let own = versions_of(self, DefinitionType::Process, &process.id);
-        let mut remarks = Remarks::default();
+        let mut notes = Notes::default();
         for Reference { element_id, kind, id, is_bound } in references(process) {
             let unbound = format!(
                 "the binding `deployment` of '{element_id}' in '{}' cannot be restored, and raises an incident here; \
@@ -149,13 +130,13 @@ impl Groups<'_> {
                 process.id
             );
             let Some(id) = id else {
-                remarks.warnings.extend(is_bound.then_some(unbound));
+                notes.warnings.extend(is_bound.then_some(unbound));
                 continue;
             };
             let candidates = versions_of(self, kind, &id);
             if !is_bound {
                 if candidates.is_empty() {
-                    remarks.warnings.insert(format!(
+                    notes.warnings.insert(format!(
                         "'{element_id}' in '{}' needs '{id}', which the source does not return; deploy it from its \
                          file before the resumption",
                         process.id
@@ -169,26 +150,16 @@ impl Groups<'_> {
             let nearest = candidates.iter().min_by_key(|it| files[**it].key.0.abs_diff(file.key.0));
             let chosen = same_rank.filter(|_| own.len() == candidates.len()).or(nearest);
             if !chosen.is_some_and(|chosen| self.join(at, *chosen)) {
-                remarks.warnings.insert(unbound);
+                notes.warnings.insert(unbound);
             } else if candidates.len() > 1 && !candidates.contains(&at) {
-                remarks.derived.insert(format!("bound version of '{element_id}'"));
+                notes.derived.insert(format!("bound version of '{element_id}'"));
             }
         }
-        remarks
+        notes
     }
 }
 
-fn resource(file: &File) -> VersionedResource {
-    let content = String::from_utf8(file.content.clone()).ok();
-    let encode = || base64::engine::general_purpose::STANDARD.encode(&file.content);
-    VersionedResource {
-        name: file.name.clone(),
-        content_base64: content.is_none().then(encode),
-        content,
-    }
-}
-
-/// The deployments in their order. It adds the remarks on each process to `definitions`.
+/// The deployments in their order. It adds the notes on each process to `definitions`.
 pub(super) fn group(mut files: Vec<File>, definitions: &mut Definitions) -> Vec<Item> {
     files.sort_by_key(|it| it.key);
     let mut groups = Groups {
@@ -205,14 +176,14 @@ pub(super) fn group(mut files: Vec<File>, definitions: &mut Definitions) -> Vec<
     // The latest versions choose first: new instances use them.
     for (at, file) in files.iter().enumerate().rev() {
         let Some(process) = definitions.processes.get(&file.key) else { continue };
-        let remarks = groups.bind(at, process);
-        definitions.warnings.extend(remarks.warnings.iter().cloned());
-        let guesses = remarks
+        let notes = groups.bind(at, process);
+        definitions.warnings.extend(notes.warnings.iter().cloned());
+        let guesses = notes
             .derived
             .iter()
             .map(|it| format!("the {it} is inferred from the order of deployments"));
         definitions.warnings.extend(guesses);
-        definitions.remarks.insert(file.key, remarks);
+        definitions.notes.insert(file.key, notes);
     }
     let mut items = Vec::new();
     for members in &groups.members {
@@ -220,7 +191,7 @@ pub(super) fn group(mut files: Vec<File>, definitions: &mut Definitions) -> Vec<
         let mut deployment = VersionedDeployment::default();
         for file in members.iter().map(|at| &files[*at]) {
             // A file may have several processes.
-            let resource = resource(file);
+            let resource = VersionedResource::new(file.name.clone(), &file.content);
             if !deployment.resources.contains(&resource) {
                 deployment.resources.push(resource);
             }

@@ -1,16 +1,15 @@
 //! Incidents. The API does not say whether the element of one is activating or completing, so that is inferred.
 
 use skep_bpmn::model::{ElementKind, EventDefinition, Listening};
-use skep_protocol::ErrorType;
+use skep_protocol::hierarchy::error_type;
 use skep_rest_model::hierarchy::{ElementState, HierarchyElement, HierarchyIncident};
 
-use super::convert::{Converted, Converter, blocked, has_job, unsettled};
+use super::convert::{Converted, Converter, blocked, unsettled};
 use super::rows::{Incident, Key};
 use super::tree::Node;
 
 pub(super) fn convert(row: &Incident) -> HierarchyIncident {
-    let mut types = (0..=i32::from(u8::MAX)).filter_map(|number| ErrorType::try_from(number).ok());
-    let is_known = types.any(|it| it.name() == row.error_type);
+    let is_known = error_type(&row.error_type).is_some();
     HierarchyIncident {
         error_type: if is_known { row.error_type.clone() } else { "UNKNOWN".to_owned() },
         key: row.incident_key.to_string(),
@@ -41,7 +40,7 @@ pub(super) fn add(
         blocked(node, what)
     })?;
     element.incident = Some(convert(row));
-    converter.derive("failed step", &node.row.element_id);
+    converter.notes.derive("failed step", &node.row.element_id);
     Ok(())
 }
 
@@ -58,7 +57,7 @@ fn state(converter: &Converter<'_>, node: &Node, incident: &Incident) -> Option<
         })
         || tree.children(key).next().is_some();
     let leaves_traces = tree.is_scope(node)
-        || has_job(&element.kind)
+        || element.kind.has_job()
         || matches!(element.kind, ElementKind::UserTask(_) | ElementKind::CallActivity(_));
     let is_gateway = matches!(
         element.kind,

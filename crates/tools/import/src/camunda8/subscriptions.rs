@@ -82,7 +82,7 @@ pub(super) fn has_timer(tree: &Tree, node: &Node) -> bool {
 fn anchor(converter: &mut Converter<'_>, node: &Node, id: &str) -> Option<Time> {
     let (tree, snapshot, key) = (converter.tree, converter.snapshot, node.key);
     if tree.may_be_migrated(node) {
-        converter.risk(format!(
+        converter.notes.risks.insert(format!(
             "it was migrated, and the API does not show whether the timer '{id}' has kept an earlier due date; check it \
              with `skep list timers`"
         ));
@@ -108,7 +108,7 @@ fn anchor(converter: &mut Converter<'_>, node: &Node, id: &str) -> Option<Time> 
         jobs.chain(tasks).chain(called).chain(tree.children(key).map(|it| &it.row.start_date));
     let first = dates.flatten().min_by_key(|it| epoch_ms(Some(it))).cloned();
     if first.is_none() {
-        converter.risk(format!(
+        converter.notes.risks.insert(format!(
             "an incident or a listener has delayed the timer '{id}', and the API does not show by how much, so it may \
              fire early; check it with `skep list timers`"
         ));

@@ -8,10 +8,7 @@ use skep_rest_model::hierarchy::HierarchyToken;
 
 use super::convert::{Converted, Converter, blocked, unsettled};
 use super::tree::{Node, Role, Tree, epoch_ms};
-
-fn is_join(element: &Element) -> bool {
-    element.kind.joins() && element.incoming.len() > 1
-}
+use crate::models::is_join;
 
 /// Whether it takes only some of its outgoing flows.
 fn chooses(element: &Element) -> bool {
@@ -170,10 +167,10 @@ pub(super) fn waiting(
             ));
         }
         if tokens.len() > before || tree.is_migrated {
-            converter.derive("tokens", &gateway.id);
+            converter.notes.derive("tokens", &gateway.id);
         }
         if tree.is_migrated {
-            converter.risk(format!(
+            converter.notes.risks.insert(format!(
                 "it was migrated, so its history may not show the tokens at '{}'",
                 gateway.id
             ));

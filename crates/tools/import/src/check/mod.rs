@@ -1,5 +1,6 @@
 //! Finds what will go wrong after the resumption of an instance that the cluster accepts.
 
+mod evaluate;
 pub(crate) mod numbers;
 #[cfg(test)]
 mod tests;
@@ -8,13 +9,13 @@ mod walk;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{SystemTime, UNIX_EPOCH};
 
+use skep_env::{Clock, SystemClock};
 use skep_feel::{Environment, Value};
 
 use self::walk::{Token, Walk};
 use crate::models::Definitions;
-use crate::source::Instance;
+use crate::source::{Instance, Notes};
 use crate::tree::{self, Node};
 
 /// The check of one hierarchy.
@@ -30,22 +31,10 @@ struct Check<'a> {
     bytes: Vec<usize>,
     /// The calls that have been followed.
     called: BTreeSet<(String, Token)>,
-    found: Findings,
+    found: Notes,
 }
 
-/// The texts name no key or value, so that they can be counted.
-#[derive(Default)]
-pub(crate) struct Findings {
-    pub(crate) risks: BTreeSet<String>,
-    pub(crate) warnings: BTreeSet<String>,
-}
-
-pub(crate) fn now_ms() -> i64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
-}
-
-pub(crate) fn findings(definitions: &Definitions, instance: &Instance) -> Findings {
+pub(crate) fn findings(definitions: &Definitions, instance: &Instance) -> Notes {
     let nodes = tree::nodes(&instance.hierarchy);
     let mut check = Check {
         definitions,
@@ -53,10 +42,10 @@ pub(crate) fn findings(definitions: &Definitions, instance: &Instance) -> Findin
         bytes: visible_bytes(&nodes),
         nodes,
         altered: &instance.altered,
-        environment: Environment::at(now_ms()),
+        environment: Environment::at(SystemClock.now_ms()),
         values: RefCell::default(),
         called: BTreeSet::new(),
-        found: Findings::default(),
+        found: Notes::default(),
     };
     check.found.risks.extend(numbers::of_hierarchy(&instance.hierarchy));
     for (root, active) in walk::instances(&check) {

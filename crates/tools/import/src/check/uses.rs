@@ -1,13 +1,14 @@
-//! What an element needs when it runs: expressions with their types, and other definitions.
+//! The expressions that an element evaluates, with their expected types, and the variables that it sets.
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{
-    Binding, Element, ElementKind, EventDefinition, Form, JobTask, TimerKind, UserTaskDetails,
+    Element, ElementKind, EventDefinition, Form, JobTask, TimerKind, UserTaskDetails,
     Value as Attribute,
 };
 use skep_bpmn::timer::{Cycle, Date, Interval};
 use skep_feel::{Dialect, Expression, Value};
-use skep_rest_model::hierarchy::DefinitionType;
+
+use crate::models::reference;
 
 /// The values with which the engine raises no incident.
 #[derive(Clone, Copy, PartialEq)]
@@ -66,7 +67,6 @@ impl Expected {
 #[derive(Default)]
 pub(super) struct Uses<'a> {
     pub(super) expressions: Vec<(&'a Expression, Expected)>,
-    pub(super) reference: Option<(DefinitionType, &'a Attribute, &'a Binding)>,
 }
 
 impl<'a> Uses<'a> {
@@ -80,13 +80,7 @@ impl<'a> Uses<'a> {
             ElementKind::ScriptTaskExpression(script) => {
                 uses.expressions.push((&script.expression, Expected::Any));
             }
-            ElementKind::BusinessRuleTaskDecision(it) => {
-                uses.refer(DefinitionType::Decision, &it.decision_id, &it.binding);
-            }
-            ElementKind::CallActivity(it) => {
-                uses.refer(DefinitionType::Process, &it.process_id, &it.binding);
-                uses.add(&it.business_id, Expected::OptionalString);
-            }
+            ElementKind::CallActivity(it) => uses.add(&it.business_id, Expected::OptionalString),
             ElementKind::UserTask(task) => {
                 uses.user_task(&task.details);
                 uses.add(&task.priority, Expected::Number);
@@ -100,6 +94,7 @@ impl<'a> Uses<'a> {
             }
             _ => {}
         }
+        uses.add(reference(element).map(|(_, id, _)| id), Expected::String);
         match element.kind.event() {
             Some(EventDefinition::Message(message)) => {
                 uses.add([&message.name], Expected::String);
@@ -126,11 +121,6 @@ impl<'a> Uses<'a> {
         }
     }
 
-    fn refer(&mut self, kind: DefinitionType, id: &'a Attribute, binding: &'a Binding) {
-        self.add([id], Expected::String);
-        self.reference = Some((kind, id, binding));
-    }
-
     fn job(&mut self, process: &'a Process, job: &'a JobTask) {
         self.add([&job.job_type], Expected::String);
         self.add(&job.retries, Expected::Number);
@@ -141,10 +131,8 @@ impl<'a> Uses<'a> {
         self.add(&task.assignee, Expected::OptionalString);
         self.add(task.candidate_groups.iter().chain(&task.candidate_users), Expected::Strings);
         self.add(task.due_date.iter().chain(&task.follow_up_date), Expected::DueDate);
-        match &task.form {
-            Some(Form::Deployed { id, binding }) => self.refer(DefinitionType::Form, id, binding),
-            Some(Form::External(reference)) => self.add([reference], Expected::String),
-            Some(Form::Key(_)) | None => {}
+        if let Some(Form::External(reference)) = &task.form {
+            self.add([reference], Expected::String);
         }
     }
 }

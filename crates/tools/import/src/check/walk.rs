@@ -3,7 +3,6 @@
 //! An expression is judged only if its result is known: the model sets none of its variables on the way, and none is
 //! absent that a worker, a user or a message may still set.
 
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_bpmn::Process;
@@ -11,13 +10,14 @@ use skep_bpmn::model::{
     Binding, Element, ElementIndex, ElementKind, EventDefinition, Mapping, Value as Attribute,
 };
 use skep_engine::limits::JOBS_RESPONSE_BYTES_MAX;
-use skep_feel::{Evaluation, Expression, Value, Variables, WarningKind};
-use skep_rest_model::hierarchy::{DefinitionType, ElementState};
+use skep_feel::{Expression, Value};
+use skep_rest_model::hierarchy::ElementState;
 
 use super::Check;
+use super::evaluate::{Evaluated, evaluate};
 use super::uses::{Expected, Uses, may_set_variables, outputs};
 use crate::limits::{CHECKED_CALL_DEPTH_MAX, SHOWN_VALUE_CHARS_MAX};
-use crate::models::Version;
+use crate::models::{Reference, Version, reference, throws_compensation};
 
 /// The variables that the engine provides.
 const PROVIDED: [&str; 10] = [
@@ -64,23 +64,6 @@ pub(super) struct Walk<'a, 'b> {
     depth: usize,
 }
 
-/// The variables that an expression sees.
-struct Visible<'a, 'b> {
-    check: &'b Check<'a>,
-    scope: Option<usize>,
-    /// Only a read shows which names of a filter are variables.
-    has_read_null: Cell<bool>,
-}
-
-impl Variables for Visible<'_, '_> {
-    fn get(&self, name: &str) -> Option<Value> {
-        let value = self.check.variable(self.scope, name);
-        self.has_read_null
-            .set(self.has_read_null.get() || value.as_ref().is_none_or(Value::is_null));
-        value
-    }
-}
-
 fn targets(mappings: &[Mapping]) -> impl Iterator<Item = &str> {
     mappings.iter().filter_map(|it| it.target.first()).map(|name| &**name)
 }
@@ -89,6 +72,24 @@ fn targets(mappings: &[Mapping]) -> impl Iterator<Item = &str> {
 fn locals(element: &Element) -> impl Iterator<Item = &str> {
     let item = element.multi_instance.iter().filter_map(|it| it.input_element.as_deref());
     item.chain(targets(&element.inputs))
+}
+
+/// The elements that a throw event activates without a sequence flow: link catch events, or compensation handlers.
+fn jump_targets(process: &Process, element: &Element) -> Vec<ElementIndex> {
+    if throws_compensation(element) {
+        return process.elements.iter().filter_map(|it| it.compensation_handler).collect();
+    }
+    let ElementKind::IntermediateThrowEvent(EventDefinition::Link { name }) = &element.kind else {
+        return Vec::new();
+    };
+    let catches = |it: &Element| match &it.kind {
+        ElementKind::IntermediateCatchEvent(EventDefinition::Link { name: caught }) => {
+            caught == name && it.scope == element.scope
+        }
+        _ => false,
+    };
+    let all = (0..).map(ElementIndex).zip(&process.elements);
+    all.filter(|it| catches(it.1)).map(|it| it.0).collect()
 }
 
 impl<'a, 'b> Walk<'a, 'b> {
@@ -104,7 +105,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         walk.run(tokens);
     }
 
-    /// Where an active element goes on.
+    /// The tokens with which an active element continues.
     fn continuations(&mut self, at: usize, is_open: bool) -> Vec<Token> {
         let (node, process) = (&self.check.nodes[at], self.process);
         let (given, scope) = (node.element, node.scope);
@@ -204,56 +205,53 @@ impl<'a, 'b> Walk<'a, 'b> {
         element.boundary_events.iter().map(leaving).collect()
     }
 
+    /// The tokens that follow one that leaves an element.
     fn successors(&mut self, element: &'a Element, token: Token, is_judged: bool) -> Vec<Token> {
+        let is_exclusive = matches!(element.kind, ElementKind::ExclusiveGateway(_));
+        let forks = !is_exclusive && element.outgoing.len() > 1
+            || !element.boundary_events.is_empty()
+            || throws_compensation(element);
+        let next = Token { is_open: token.is_open || forks || may_set_variables(element), ..token };
+        let mut targets = self.flow_targets(element, token, is_judged);
+        targets.extend(jump_targets(self.process, element));
+        targets.into_iter().map(|it| next.entering(it)).collect()
+    }
+
+    /// The targets of the outgoing flows that may be taken. Conditions count only if `is_judged`.
+    fn flow_targets(
+        &mut self,
+        element: &'a Element,
+        token: Token,
+        is_judged: bool,
+    ) -> Vec<ElementIndex> {
         let process = self.process;
         let (is_exclusive, default) = match &element.kind {
             ElementKind::ExclusiveGateway(it) => (true, it.default_flow),
             ElementKind::InclusiveGateway(it) => (false, it.default_flow),
             _ => (false, None),
         };
-        let forks =
-            !is_exclusive && element.outgoing.len() > 1 || !element.boundary_events.is_empty();
-        let next = Token { is_open: token.is_open || forks || may_set_variables(element), ..token };
-        let (mut tokens, mut has_held) = (Vec::new(), false);
+        let (mut targets, mut has_held) = (Vec::new(), false);
         let others = element.outgoing.iter().filter(|it| Some(**it) != default);
         for flow in others.filter_map(|it| process.flow(*it)) {
-            let condition =
-                flow.condition.as_ref().filter(|_| is_judged && !(has_held && is_exclusive));
-            let result = condition.map(|it| self.judge(element, token, it, Expected::Boolean, 0));
+            let condition = flow.condition.as_ref().filter(|_| is_judged);
+            let result =
+                condition.and_then(|it| self.judge(element, token, it, Expected::Boolean, 0));
             // Any variable may still change on an open path.
-            let holds = result.flatten().and_then(|it| it.as_bool()).filter(|_| !token.is_open);
-            if holds != Some(false) && !(has_held && is_exclusive) {
-                tokens.push(next.entering(flow.target));
-            }
+            let holds = result.and_then(|it| it.as_bool()).filter(|_| !token.is_open);
+            targets.extend((holds != Some(false)).then_some(flow.target));
             has_held |= holds == Some(true);
+            if has_held && is_exclusive {
+                break;
+            }
         }
         match default.and_then(|it| process.flow(it)) {
-            Some(flow) if !has_held => tokens.push(next.entering(flow.target)),
-            None if tokens.is_empty() && !element.outgoing.is_empty() => {
+            Some(flow) if !has_held => targets.push(flow.target),
+            None if targets.is_empty() && !element.outgoing.is_empty() => {
                 self.report(element, "has no condition that holds, and no default flow");
             }
             _ => {}
         }
-        let jumps = (0..).map(ElementIndex).zip(&process.elements);
-        match (&element.kind, element.kind.event()) {
-            (ElementKind::IntermediateThrowEvent(_), Some(EventDefinition::Link { name })) => {
-                let is_target = |it: &Element| {
-                    it.scope == element.scope
-                        && matches!(&it.kind, ElementKind::IntermediateCatchEvent(EventDefinition::Link { name: other }) if other == name)
-                };
-                tokens.extend(jumps.filter(|it| is_target(it.1)).map(|it| next.entering(it.0)));
-            }
-            (
-                ElementKind::IntermediateThrowEvent(_) | ElementKind::EndEvent(_),
-                Some(EventDefinition::Compensation { .. }),
-            ) => {
-                let handlers = jumps.filter_map(|it| it.1.compensation_handler);
-                tokens.extend(handlers.map(|it| next.entering(it).open()));
-                tokens.iter_mut().for_each(|it| it.is_open = true);
-            }
-            _ => {}
-        }
-        tokens
+        targets
     }
 
     fn check_activation(&mut self, element: &'a Element, token: Token) {
@@ -282,7 +280,7 @@ impl<'a, 'b> Walk<'a, 'b> {
         if element.kind.has_job() {
             self.check_size(element, token.scope);
         }
-        if let Some(reference) = uses.reference {
+        if let Some(reference) = reference(element) {
             self.check_reference(element, token, reference);
         }
     }
@@ -299,19 +297,19 @@ impl<'a, 'b> Walk<'a, 'b> {
         &mut self,
         element: &'a Element,
         token: Token,
-        (kind, id, binding): (DefinitionType, &'a Attribute, &'a Binding),
+        (kind, id, binding): Reference<'a>,
     ) {
         let tag_expression = binding.tag_expression();
-        let mut evaluate = |expression: &Expression| {
+        let mut text = |expression: &Expression| {
             let value = self.judge(element, token, expression, Expected::String, usize::MAX)?;
             value.as_str().map(str::to_owned)
         };
         let id = match id {
             Attribute::Static(id) => Some(id.to_string()),
-            Attribute::Expression(expression) => evaluate(expression),
+            Attribute::Expression(expression) => text(expression),
         };
         let tag = match (binding, &tag_expression) {
-            (_, Some(expression)) => evaluate(expression),
+            (_, Some(expression)) => text(expression),
             (Binding::VersionTag(tag), None) => Some(tag.to_string()),
             _ => None,
         };
@@ -397,48 +395,28 @@ impl<'a, 'b> Walk<'a, 'b> {
             self.report(element, &finding);
             return None;
         }
-        let visible =
-            Visible { check: self.check, scope: token.scope, has_read_null: Cell::new(false) };
-        let result = expression.evaluate(&visible, &self.check.environment);
-        let mut has_gap = visible.has_read_null.get();
-        let problem = match result {
-            Err(error) => format!("fails: {error}"),
-            Ok(Evaluation { value, warnings }) => {
-                let kinds: BTreeSet<WarningKind> = warnings.iter().map(|it| it.kind).collect();
-                has_gap |= kinds.contains(&WarningKind::NoContextEntryFound)
-                    || value.is_null() && kinds.is_empty();
-                let has_failed = value.is_null() && !kinds.is_empty();
-                if expected.admits(&value)
-                    && !(has_failed && (!has_gap || expected != Expected::Any))
-                {
-                    return Some(value).filter(|_| !(has_gap && token.is_open));
-                }
-                match expected {
-                    Expected::Any => {
-                        "cannot be evaluated with the types of its variables".to_owned()
-                    }
-                    _ => format!(
-                        "gives a value of the type {}, not {}",
-                        value.type_name(),
-                        expected.name()
-                    ),
-                }
+        let Evaluated { result, has_gap } = evaluate(self.check, token.scope, expression, expected);
+        let may_change = has_gap && token.is_open;
+        match result {
+            Ok(value) => return Some(value).filter(|_| !may_change),
+            Err(problem) if !may_change => {
+                self.report(element, &format!("has the expression `{text}`, which {problem}"));
             }
-        };
-        if !(has_gap && token.is_open) {
-            self.report(element, &format!("has the expression `{text}`, which {problem}"));
-        } else if !matches!(expected, Expected::Any | Expected::Boolean) {
-            let (id, process) = (&element.id, &self.process.id);
-            self.check.found.warnings.insert(format!("'{id}' in '{process}' needs `{text}`, which has no value yet; it raises an incident unless an earlier step sets one"));
+            Err(_) if matches!(expected, Expected::Any | Expected::Boolean) => {}
+            Err(_) => {
+                self.check.found.warnings.insert(format!(
+                    "'{}' in '{}' needs `{text}`, which has no value yet; it raises an incident unless an earlier \
+                     step sets one",
+                    element.id, self.process.id
+                ));
+            }
         }
         None
     }
 
     fn report(&mut self, element: &Element, finding: &str) {
-        self.check
-            .found
-            .risks
-            .insert(format!("'{}' in '{}' {finding}", element.id, self.process.id));
+        let risk = format!("'{}' in '{}' {finding}", element.id, self.process.id);
+        self.check.found.risks.insert(risk);
     }
 }
 

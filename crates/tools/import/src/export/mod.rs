@@ -7,8 +7,7 @@ use std::io::Write;
 
 use skep_rest_model::hierarchy::{DefinitionType, VersionedDeployment};
 use skep_rest_model::imports::{
-    DeploymentExport, DeploymentPage, ExportedHierarchy, ExportedMessage, HierarchyPage,
-    InstanceExport,
+    DeploymentExport, ExportedHierarchy, ExportedMessage, InstanceExport,
 };
 use skep_terminal::failure::Failure;
 
@@ -102,10 +101,8 @@ impl Exporter<'_, '_> {
         if let Some(tenant_id) = tenants.first()
             && job_limits::may_be_hidden(self.cluster, tenant_id)?
         {
-            self.left_behind(
-                "other job limits and pauses",
-                Rejected("that needs SYSTEM READ_JOB_METRIC on `*`".to_owned()),
-            );
+            let cause = Rejected("that needs SYSTEM READ_JOB_METRIC on `*`".to_owned());
+            self.left_behind("other job limits and pauses", cause);
         }
         let limits = job_limits::list(self.cluster)?;
         let limits = limits.map_err(|denial| self.left_behind("job limits and pauses", denial));
@@ -118,26 +115,20 @@ impl Exporter<'_, '_> {
     }
 
     fn deployments(&mut self, tenant_id: &str) -> Result<Receivers, Failure> {
-        let (starts, mut receivers) =
-            (StartEvents::read(self.cluster, tenant_id)?, Receivers::default());
-        let mut request = DeploymentExport { tenant_id: tenant_id.to_owned(), after: None };
-        loop {
-            let page: DeploymentPage = self.cluster.post("/v2/exports/deployments", &request)?;
-            for mut deployment in page.items {
+        let (cluster, mut receivers) = (self.cluster, Receivers::default());
+        let starts = StartEvents::read(cluster, tenant_id)?;
+        let request = DeploymentExport { tenant_id: tenant_id.to_owned(), after: None };
+        cluster.pages("/v2/exports/deployments", &request, |page| {
+            for mut deployment in page {
                 self.describe(&mut deployment, &starts, &mut receivers);
                 let outcome = Outcome::of_deployment(tenant_id, &deployment, Status::Exported);
-                self.write(
-                    tenant_id,
-                    Entry { deployment: Some(deployment), ..Entry::default() },
-                    &outcome,
-                )?;
+                let entry = Entry { deployment: Some(deployment), ..Entry::default() };
+                self.write(tenant_id, entry, &outcome)?;
             }
             self.report.progress(None);
-            request.after = page.next;
-            if page.next.is_none() {
-                return Ok(receivers);
-            }
-        }
+            Ok(())
+        })?;
+        Ok(receivers)
     }
 
     fn describe(
@@ -165,42 +156,32 @@ impl Exporter<'_, '_> {
 
     fn messages(&mut self, tenant_id: &str, receivers: &Receivers) -> Result<(), Failure> {
         let (cluster, names) = (self.cluster, self.process_id.and_then(|id| receivers.names(id)));
-        let read = cluster.pages(
-            "/v2/exports/messages",
-            tenant_id,
-            &mut |ExportedMessage { message, warnings }| {
-                if names.as_ref().is_some_and(|names| !names.contains(message.name.as_str())) {
-                    return Ok(());
-                }
-                let outcome = Outcome::of(Kind::Message, tenant_id, &message.key, Status::Exported);
-                let outcome = Outcome { warnings: warnings.clone(), ..outcome };
-                self.write(
-                    tenant_id,
-                    Entry { message: Some(message), warnings, ..Entry::default() },
-                    &outcome,
-                )
-            },
-        )?;
+        let read = cluster.optional_items("/v2/exports/messages", tenant_id, |item| {
+            let ExportedMessage { message, warnings } = item;
+            if names.as_ref().is_some_and(|names| !names.contains(message.name.as_str())) {
+                return Ok(());
+            }
+            let outcome = Outcome::of(Kind::Message, tenant_id, &message.key, Status::Exported);
+            let outcome = outcome.warned(warnings.clone());
+            let entry = Entry { message: Some(message), warnings, ..Entry::default() };
+            self.write(tenant_id, entry, &outcome)
+        })?;
         read.unwrap_or_else(|denial| self.left_behind("buffered messages", denial));
         Ok(())
     }
 
     fn instances(&mut self, tenant_id: &str) -> Result<(), Failure> {
         let process_definition_id = self.process_id.unwrap_or_default().to_owned();
-        let mut request =
+        let request =
             InstanceExport { tenant_id: tenant_id.to_owned(), process_definition_id, after: None };
-        loop {
-            let page: HierarchyPage = self.cluster.post("/v2/exports/instances", &request)?;
-            for item in page.items {
+        self.cluster.pages("/v2/exports/instances", &request, |page| {
+            for item in page {
                 let (entry, outcome) = entry_of(tenant_id, item);
                 self.write(tenant_id, entry, &outcome)?;
             }
             self.report.progress(None);
-            request.after = page.next;
-            if page.next.is_none() {
-                return Ok(());
-            }
-        }
+            Ok(())
+        })
     }
 }
 
@@ -209,8 +190,8 @@ fn entry_of(tenant_id: &str, item: ExportedHierarchy) -> (Entry, Outcome) {
     let entry = Entry::default();
     if item.hierarchy.is_some() {
         let warnings: Vec<String> = item.reason.into_iter().collect();
-        let outcome = Outcome::of_instance(tenant_id, &key, Status::Exported);
-        let outcome = Outcome { warnings: warnings.clone(), ..outcome };
+        let outcome =
+            Outcome::of_instance(tenant_id, &key, Status::Exported).warned(warnings.clone());
         return (Entry { hierarchy: item.hierarchy, warnings, ..entry }, outcome);
     }
     let reason = format!("it cannot be exported, because {}", item.reason.unwrap_or_default());

@@ -28,14 +28,11 @@ pub(super) struct StartEvents {
 impl StartEvents {
     pub(super) fn read(cluster: &Cluster, tenant_id: &str) -> Result<Self, Failure> {
         let mut found = Self::default();
-        // A release without this route has no holds.
-        let _ =
-            cluster.pages("/v2/imports/definitions", tenant_id, &mut |hold: DefinitionHold| {
-                let version =
-                    (hold.process_definition_id.clone(), hold.process_definition_version.into());
-                found.holds.insert(version, hold);
-                Ok(())
-            })?;
+        for hold in cluster.holds(tenant_id)? {
+            let version =
+                (hold.process_definition_id.clone(), hold.process_definition_version.into());
+            found.holds.insert(version, hold);
+        }
         // A timer that fires meanwhile gets a later key, so this order misses none.
         let mut search = json!({
             "filter": {"eventType": "START_EVENT", "tenantId": tenant_or_default(tenant_id)},

@@ -17,12 +17,15 @@ pub(crate) use self::facts::{Fact, Facts};
 use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check::numbers;
 use crate::cluster::{Cluster, Rejected, to_json, unexpected};
-use crate::job_limits::MovedJobLimit;
+use crate::job_limits::{LimitCache, MovedJobLimit};
 use crate::messages::{self, Message};
 use crate::models::Definitions;
 use crate::report::{Outcome, Report, Status, Summary};
 use crate::source::{Instance, Source};
 use crate::tree;
+
+const GONE: &str =
+    "it was imported, but the source no longer has it. Cancel it here if it has ended there";
 
 /// Reports each deployment and instance as equal or different, and then the suspended imports that the source lacks.
 ///
@@ -39,6 +42,7 @@ pub fn verify(
         source: source.name().to_owned(),
         seen: BTreeMap::new(),
         definitions: Definitions::default(),
+        limits: LimitCache::default(),
     };
     read_all(source, options, &mut verifier, report)?;
     if source.is_partial() {
@@ -46,26 +50,19 @@ pub fn verify(
     }
     for (tenant_id, mut seen) in verifier.seen {
         seen.sort_unstable();
-        let mut request =
-            SuspendedImports { source: verifier.source.clone(), tenant_id, after: None };
-        loop {
-            let page: HierarchyPage = cluster.post("/v2/imports/suspended", &request)?;
-            for item in page.items {
-                let key = item.source_key.unwrap_or_default();
-                if seen.binary_search(&fnv::hash(key.as_bytes())).is_ok() {
-                    continue;
+        let request = SuspendedImports { source: verifier.source.clone(), tenant_id, after: None };
+        cluster.pages("/v2/imports/suspended", &request, |page: Vec<ExportedHierarchy>| {
+            for ExportedHierarchy { source_key, process_instance_key, .. } in page {
+                let key = source_key.unwrap_or_default();
+                if seen.binary_search(&fnv::hash(key.as_bytes())).is_err() {
+                    let outcome = Outcome::of_instance(&request.tenant_id, &key, Status::Different);
+                    report.add(
+                        &Outcome { process_instance_key, ..outcome }.because(GONE.to_owned()),
+                    )?;
                 }
-                let reason = "it was imported, but the source no longer has it. Cancel it here if it has ended there";
-                let outcome = Outcome::of_instance(&request.tenant_id, &key, Status::Different);
-                let outcome =
-                    Outcome { process_instance_key: item.process_instance_key, ..outcome };
-                report.add(&outcome.because(reason.to_owned()))?;
             }
-            request.after = page.next;
-            if page.next.is_none() {
-                break;
-            }
-        }
+            Ok(())
+        })?;
     }
     Ok(())
 }
@@ -76,6 +73,7 @@ struct Verifier<'a> {
     /// By tenant: the hashes of the source's keys. These eight bytes are all that is kept of an instance.
     seen: BTreeMap<String, Vec<u64>>,
     definitions: Definitions,
+    limits: LimitCache,
 }
 
 fn status(differences: &[String]) -> Status {
@@ -93,11 +91,8 @@ fn mapped_inputs<'a>(
     }
     let nodes = tree::nodes(&instance.hierarchy);
     for node in &nodes {
-        let version = nodes[node.instance]
-            .element
-            .process
-            .iter()
-            .find_map(|it| definitions.of(&instance.tenant_id, it));
+        let process = nodes[node.instance].element.process.as_ref();
+        let version = process.and_then(|it| definitions.of(&instance.tenant_id, it));
         let modeled = version.and_then(|it| it.process.as_ref()?.find(&node.element.element_id));
         let targets =
             modeled.into_iter().flat_map(|it| &it.1.inputs).filter_map(|it| it.target.first());
@@ -169,12 +164,10 @@ impl Sink for Verifier<'_> {
         batch: Vec<Pending>,
         report: &mut Report<'_>,
     ) -> Result<(), Failure> {
+        let keys = batch.iter().map(|it| it.instance.hierarchy.root_key().to_owned());
         let mut request = ImportReadback {
             source: self.source.clone(),
-            source_keys: batch
-                .iter()
-                .map(|it| it.instance.hierarchy.root_key().to_owned())
-                .collect(),
+            source_keys: keys.collect(),
             tenant_id: tenant_id.to_owned(),
         };
         let seen = self.seen.entry(tenant_id.to_owned()).or_default();
@@ -202,7 +195,7 @@ impl Sink for Verifier<'_> {
         limit: &MovedJobLimit,
         _: &Summary,
     ) -> Result<Outcome, Failure> {
-        limit.verify(self.cluster, tenant_id)
+        Ok(limit.verify(tenant_id, self.limits.find(self.cluster, tenant_id, &limit.job_type)?))
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {

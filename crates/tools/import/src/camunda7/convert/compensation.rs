@@ -6,13 +6,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
-use skep_bpmn::model::{Element, ElementIndex, ElementKind, EventDefinition};
+use skep_bpmn::model::{Element, ElementIndex, ElementKind};
 use skep_rest_model::hierarchy::HierarchyCompensation;
 
 use super::variables::{ByExecution, document};
 use super::{BODY, Converter, unmatched};
 use crate::camunda7::api::{Fault, Read};
 use crate::camunda7::rows::{Subscription, creation_rank};
+use crate::models::throws_compensation;
 
 /// An element, and whether its multi-instance body is meant.
 type Place = (ElementIndex, bool);
@@ -25,14 +26,6 @@ struct Completed<'a> {
     container: Place,
     /// Its handler is that of a multi-instance activity, which Camunda 7 runs for each instance.
     is_one_of_many: bool,
-}
-
-fn throws_compensation(element: &Element) -> bool {
-    matches!(
-        element.kind,
-        ElementKind::IntermediateThrowEvent(EventDefinition::Compensation { .. })
-            | ElementKind::EndEvent(EventDefinition::Compensation { .. })
-    )
 }
 
 /// A completed scope with a handler of its own has two subscriptions. Skep has one, which runs both kinds of handlers.
@@ -190,7 +183,7 @@ impl<'a> Converter<'a> {
                     let open = scopes.entry(it.container).or_default();
                     let owner = open.pop_front().ok_or_else(|| unmatched("a compensation", id))?;
                     if !open.is_empty() {
-                        self.output.derived.insert(format!("compensated scopes of '{id}'"));
+                        self.notes.derive("compensated scopes", id);
                     }
                     owners.insert(execution, owner);
                     entries[owner].variables =

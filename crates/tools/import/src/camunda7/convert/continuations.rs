@@ -8,10 +8,7 @@ use skep_rest_model::hierarchy::{ElementState, HierarchyStep, HierarchyToken, St
 use super::{BODY, Converter};
 use crate::camunda7::api::{Fault, Read};
 use crate::camunda7::rows::{Date, Job};
-
-fn is_join(element: &Element) -> bool {
-    element.kind.joins() && element.incoming.len() > 1
-}
+use crate::models::is_join;
 
 impl Converter<'_> {
     /// Replaces a node with a token in its scope. Without a flow, the engine derives one.
@@ -24,7 +21,7 @@ impl Converter<'_> {
         self.nodes[scope].out.tokens.push(token);
         for name in variables.keys() {
             self.warn(format!("the variable '{name}' of a token at '{}' is left out", gateway.id));
-            self.output.derived.insert(format!("end of the variable '{name}'"));
+            self.notes.derived.insert(format!("end of the variable '{name}'"));
         }
     }
 
@@ -39,7 +36,7 @@ impl Converter<'_> {
             let gateway = model.element(index);
             let mut flows = self.arrivals(scope, gateway);
             if flows.len() == tokens.len() {
-                self.note_derived("incoming flows", &gateway.id);
+                self.notes.derive("incoming flows", &gateway.id);
             } else {
                 flows.clear();
             }
@@ -88,14 +85,13 @@ impl Converter<'_> {
             self.warn_of_failure(job, element);
             return self.dissolve_into_token(at, element, flow.map_or("", |it| &*it.id));
         }
-        let step = HierarchyStep { r#type: StepType::Activate, ..HierarchyStep::default() };
         if job.retries <= 0 {
             let mut incident = self.incident(&job.id, "UNKNOWN", job.exception_message.as_deref());
-            incident.retry = Some(step);
+            incident.retry =
+                Some(HierarchyStep { r#type: StepType::Activate, ..Default::default() });
             self.nodes[at].out.incident = Some(incident);
         } else {
-            self.warn_of_failure(job, element);
-            self.output.steps.push(HierarchyStep { element_key: job.id.clone(), ..step });
+            self.add_step(StepType::Activate, element, job);
         }
         let out = &mut self.nodes[at].out;
         (out.element_id, out.state) = (element.id.to_string(), ElementState::Activating);
@@ -109,13 +105,11 @@ impl Converter<'_> {
         match (outgoing, outgoing.first().and_then(|index| model.flow(*index))) {
             ([_], Some(flow)) => self.enter(at, model.element(flow.target), Some(flow), job),
             _ if matches!(element.kind, ElementKind::ExclusiveGateway(_)) && !has_effects => {
-                self.note_derived("outgoing flow", &element.id);
+                self.notes.derive("outgoing flow", &element.id);
                 self.enter(at, element, None, job);
             }
             ([], _) if !has_effects && !self.nodes[at].is_body => {
-                self.warn_of_failure(job, element);
-                let (r#type, element_key) = (StepType::Complete, job.id.clone());
-                self.output.steps.push(HierarchyStep { r#type, element_key, ..Default::default() });
+                self.add_step(StepType::Complete, element, job);
             }
             _ => {
                 return Err(Fault::Blocked(format!(
@@ -126,6 +120,12 @@ impl Converter<'_> {
             }
         }
         Ok(())
+    }
+
+    fn add_step(&mut self, r#type: StepType, element: &Element, job: &Job) {
+        self.warn_of_failure(job, element);
+        let step = HierarchyStep { r#type, element_key: job.id.clone(), ..Default::default() };
+        self.output.hierarchy.steps.push(step);
     }
 
     fn warn_of_failure(&mut self, job: &Job, element: &Element) {

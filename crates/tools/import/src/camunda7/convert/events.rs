@@ -50,10 +50,10 @@ impl<'a> Converter<'a> {
         if matches!(event.kind, ElementKind::StartEvent(_))
             && self.nodes[at].children.iter().any(has_interrupted)
         {
-            self.output.risks.insert(format!(
-        "the source waits for '{id}' although an event sub-process has interrupted its scope, as it does after a \
-         migration; here that event has no effect"
-    ));
+            self.notes.risks.insert(format!(
+                "the source waits for '{id}' although an event sub-process has interrupted its scope, as it does \
+                 after a migration; here that event has no effect"
+            ));
         }
         Ok((at, event))
     }
@@ -120,7 +120,7 @@ impl<'a> Converter<'a> {
         };
         let Schedule { mut timer, is_counted, risk } =
             timers::schedule(job, definition, converted).map_err(blocked)?;
-        self.output.risks.extend(risk);
+        self.notes.risks.extend(risk);
         let own = &self.snapshot.instance.definition_id;
         let mut versions =
             self.snapshot.history.iter().filter_map(|it| it.process_definition_id.as_ref());
@@ -131,7 +131,7 @@ impl<'a> Converter<'a> {
             timer.firings = self.firings(at, event)?.max(slots.unwrap_or(0));
         }
         if definition.cycle().is_some() && is_migrated {
-            self.output.risks.insert(format!(
+            self.notes.risks.insert(format!(
                 "it was migrated, and the timer '{id}' may have kept the cycle of its earlier version; here it repeats as \
                  the converted model says"
             ));

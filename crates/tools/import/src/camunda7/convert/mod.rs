@@ -15,9 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind};
-use skep_rest_model::hierarchy::{
-    Hierarchy, HierarchyCompensation, HierarchyElement, HierarchyProcess, HierarchyStep,
-};
+use skep_rest_model::hierarchy::{HierarchyCompensation, HierarchyElement, HierarchyProcess};
 
 use self::variables::Variables;
 use super::Values;
@@ -25,21 +23,10 @@ use super::api::{Fault, Read};
 use super::catalog::{Catalog, Definition};
 use super::rows::{Activity, Date, Job, JobDefinition};
 use super::snapshot::{Snapshot, Snapshots};
-use crate::source::Instance;
+use crate::source::{Instance, Notes};
 
 /// The end of the activity id of a multi-instance body.
 const BODY: &str = "#multiInstanceBody";
-
-/// What all process instances of a hierarchy add to.
-#[derive(Default)]
-struct Output {
-    elements: Vec<HierarchyElement>,
-    steps: Vec<HierarchyStep>,
-    derived: BTreeSet<String>,
-    warnings: BTreeSet<String>,
-    risks: BTreeSet<String>,
-    altered: BTreeSet<String>,
-}
 
 /// An activity instance or an asynchronous continuation. Nodes name each other by their positions; the root is first.
 struct Node<'a> {
@@ -75,7 +62,9 @@ struct Converter<'a> {
     by_execution: BTreeMap<&'a str, Vec<usize>>,
     /// The executions of the finished instances of parallel multi-instance activities.
     finished: BTreeSet<&'a str>,
-    output: &'a mut Output,
+    /// All process instances of a hierarchy add to these two.
+    output: &'a mut Instance,
+    notes: &'a mut Notes,
 }
 
 /// A root instance with those that it has called, and the ids of their definitions.
@@ -85,8 +74,8 @@ pub(super) fn hierarchy(
     catalog: &Catalog,
     values: &Values,
 ) -> Read<(Instance, BTreeSet<String>)> {
-    let (mut output, mut used, mut seen) = (Output::default(), BTreeSet::new(), BTreeSet::new());
-    let mut tenant_id = None;
+    let (mut output, mut notes) = (Instance::default(), Notes::default());
+    let (mut tenant_id, mut used, mut seen) = (None, BTreeSet::new(), BTreeSet::new());
     let mut open = VecDeque::from([(root.to_owned(), String::new())]);
     while let Some((id, caller)) = open.pop_front() {
         let snapshot = match snapshots.get(&id).filter(|_| seen.insert(id.clone())) {
@@ -105,7 +94,7 @@ pub(super) fn hierarchy(
             )));
         }
         used.insert(snapshot.instance.definition_id.clone());
-        output.warnings.extend(definition.warnings.iter().chain(&snapshot.left_out).cloned());
+        notes.warnings.extend(definition.warnings.iter().chain(&snapshot.left_out).cloned());
         let converter = Converter {
             snapshot,
             catalog,
@@ -117,19 +106,14 @@ pub(super) fn hierarchy(
             by_execution: BTreeMap::new(),
             finished: BTreeSet::new(),
             output: &mut output,
+            notes: &mut notes,
         };
         open.extend(converter.run(caller)?);
     }
-    let instance = Instance {
-        tenant_id: tenant_id.unwrap_or_default().to_owned(),
-        hierarchy: Hierarchy { elements: output.elements, steps: output.steps, map_inputs: true },
-        derived: output.derived.into_iter().collect(),
-        warnings: output.warnings.into_iter().collect(),
-        risks: output.risks.into_iter().collect(),
-        altered: output.altered,
-        ..Instance::default()
-    };
-    Ok((instance, used))
+    output.tenant_id = tenant_id.unwrap_or_default().to_owned();
+    output.hierarchy.map_inputs = true;
+    notes.add_to(&mut output);
+    Ok((output, used))
 }
 
 fn unmatched(what: &str, element_id: &str) -> Fault {
@@ -164,11 +148,7 @@ impl<'a> Converter<'a> {
     }
 
     fn warn(&mut self, text: String) {
-        self.output.warnings.insert(text);
-    }
-
-    fn note_derived(&mut self, what: &str, element_id: &str) {
-        self.output.derived.insert(format!("{what} of '{element_id}'"));
+        self.notes.warnings.insert(text);
     }
 
     /// An element of the converted model.
@@ -346,12 +326,8 @@ impl<'a> Converter<'a> {
             children.retain(|child| !self.nodes[*child].is_dissolved);
             children.sort_by_key(|child| {
                 let node = &self.nodes[*child];
-                (
-                    self.compensated_by(node.index).is_some(),
-                    node.out.loop_counter,
-                    node.start_time,
-                    node.id,
-                )
+                let is_handler = self.compensated_by(node.index).is_some();
+                (is_handler, node.out.loop_counter, node.start_time, node.id)
             });
             let node = &mut self.nodes[at];
             let mut element = std::mem::take(&mut node.out);
@@ -362,7 +338,7 @@ impl<'a> Converter<'a> {
                 open.push(child);
             }
             keys.push(element.key.clone());
-            self.output.elements.push(element);
+            self.output.hierarchy.elements.push(element);
         }
         Ok(keys)
     }

@@ -104,7 +104,7 @@ impl Converter<'_> {
                      run on until one is left"
                 )));
             }
-            self.note_derived("order of the instances", id);
+            self.notes.derive("order of the instances", id);
         }
         items.sort_by_key(|it| number(it, LOOP_COUNTER));
         children.into_iter().zip(items).try_for_each(|(at, item)| self.merge(at, item))

@@ -102,7 +102,7 @@ impl Converter<'_> {
                 // After a failure, a backoff and a new lock look alike.
                 (Some(_), Some(end)) => {
                     job.retry_date = Some(end.time());
-                    self.note_derived("retry backoff", id);
+                    self.notes.derive("retry backoff", id);
                 }
                 (None, Some(_)) => self.warn(format!(
                     "a worker has locked '{id}' in the source and may have done its work; the job is offered again"

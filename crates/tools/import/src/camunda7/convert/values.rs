@@ -16,7 +16,7 @@ impl Converter<'_> {
         let name = &variable.name;
         let Some(json) = self.unmapped(variable)? else { return Ok(None) };
         if self.values.mappings.has(name) {
-            self.output.derived.insert(format!("mapped variable '{name}'"));
+            self.notes.derived.insert(format!("mapped variable '{name}'"));
         }
         let mapped = self.values.mappings.apply(name, json);
         mapped.map(Some).map_err(|cause| {
@@ -86,7 +86,7 @@ impl Converter<'_> {
     fn alter(&mut self, name: &str, warning: String) {
         self.warn(warning);
         self.output.altered.insert(name.to_owned());
-        self.output.derived.insert(format!("form of the variable '{name}'"));
+        self.notes.derived.insert(format!("form of the variable '{name}'"));
     }
 
     /// `raw` is the Base64 text of a serialized object.

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::value::RawValue;
 use skep_rest_model::hierarchy::RawObject;
 
 use super::Converter;
 use crate::camunda7::api::{Fault, Read};
 use crate::camunda7::rows::Variable;
-use crate::cluster::to_json;
+use crate::tree;
 
 /// The JSON text of each name.
 pub(super) type Variables = BTreeMap<String, String>;
@@ -17,14 +16,8 @@ pub(super) type Variables = BTreeMap<String, String>;
 pub(super) type ByExecution<'a> = BTreeMap<&'a str, Variables>;
 
 pub(super) fn document(variables: &Variables) -> Read<Option<RawObject>> {
-    if variables.is_empty() {
-        return Ok(None);
-    }
-    let members: Vec<String> =
-        variables.iter().map(|(name, value)| format!("{}:{value}", to_json(name))).collect();
-    let raw = RawValue::from_string(format!("{{{}}}", members.join(",")));
-    let raw = raw.map_err(|error| Fault::Blocked(format!("its variables are no JSON: {error}")))?;
-    Ok(Some(RawObject(raw)))
+    let document = tree::document(variables);
+    document.map_err(|error| Fault::Blocked(format!("its variables are no JSON: {error}")))
 }
 
 /// A task and an execution have scopes of their own in Camunda 7, which merge in Skep.
@@ -80,13 +73,13 @@ impl<'a> Converter<'a> {
             has_no_scope && variable.task_id.is_none() && !node.is_body && !self.is_iteration(at);
         let Some(parent) = node.parent.filter(|_| is_of_branch) else { return at };
         if self.snapshot.variables.iter().any(|it| it.name == *name && it.id != variable.id) {
-            self.output.risks.insert(format!(
+            self.notes.risks.insert(format!(
                 "the variable '{name}' belongs to a parallel branch and exists elsewhere too, so it ends with '{}'",
                 node.element.id
             ));
             return at;
         }
-        self.output.derived.insert(format!("scope of the variable '{name}'"));
+        self.notes.derived.insert(format!("scope of the variable '{name}'"));
         parent
     }
 
