@@ -22,7 +22,6 @@ const TLS_HINT: &str = "; if the server requires TLS, use https://";
 pub struct Cluster(Client);
 
 /// The cluster has rejected a request as invalid or conflicting, for this reason.
-#[derive(Clone)]
 pub(crate) struct Rejected(pub(crate) String);
 
 /// A failure ends the run. A rejection concerns only the items of its request.

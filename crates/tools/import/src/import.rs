@@ -15,7 +15,7 @@ use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check;
 use crate::cluster::{Cluster, Rejectable, Rejected, import_results, to_json};
 use crate::http::Retries;
-use crate::job_limits::{LimitCache, MovedJobLimit};
+use crate::job_limits::MovedJobLimit;
 use crate::messages::{self, Message};
 use crate::models::Definitions;
 use crate::rehearsal::Rehearsal;
@@ -49,7 +49,6 @@ pub fn import(
         is_dry_run: options.is_dry_run,
         rehearsal: None,
         definitions: Definitions::default(),
-        limits: LimitCache::default(),
         rejected: BTreeSet::new(),
         deleted: Vec::new(),
     };
@@ -113,7 +112,6 @@ struct Importer<'a> {
     /// Has the deployments of a dry run.
     rehearsal: Option<Rehearsal>,
     definitions: Definitions,
-    limits: LimitCache,
     /// The tenant, id and version of the processes in rejected deployments. The cluster may have another model under them.
     rejected: BTreeSet<(String, String, u32)>,
     /// The process definitions to delete when their instances are imported.
@@ -259,8 +257,7 @@ impl Sink for Importer<'_> {
                 .holds(tenant_id)?
                 .iter()
                 .any(|it| it.source.as_ref() == Some(&self.source));
-        let found = self.limits.find(self.cluster, tenant_id, &limit.job_type)?;
-        limit.import(self.cluster, tenant_id, found, self.is_dry_run, is_pending)
+        limit.import(self.cluster, tenant_id, self.is_dry_run, is_pending)
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {

@@ -1,7 +1,5 @@
 //! Job limits and pauses. They are moved with the routes that set them.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_protocol::tenant_or_default;
@@ -37,12 +35,6 @@ struct Rate {
 
 const DIFFERS: &str = "the job type has another limit or pause here";
 
-/// The limits of the caller's tenants, each with its tenant.
-type Listed = Vec<(String, MovedJobLimit)>;
-
-/// What the cluster has for a job type.
-type Found = Result<Option<MovedJobLimit>, Rejected>;
-
 fn path(job_type: &str, action: &str, tenant_id: &str) -> String {
     let (job_type, tenant_id) = (escaped(job_type), escaped(tenant_or_default(tenant_id)));
     format!("/v2/job-limits/{job_type}{action}?tenantId={tenant_id}")
@@ -53,7 +45,8 @@ pub(crate) fn may_be_hidden(cluster: &Cluster, tenant_id: &str) -> Result<bool, 
     cluster.is_forbidden(&path("any-job-type", "", tenant_id))
 }
 
-pub(crate) fn list(cluster: &Cluster) -> Rejectable<Listed> {
+/// The limits of the caller's tenants, each with its tenant.
+pub(crate) fn list(cluster: &Cluster) -> Rejectable<Vec<(String, MovedJobLimit)>> {
     let moved = |it: JobLimit| {
         let JobLimit { job_type, max_active, per_header, paused, .. } = it;
         let rate = it.rate.map(|it| Rate { count: it.count, period_ms: it.period_ms });
@@ -64,30 +57,6 @@ pub(crate) fn list(cluster: &Cluster) -> Rejectable<Listed> {
     Ok(listed.map(|it| it.items.into_iter().map(moved).collect()))
 }
 
-/// Caches [`list`] during a run.
-#[derive(Default)]
-pub(crate) struct LimitCache {
-    listed: Option<Result<Listed, Rejected>>,
-    /// The tenants and job types that were looked up. The run may have changed their limits since.
-    stale: BTreeSet<(String, String)>,
-}
-
-impl LimitCache {
-    pub(crate) fn find(
-        &mut self,
-        cluster: &Cluster,
-        tenant_id: &str,
-        job_type: &str,
-    ) -> Result<Found, Failure> {
-        let is_fresh = self.stale.insert((tenant_id.to_owned(), job_type.to_owned()));
-        let listed = self.listed.take().filter(|_| is_fresh).map_or_else(|| list(cluster), Ok)?;
-        let listed = self.listed.insert(listed).as_ref().map_err(Rejected::clone);
-        let is_same =
-            |it: &&(String, MovedJobLimit)| it.0 == tenant_id && it.1.job_type == job_type;
-        Ok(listed.map(|all| all.iter().find(is_same).map(|it| it.1.clone())))
-    }
-}
-
 impl MovedJobLimit {
     pub(crate) fn outcome(&self, tenant_id: &str, status: Status) -> Outcome {
         Outcome::of(Kind::JobLimit, tenant_id, &self.job_type, status)
@@ -95,6 +64,11 @@ impl MovedJobLimit {
 
     fn is_limited(&self) -> bool {
         self.max_active.is_some() || self.rate.is_some()
+    }
+
+    fn find(&self, cluster: &Cluster, tenant_id: &str) -> Rejectable<Option<Self>> {
+        let is_same = |it: &(String, Self)| it.0 == tenant_id && it.1.job_type == self.job_type;
+        Ok(list(cluster)?.map(|all| all.into_iter().find(is_same).map(|it| it.1)))
     }
 
     /// Whether an earlier run has ended between the two requests of [`Self::set`].
@@ -116,18 +90,17 @@ impl MovedJobLimit {
             .call_optional(("PUT", &path(&self.job_type, "", tenant_id)), Some(&limit.to_string()))
     }
 
-    /// A limit that is `found` stays: it may protect work that runs in the cluster. Unless the import `is_pending`, it
+    /// A limit that the cluster has stays: it may protect work that runs there. Unless the import `is_pending`, it
     /// has been resumed, and a limit that is missing may have been removed on purpose.
     pub(crate) fn import(
         &self,
         cluster: &Cluster,
         tenant_id: &str,
-        found: Found,
         is_dry_run: bool,
         is_pending: bool,
     ) -> Result<Outcome, Failure> {
         let (job_type, outcome) = (&self.job_type, |status| self.outcome(tenant_id, status));
-        let result = match found {
+        let result = match self.find(cluster, tenant_id)? {
             Ok(None) if !is_pending => {
                 let warning = format!(
                     "'{job_type}' is not limited or paused again, because this import has been resumed"
@@ -150,13 +123,13 @@ impl MovedJobLimit {
         })
     }
 
-    pub(crate) fn verify(&self, tenant_id: &str, found: Found) -> Outcome {
-        let reason = match found {
-            Ok(Some(found)) if found == *self => return self.outcome(tenant_id, Status::Equal),
+    pub(crate) fn verify(&self, cluster: &Cluster, tenant_id: &str) -> Result<Outcome, Failure> {
+        let reason = match self.find(cluster, tenant_id)? {
+            Ok(Some(found)) if found == *self => return Ok(self.outcome(tenant_id, Status::Equal)),
             Ok(Some(_)) => DIFFERS.to_owned(),
             Ok(None) => "the job type is neither limited nor paused here".to_owned(),
             Err(Rejected(reason)) => reason,
         };
-        self.outcome(tenant_id, Status::Different).because(reason)
+        Ok(self.outcome(tenant_id, Status::Different).because(reason))
     }
 }

@@ -17,7 +17,7 @@ pub(crate) use self::facts::{Fact, Facts};
 use crate::batches::{Options, Pending, Sink, read_all};
 use crate::check::numbers;
 use crate::cluster::{Cluster, Rejected, to_json, unexpected};
-use crate::job_limits::{LimitCache, MovedJobLimit};
+use crate::job_limits::MovedJobLimit;
 use crate::messages::{self, Message};
 use crate::models::Definitions;
 use crate::report::{Outcome, Report, Status, Summary};
@@ -42,7 +42,6 @@ pub fn verify(
         source: source.name().to_owned(),
         seen: BTreeMap::new(),
         definitions: Definitions::default(),
-        limits: LimitCache::default(),
     };
     read_all(source, options, &mut verifier, report)?;
     if source.is_partial() {
@@ -73,7 +72,6 @@ struct Verifier<'a> {
     /// By tenant: the hashes of the source's keys. These eight bytes are all that is kept of an instance.
     seen: BTreeMap<String, Vec<u64>>,
     definitions: Definitions,
-    limits: LimitCache,
 }
 
 fn status(differences: &[String]) -> Status {
@@ -195,7 +193,7 @@ impl Sink for Verifier<'_> {
         limit: &MovedJobLimit,
         _: &Summary,
     ) -> Result<Outcome, Failure> {
-        Ok(limit.verify(tenant_id, self.limits.find(self.cluster, tenant_id, &limit.job_type)?))
+        limit.verify(self.cluster, tenant_id)
     }
 
     fn messages(&mut self, batch: &[Message]) -> Result<Vec<Outcome>, Failure> {
