@@ -21,10 +21,13 @@ import { session } from "./session.ts";
 
 const at = session("fp-");
 const FIRST = Number(process.env.SKEP_FORM_SEED ?? 1);
-const SEEDS = Array.from(
-  { length: Number(process.env.SKEP_FORM_SEEDS ?? 15) },
-  (_, it) => FIRST + it,
-);
+const COUNT = process.env.SKEP_FORM_SEEDS;
+/** Seeds that have found defects. */
+const REGRESSIONS = [1003, 1048, 1050, 1071, 1075, 1110, 1154, 1175];
+const SEEDS = [
+  ...Array.from({ length: Number(COUNT ?? 15) }, (_, it) => FIRST + it),
+  ...(COUNT ? [] : REGRESSIONS),
+];
 const ATTEMPTS_MAX = 8;
 
 /** One field on the screen; in a list, that of one row. */
@@ -60,6 +63,11 @@ const orEmpty = (value: unknown) =>
   value === "" || JSON.stringify(value) === "[]" ? null : (value ?? null);
 
 async function edit(me: Person, fields: readonly Field[], random: Random): Promise<void> {
+  // An open calendar covers the fields below it.
+  if ((await me.page.locator(".flatpickr-calendar.open").count()) > 0) {
+    await me.page.locator(".form").getByText("Amount:").click();
+    await me.rendered();
+  }
   const buttons = await me.page.locator(".fjs-repeat-render-add, .fjs-repeat-row-remove").all();
   const editable = (await placesOf(me, fields)).filter((it) => it.field.mode === "editable");
   if (buttons.length > 0 && random.oneIn(4)) await random.pick(buttons).click();
@@ -196,7 +204,9 @@ it.each(SEEDS)("stores what the screen showed, with seed %d", async (seed) => {
       ...fixed.map((it) => [it.container, it.key].filter(Boolean)),
     ]) {
       const old = valueAt(before, path);
-      if (old !== undefined) expect(valueAt(stored, path), `${path} in ${context}`).toEqual(old);
+      // The server's precondition does not tell a missing variable from null.
+      const isMissing = (old ?? valueAt(JSON.parse(initial), path)) === undefined;
+      if (!isMissing) expect(valueAt(stored, path), `${path} in ${context}`).toEqual(old);
     }
     return;
   }

@@ -40,13 +40,25 @@ export interface Resolution {
 /** Collects the conflicts of one attempt to save. */
 export class Resolver {
   private readonly conflicts: Edit[] = [];
+  /** Values that the user chose to keep, and that have changed again. */
+  private readonly changes = new Map<string, Change>();
   private isResolved = true;
 
   constructor(private readonly resolution: Resolution | undefined) {}
 
+  /** Notes a current value. `pick` does that too. */
+  observe({ name, current }: Change): void {
+    if (this.resolution?.keep !== "current") return;
+    const shown = this.resolution.conflicts.find((it) => it.name === name);
+    if (shown && !isSameJson(shown.current, current)) {
+      this.changes.set(name, { name, opened: shown.current, current });
+    }
+  }
+
   /** The value to store. Call `check` before storing it. */
   pick(edit: Edit): string | undefined {
     const { name, opened, current, mine } = edit;
+    this.observe(edit);
     if (isSameJson(current, opened) || isSameJson(current, mine)) return mine;
     this.conflicts.push(edit);
     if (this.resolution?.conflicts.some((it) => it.name === name && it.current === current)) {
@@ -59,6 +71,8 @@ export class Resolver {
   /** Throws all conflicts together, including those with a choice, so that one more choice settles them. */
   check(): void {
     if (!this.isResolved) throw new ConflictError(this.conflicts);
+    // A value that changed back is no conflict, but storing the user's would reverse their choice.
+    if (this.changes.size > 0) throw new ChangedError([...this.changes.values()]);
   }
 }
 

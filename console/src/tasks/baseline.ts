@@ -75,6 +75,7 @@ export class Baseline {
   /** The stored values at these paths have changed, and the form shows the new ones. */
   replaced(paths: readonly Path[]): void {
     const isKept = (path: Path) => !paths.some((it) => startsWith(path, it));
+    this.removed.splice(0, this.removed.length, ...this.removed.filter(isKept));
     this.cleared.splice(0, this.cleared.length, ...this.cleared.filter(([path]) => isKept(path)));
     for (const [key, path] of this.touched) if (!isKept(path)) this.touched.delete(key);
     this.reappear();

@@ -43,6 +43,7 @@ export function changedVariables(filled: Filled, now: Values, resolution?: Resol
 
   const merge = (edit: Edit, initial: string | undefined): string | undefined => {
     const { name, opened, current, mine } = edit;
+    resolver.observe(edit);
     if (opened === mine || (isUnchanged(opened, mine) && isSameJson(opened, current)))
       return current;
     if (opened === undefined && isSameJson(mine, initial)) return current ?? mine;

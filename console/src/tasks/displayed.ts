@@ -1,11 +1,16 @@
 /** What a form displays of the stored variables, and how it follows a change of them. */
-import { type Form, type FormFieldRegistry, getSchemaVariables } from "@bpmn-io/form-js-viewer";
+import {
+  type Form,
+  type FormFieldRegistry,
+  getSchemaVariables,
+  runExpressionEvaluation,
+} from "@bpmn-io/form-js-viewer";
 import type { Change } from "../conflicts/resolver.ts";
 import { children, isSameJson } from "../json.ts";
 import type { Baseline } from "./baseline.ts";
 import type { ExpressionPasses } from "./expression-passes.ts";
 import { jsonReader, type Path, setValue, startsWith, valueAt, withJson } from "./paths.ts";
-import { domIdOf, keyedInstances } from "./read-form.ts";
+import { domIdOf, type FieldInstance, keyedInstances } from "./read-form.ts";
 
 interface Component {
   type?: string;
@@ -65,8 +70,7 @@ export class Displayed {
       const [old, next] = [before(path), now(path)];
       if (isSameJson(old, next)) return [];
       const isEdited =
-        JSON.stringify(valueAt(data, path)) !== JSON.stringify(valueAt(initial, path)) ||
-        this.baseline.removed.some((row) => startsWith(row, path));
+        JSON.stringify(valueAt(data, path)) !== JSON.stringify(valueAt(initial, path));
       if (!isEdited) return [path];
       if (this.fields.some((field) => startsWith(path, field))) return [];
       const members = [old, next].flatMap((it) =>
@@ -110,10 +114,32 @@ export class Displayed {
       const isLost = Array.isArray(shown)
         ? json[0] !== "[" || shown.length < children(json).size
         : shown === null || shown === "" || (type === "checkbox" && json !== String(shown));
-      const isUnshown = isLost || (isDropped && !this.baseline.isTouched(instance.valuePath));
+      const isUnshown =
+        isLost ||
+        lacksOption(this.form, instance, shown) ||
+        (isDropped && !this.baseline.isTouched(instance.valuePath));
       return isUnshown ? [[instance.valuePath.join("."), json]] : [];
     });
   }
+}
+
+/** Whether computed options lack a value. The viewer clears such a value only in an editable field. */
+function lacksOption(form: Form, instance: FieldInstance, value: unknown): boolean {
+  const field = (form.get("formFieldRegistry") as FormFieldRegistry).get(instance.id);
+  const { values, valuesKey, valuesExpression } = field;
+  if (valuesKey === undefined && (values !== undefined || !valuesExpression)) return false;
+  const options: unknown =
+    valuesKey === undefined
+      ? runExpressionEvaluation(
+          form.get("expressionLanguage"),
+          valuesExpression,
+          instance.expressionContextInfo,
+        )
+      : form._getState().initialData[valuesKey];
+  const offered = new Set(
+    (Array.isArray(options) ? options : []).map((it) => JSON.stringify(it?.value ?? it)),
+  );
+  return [value].flat().some((it) => !offered.has(JSON.stringify(it)));
 }
 
 /** The rest of the state cannot be cloned. */

@@ -17,6 +17,15 @@ export function setValue(data: unknown, path: Path, value: unknown): void {
   if (typeof parent === "object" && parent !== null) (parent as Tree)[path.at(-1) ?? ""] = value;
 }
 
+/** The same, but creates the missing parents. */
+export function createValue(data: unknown, path: Path, value: unknown): void {
+  const parent = path.slice(0, -1);
+  if ((valueAt(data, parent) ?? null) === null) {
+    createValue(data, parent, typeof path.at(-1) === "number" ? [] : {});
+  }
+  setValue(data, path, value);
+}
+
 /** Looks up many paths in one JSON text, and splits each container once. */
 export function jsonReader(json: string | undefined): (path: Path) => string | undefined {
   let members: Map<string, string> | undefined;

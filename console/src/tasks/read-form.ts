@@ -5,20 +5,49 @@ import type { Baseline } from "./baseline.ts";
 import type { Filled } from "./changes.ts";
 import { settled } from "./expression-passes.ts";
 import { afterPaint } from "./paint.ts";
-import { type Path, setValue, valueAt } from "./paths.ts";
+import { createValue, type Path, setValue, type Tree, valueAt } from "./paths.ts";
 import { NO_FILES, submission } from "./submission.ts";
 import type { Typing } from "./typing.ts";
 
-interface FieldInstance {
+export interface FieldInstance {
   id: string;
   instanceId: string;
   valuePath: Path;
   indexes?: Record<string, number>;
+  expressionContextInfo: object;
 }
 
+const registryOf = (form: Form) =>
+  form.get("formFieldInstanceRegistry") as Record<"getAll" | "getAllKeyed", () => FieldInstance[]>;
+
 /** The visible fields that have a value, once for each row of a list. */
-export const keyedInstances = (form: Form): FieldInstance[] =>
-  (form.get("formFieldInstanceRegistry") as { getAllKeyed(): FieldInstance[] }).getAllKeyed();
+export const keyedInstances = (form: Form): FieldInstance[] => registryOf(form).getAllKeyed();
+
+/**
+ * The paths of the lists in which the user added or removed rows. Gives them all their rows in `submitted`: the viewer
+ * omits a row without a submitted field, and a list without such rows.
+ */
+function completeResizedLists({ form, baseline }: Parts, submitted: Tree): Path[] {
+  const fields = form.get("formFieldRegistry") as FormFieldRegistry;
+  const [{ data }, initial] = [form._getState(), baseline.initial()];
+  const removedFrom = new Set(baseline.removed.map((row) => row.slice(0, -1).join(".")));
+  const resized: Path[] = [];
+  for (const { id, valuePath: path } of registryOf(form).getAll()) {
+    const rows = fields.get(id)?.isRepeating && valueAt(data, path);
+    if (!Array.isArray(rows)) continue;
+    const before = valueAt(initial, baseline.original(path));
+    const hasSameLength = rows.length === (Array.isArray(before) ? before.length : 0);
+    if (hasSameLength && !removedFrom.has(path.join("."))) continue;
+    const own = valueAt(submitted, path);
+    createValue(
+      submitted,
+      path,
+      rows.map((_, at) => valueAt(own, [at]) ?? {}),
+    );
+    resized.push(path);
+  }
+  return resized;
+}
 
 /** The viewer builds it from the same parts. */
 export const domIdOf = (form: Form, { id, indexes = {} }: FieldInstance): string =>
@@ -67,6 +96,7 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
     const isEmpty = fields.get(id).type === "filepicker" && valueAt(data, valuePath) === null;
     if (isEmpty) setValue(data, valuePath, NO_FILES);
   }
+  const resized = completeResizedLists(parts, data);
   await uploads.resolve(data, files);
   const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
   const initial = baseline.initial();
@@ -83,6 +113,7 @@ export async function readForm(parts: Parts, stored: string): Promise<Filled | u
     initial,
     submitted: data,
     removed: baseline.removed,
+    resized,
     fields: paths,
     readOnly: readOnly.map((it) => it.valuePath),
     answered: answered.map((it) => it.valuePath),

@@ -18,6 +18,8 @@ export interface Submission {
   readOnly?: readonly Path[];
   /** Those that are written even if their value is the initial one. */
   answered?: readonly Path[];
+  /** The lists in which rows were added or removed. They are edited, even if no field is. */
+  resized?: readonly Path[];
   /** The text in each number input. */
   typed: readonly string[];
   /** The path that each row of a dynamic list had when it was removed, in the order of removal. */
@@ -54,15 +56,16 @@ export function submission({
   fields,
   readOnly = [],
   answered = [],
+  resized = [],
   typed,
   removed,
 }: Submission): string {
   const fieldPaths = new Set(fields.map((path) => JSON.stringify(path)));
-  const answers = new Set(answered.map((path) => JSON.stringify(path)));
+  const answers = new Set([...answered, ...resized].map((path) => JSON.stringify(path)));
   const fixed = new Set(readOnly.map((path) => JSON.stringify(path)));
   /** The paths of the editable fields, and of all that contains one. */
   const editable = new Set(
-    fields
+    [...fields, ...resized]
       .filter((path) => !fixed.has(JSON.stringify(path)))
       .flatMap((path) => path.map((_, last) => JSON.stringify(path.slice(0, last + 1)))),
   );
