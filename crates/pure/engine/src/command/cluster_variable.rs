@@ -60,8 +60,8 @@ fn decide(
 ) -> Result<ClusterVariableRecord, (RejectionType, String)> {
     let (mut count, mut bytes) = state.cluster_variable_totals();
     let expected = record.expected_value.take();
-    match (intent, state.cluster_variable(&record)) {
-        (Intent::Create, None) => count += 1,
+    let stored = match (intent, state.cluster_variable(&record)) {
+        (Intent::Create, None) => None,
         (Intent::Create, Some(_)) => {
             return Err((RejectionType::AlreadyExists, "it already exists: update it".to_owned()));
         }
@@ -70,18 +70,20 @@ fn decide(
             return Err((RejectionType::AlreadyExists, "it has changed: read it again".to_owned()));
         }
         (Intent::Delete, Some(stored)) => return Ok(stored),
-        (_, Some(_)) if record.is_connector_state() => {}
-        (_, Some(stored)) => {
-            bytes -= stored.encoded_len();
-            record.has_secret_references = stored.has_secret_references;
-            if record.metadata.is_empty() {
-                record.metadata = stored.metadata;
-            }
-        }
-    }
+        (_, stored) => stored,
+    };
     // The limits bound what every leader holds in memory, which this is not part of.
     if record.is_connector_state() {
         return Ok(record);
+    }
+    if let Some(stored) = stored {
+        bytes -= stored.encoded_len();
+        record.has_secret_references = stored.has_secret_references;
+        if record.metadata.is_empty() {
+            record.metadata = stored.metadata;
+        }
+    } else {
+        count += 1;
     }
     bytes += record.encoded_len();
     if count > CLUSTER_VARIABLES_MAX || bytes > CLUSTER_VARIABLES_BYTES_MAX {

@@ -12,7 +12,6 @@ use skep_search::{Cell, Row, Search, Test};
 use super::access::READ_CLUSTER_VARIABLE;
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
-use crate::state::after_connector_state;
 
 /// Bytes of a value whose transcoding takes about as long as a look at a row.
 const BYTES_PER_ROW: usize = 256;
@@ -131,16 +130,13 @@ impl Scan {
     pub(super) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<Page<ClusterVariable>> {
         let Some(first) = self.next.take() else { return self.draft.complete(lookup, |_, _| {}) };
         let state = lookup.state;
-        state.cluster_variables.scan(&first, None, &mut |key, record| {
+        let is_lookup = self.is_lookup;
+        let mut visit = |key: &(String, String), record: &ClusterVariableRecord| {
             if lookup.is_over() {
                 self.next = Some(key.clone());
                 return ControlFlow::Break(());
             }
             lookup.spend(1 + record.value.len() / BYTES_PER_ROW);
-            if record.is_connector_state() && !self.is_lookup {
-                self.next = Some(after_connector_state());
-                return ControlFlow::Break(());
-            }
             if lookup.rights.is_none_or(|rights| may_read(rights, record)) {
                 let variable = ClusterVariable::from(record.clone());
                 let (is_match, bytes) = matches(&self.draft.search, &variable);
@@ -149,8 +145,14 @@ impl Scan {
                     self.draft.offer(&variable, || variable.clone());
                 }
             }
-            if self.is_lookup { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
+            if is_lookup { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+        // A lookup by key also finds the rows that a listing skips.
+        if is_lookup {
+            state.cluster_variables.scan(&first, None, &mut visit);
+        } else {
+            state.scan_cluster_variables(first, visit);
+        }
         if self.next.is_none() {
             self.draft.finish();
         }

@@ -37,11 +37,6 @@ fn key_of(record: &ClusterVariableRecord) -> (String, String) {
     (record.tenant_id.clone(), record.name.clone())
 }
 
-/// The least key behind the connector state.
-pub(crate) fn after_connector_state() -> (String, String) {
-    (format!("{}\0", ClusterVariableRecord::CONNECTOR_SCOPE), String::new())
-}
-
 fn context<const N: usize>(entries: [(&str, Context); N]) -> Context {
     entries.into_iter().map(|(name, value)| (Arc::from(name), value.into())).collect()
 }
@@ -56,44 +51,61 @@ impl State {
     }
 
     pub(crate) fn put_cluster_variable(&mut self, record: &ClusterVariableRecord) {
-        self.remove_cluster_variable(record);
-        self.cluster_variables.insert(key_of(record), record.clone());
-        if let Some((count, bytes)) = &mut self.cluster_variable_cache.get_mut().totals
-            && !record.is_connector_state()
-        {
-            *count += 1;
-            *bytes += record.encoded_len();
-        }
+        self.replace_cluster_variable(record, Some(record));
     }
 
     pub(crate) fn remove_cluster_variable(&mut self, record: &ClusterVariableRecord) {
-        if record.is_connector_state() {
-            if self.cluster_variable(record).is_some() {
-                self.cluster_variables.remove(&key_of(record));
-            }
-            return;
-        }
-        let mut totals = self.cluster_variable_cache.take().totals;
-        if let Some(stored) = self.cluster_variable(record) {
-            self.cluster_variables.remove(&key_of(record));
-            totals = totals.map(|(count, bytes)| (count - 1, bytes - stored.encoded_len()));
-        }
-        self.cluster_variable_cache.get_mut().totals = totals;
+        self.replace_cluster_variable(record, None);
     }
 
-    /// Visits the variables of all scopes. It seeks past the connector state, which has no limit.
-    pub(crate) fn each_cluster_variable(&self, mut visit: impl FnMut(&ClusterVariableRecord)) {
-        let mut next = Some(Default::default());
+    fn replace_cluster_variable(
+        &mut self,
+        like: &ClusterVariableRecord,
+        new: Option<&ClusterVariableRecord>,
+    ) {
+        let old = self.cluster_variable(like);
+        if old.is_some() {
+            self.cluster_variables.remove(&key_of(like));
+        }
+        if let Some(new) = new {
+            self.cluster_variables.insert(key_of(like), new.clone());
+        }
+        // The cache is derived from `scan_cluster_variables`, which skips connector state.
+        if like.is_connector_state() {
+            return;
+        }
+        let size =
+            |it: Option<&ClusterVariableRecord>| it.map_or((0, 0), |it| (1, it.encoded_len()));
+        let (added, removed) = (size(new), size(old.as_ref()));
+        let totals = self.cluster_variable_cache.take().totals;
+        self.cluster_variable_cache.get_mut().totals =
+            totals.map(|(count, bytes)| (count + added.0 - removed.0, bytes + added.1 - removed.1));
+    }
+
+    /// Visits the variables from a key on. It seeks past the connector state, which has no limit.
+    pub(crate) fn scan_cluster_variables(
+        &self,
+        first: (String, String),
+        mut visit: impl FnMut(&(String, String), &ClusterVariableRecord) -> ControlFlow<()>,
+    ) {
+        let mut next = Some(first);
         while let Some(first) = next.take() {
-            self.cluster_variables.scan(&first, None, &mut |_, record| {
+            self.cluster_variables.scan(&first, None, &mut |key, record| {
                 if record.is_connector_state() {
-                    next = Some(after_connector_state());
+                    next = Some((format!("{}\0", record.tenant_id), String::new()));
                     return ControlFlow::Break(());
                 }
-                visit(record);
-                ControlFlow::Continue(())
+                visit(key, record)
             });
         }
+    }
+
+    /// Visits the variables of all scopes.
+    pub(crate) fn each_cluster_variable(&self, mut visit: impl FnMut(&ClusterVariableRecord)) {
+        self.scan_cluster_variables(Default::default(), |_, record| {
+            visit(record);
+            ControlFlow::Continue(())
+        });
     }
 
     /// The number of cluster variables, and their bytes.
@@ -171,23 +183,19 @@ impl State {
 
     fn cluster_scope(&self, tenant_id: &str, is_masked: bool) -> Context {
         let mut entries = Vec::new();
-        self.cluster_variables.scan(
-            &(tenant_id.to_owned(), String::new()),
-            None,
-            &mut |_, record| {
-                if record.tenant_id != tenant_id || record.is_connector_state() {
-                    return ControlFlow::Break(());
-                }
-                let bytes = if is_masked && record.has_secret_references {
-                    mask_all(&record.value, &mut BTreeSet::new()).into()
-                } else {
-                    record.value.clone()
-                };
-                let value = Value::from_msgpack_shared(bytes).unwrap_or(Value::Null);
-                entries.push((Arc::from(&*record.name), value));
-                ControlFlow::Continue(())
-            },
-        );
+        self.scan_cluster_variables((tenant_id.to_owned(), String::new()), |_, record| {
+            if record.tenant_id != tenant_id {
+                return ControlFlow::Break(());
+            }
+            let bytes = if is_masked && record.has_secret_references {
+                mask_all(&record.value, &mut BTreeSet::new()).into()
+            } else {
+                record.value.clone()
+            };
+            let value = Value::from_msgpack_shared(bytes).unwrap_or(Value::Null);
+            entries.push((Arc::from(&*record.name), value));
+            ControlFlow::Continue(())
+        });
         entries.into()
     }
 }

@@ -61,9 +61,7 @@ use crate::budget::RowMeter;
 pub(crate) use agents::{AgentInstance, keys_below};
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
 pub(crate) use claims::Claim;
-pub(crate) use cluster_variables::{
-    CLUSTER_VARIABLES_ROOT, after_connector_state, is_cluster_variables,
-};
+pub(crate) use cluster_variables::{CLUSTER_VARIABLES_ROOT, is_cluster_variables};
 pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
 pub use digest::{DIGEST_VERSION, StateDigest};
