@@ -4,6 +4,8 @@
 //! ranges, steps and names everywhere; `?` for `*` in the days; in the day of the month `L`, `L-3`,
 //! `LW`, `15W`; in the day of the week `5L` (the last Friday) and `5#2` (the second Friday), where 0
 //! and 7 are Sunday.
+//!
+//! `croner` gives other slots: it runs a fixed time that summer time skips, runs a repeated one only once, and lacks `L-3`.
 
 mod fields;
 
