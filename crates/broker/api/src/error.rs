@@ -2,6 +2,10 @@
 
 use crate::settings::SettingsError;
 
+/// Why a broker without a view rejects a query. Clients match a phrase of it, which a test of the gateway checks.
+pub const VIEW_OFF_REASON: &str =
+    "the view is disabled in this cluster; start its brokers without --view off";
+
 /// Why a command got no response from the engine. Each kind says what the caller should do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BrokerError {

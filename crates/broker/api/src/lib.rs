@@ -53,7 +53,7 @@ pub use cluster_config::{
     RESTORED_CONFIG_VERSION, active_members, check_counts, round_robin,
 };
 pub use environment::{Environment, NodeClock};
-pub use error::BrokerError;
+pub use error::{BrokerError, VIEW_OFF_REASON};
 pub use exporting::{
     DesiredExporterState, ExporterChange, Exporting, ExportingState, exporter_state_json,
 };

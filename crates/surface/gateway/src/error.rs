@@ -220,4 +220,9 @@ mod tests {
             assert_eq!((kind.code(), kind.status().as_u16()), (code, status));
         }
     }
+
+    #[test]
+    fn clients_recognise_a_broker_without_a_view() {
+        assert!(skep_rest_model::KnownError::ViewOff.is_in(skep_broker_api::VIEW_OFF_REASON));
+    }
 }

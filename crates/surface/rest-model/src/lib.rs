@@ -96,6 +96,7 @@ pub mod incidents;
 pub mod instances;
 pub mod job_limits;
 pub mod jobs;
+mod known_error;
 mod lenient;
 pub mod management;
 pub mod messages;
@@ -111,4 +112,5 @@ pub mod user_tasks;
 pub use common::{
     File, Items, Key, Object, OnlyReference, OperationReference, OrderedMap, Problem, Text, Time,
 };
+pub use known_error::KnownError;
 pub use lenient::read;

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::path::Path;
 
 use skep_client::ErrorKind;
+use skep_rest_model::KnownError;
 
 /// The outcome of a command that failed.
 #[derive(Debug)]
@@ -105,7 +106,7 @@ impl Failure {
             Self::Answer(_) => "Check the variables against what the model expects.",
             Self::Different(_) => "Each difference is listed with its location in the tables.",
             Self::Unreachable(_) => "Check that the cluster is up and that the address is correct.",
-            Self::Cluster(error) if error.message().contains("Expected the entity '") => {
+            Self::Cluster(error) if KnownError::UnknownEntity.is_in(error.message()) => {
                 "The server is of an older release, which cannot list this. Upgrade it."
             }
             Self::Cluster(error) => {

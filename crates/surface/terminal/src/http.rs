@@ -10,6 +10,7 @@ pub use skep_http::Response;
 use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use skep_http::tls::Problem;
 use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, StatusCode};
+use skep_rest_model::KnownError;
 
 use crate::access;
 use crate::failure::Failure;
@@ -222,12 +223,6 @@ impl Server {
     }
 }
 
-/// How the REST port responds to a management path.
-pub const NO_SUCH_PATH: &str = "No endpoint has this path";
-
-/// How a management port responds until its node has started. It has not routed the request.
-const STARTING: &str = "This node is starting";
-
 /// The remedy for an error response with this status.
 pub type Advice = fn(u16) -> &'static str;
 
@@ -250,10 +245,10 @@ pub fn ask(
                 let (status, text) = (response.status.as_u16(), response.text());
                 access::check(status, &text)?;
                 let is_last = index + 1 == servers.len();
-                if is_last || status != 503 || !text.contains(STARTING) {
+                if is_last || status != 503 || !KnownError::Starting.is_in(&text) {
                     return read_answer(status, &text, advice);
                 }
-                errors.push(STARTING.to_owned());
+                errors.push(KnownError::Starting.to_string());
             }
             Err(error) if method == "GET" || error.is_unsent() => errors.push(error.to_string()),
             Err(error) => {
@@ -283,7 +278,7 @@ pub fn read_answer(status: u16, text: &str, advice: Advice) -> Result<Value, Fai
         503 => 7,
         _ => 1,
     };
-    let advice = if detail.starts_with(NO_SUCH_PATH) {
+    let advice = if detail.starts_with(KnownError::NoSuchPath.phrase()) {
         "This is not the management port, which is 9600 by default."
     } else {
         advice(status)

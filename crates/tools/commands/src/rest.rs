@@ -6,9 +6,9 @@ use clap::Args;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_client::{Credentials, ErrorKind};
-use skep_rest_model::Problem;
+use skep_rest_model::{KnownError, Problem};
 use skep_terminal::access;
-use skep_terminal::http::{NO_SUCH_PATH, Response};
+use skep_terminal::http::Response;
 use skep_terminal::server::Server;
 
 use crate::connection::ConnectionArgs;
@@ -216,7 +216,7 @@ fn read(status: u16, text: &str) -> Result<Value, Failure> {
     let problem = json.and_then(|json| typed::<Problem>(&json).ok());
     let detail = problem.map(|it| it.detail).filter(|it| !it.is_empty());
     let message = detail.unwrap_or_else(|| format!("the REST API responded with status {status}"));
-    let advice = if message.starts_with(NO_SUCH_PATH) {
+    let advice = if message.starts_with(KnownError::NoSuchPath.phrase()) {
         "The server may be of an older release that lacks this command, or this is not its REST port."
     } else {
         kind.advice()

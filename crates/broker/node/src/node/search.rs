@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use prost::Message;
-use skep_broker_api::{BrokerError, RpcError};
+use skep_broker_api::{BrokerError, RpcError, VIEW_OFF_REASON};
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::{FeatureLevel, PartitionId};
@@ -162,9 +162,8 @@ impl NodeState {
                 view.ask(partition, view_request, committed, VIEW_WAIT_TIMEOUT).await
             }
             None => {
-                let reason =
-                    "the view is disabled in this cluster; start its brokers without --view off";
-                let problem = Problem { kind: ProblemKind::Off.into(), reason: reason.to_owned() };
+                let reason = VIEW_OFF_REASON.to_owned();
+                let problem = Problem { kind: ProblemKind::Off.into(), reason };
                 ViewResponse { problem: Some(problem), ..ViewResponse::default() }
             }
         }

@@ -123,7 +123,7 @@ const LAW: &[(&str, &[&str])] = &[
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
-    ("terminal", &["text", "http", "client", "env"]),
+    ("terminal", &["text", "http", "client", "env", "rest-model"]),
     ("bench", &["text", "env", "client", "terminal"]),
     (
         "import",

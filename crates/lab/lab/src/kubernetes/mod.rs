@@ -23,6 +23,7 @@ use std::time::Instant;
 
 use k8s_openapi::api::core::v1;
 use parking_lot::Mutex;
+use skep_rest_model::KnownError;
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
@@ -213,7 +214,7 @@ impl Release {
                 Err(Failure::Unreachable(_)) if began.elapsed() < LISTEN_TIMEOUT => {
                     std::thread::sleep(POLL_INTERVAL);
                 }
-                Err(failure) if failure.is_about("Fault injection is disabled") => {
+                Err(failure) if failure.is_about(KnownError::FaultsDisabled.phrase()) => {
                     let advice = "Upgrade the release with chaos.enabled=true and a token.";
                     let message = self.explain(failure).text();
                     return Err(Failure::guided(5, message, advice));

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use axum::Router;
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
+use skep_rest_model::KnownError;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -77,7 +78,7 @@ async fn respond(mut routes: watch::Receiver<Option<Router>>, request: Request) 
         Some(router) => router.oneshot(request).await.into_response(),
         None if is_probe => probe_while_starting(request.uri().path()),
         None => {
-            let message = "This node is starting; retry when /startup returns 200";
+            let message = format!("{}; retry when /startup returns 200", KnownError::Starting);
             let error = GatewayError::new(ErrorKind::Unavailable, message);
             problem::write(error.into_response(), request.uri().path())
         }

@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::AccessProblem;
 use skep_client::proto::{BrokerInfo, TopologyResponse};
+use skep_rest_model::KnownError;
 use skep_rest_model::management::cluster::{Upgrade, Zones};
 use skep_terminal::http;
 
@@ -61,7 +62,7 @@ impl StatusArgs {
         let (distributions, view) = (field("distributions")?, field("view")?);
         let zones = match self.actuator(connection, "zones") {
             // An earlier release.
-            Err(failure) if failure.is_about(http::NO_SUCH_PATH) => None,
+            Err(failure) if failure.is_about(KnownError::NoSuchPath.phrase()) => None,
             zones => zones?,
         };
         let Zones { zones, warnings } = zones.as_ref().map(typed).transpose()?.unwrap_or_default();

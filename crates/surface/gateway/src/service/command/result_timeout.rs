@@ -7,6 +7,7 @@ use futures::stream::FuturesUnordered;
 use skep_broker_api::read::{Awaited, StateQuery, StateResult};
 use skep_protocol::access::Rights;
 use skep_protocol::{NO_KEY, permission};
+use skep_rest_model::KnownError;
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CAUSE_CHARS_MAX, DIAGNOSIS_TIMEOUT};
@@ -45,7 +46,8 @@ impl Scope {
 fn text(awaited: &Awaited, timeout: Duration, rights: Option<&Rights>) -> String {
     let instance = awaited.process_instance_key;
     let expected = format!(
-        "Expected process instance '{instance}' to complete within {} ms, but",
+        "Expected {}{instance}' to complete within {} ms, but",
+        KnownError::ResultTimeout,
         timeout.as_millis()
     );
     let Some(incident) = &awaited.incident else {

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use skep_broker_api::read::{BufferedMessage, Element, Incident, Timer, UserTask, WaitState};
+use skep_rest_model::KnownError;
 use skep_view::{Entity, Values};
 use tonic::{Request, Response, Status, async_trait};
 
@@ -77,8 +78,9 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
         "timers" => scope.search_state::<Timer>(&query?).await,
         "buffered-messages" => scope.search_state::<BufferedMessage>(&query?).await,
         entity => Err(GatewayError::invalid(format!(
-            "Expected the entity 'incidents', 'element-instances', 'user-tasks', 'wait-states', \
-             'timers' or 'buffered-messages', but found '{entity}'"
+            "{} 'incidents', 'element-instances', 'user-tasks', 'wait-states', \
+             'timers' or 'buffered-messages', but found '{entity}'",
+            KnownError::UnknownEntity
         ))),
     }
 }

@@ -10,6 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::Route;
 use axum::routing::future::RouteFuture;
 use http::{HeaderValue, StatusCode, Uri, header};
+use skep_rest_model::KnownError;
 use tower::Service;
 
 use crate::error::GatewayError;
@@ -151,9 +152,10 @@ pub(crate) fn accepts_json(accept: Option<&HeaderValue>) -> bool {
 
 /// No such path.
 pub(crate) async fn not_found() -> Problem {
-    Problem::not_found(
-        "No endpoint has this path; the REST API is under /v2, see /openapi.json on the REST port",
-    )
+    Problem::not_found(format!(
+        "{}; the REST API is under /v2, see /openapi.json on the REST port",
+        KnownError::NoSuchPath
+    ))
 }
 
 /// No such method on this path.

@@ -7,6 +7,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, StatusCode, header};
 use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
+use skep_rest_model::KnownError;
 use skep_rest_model::management::faults::{ClearedFaults, CrashPoint, FaultTargets, Faults};
 use subtle::ConstantTimeEq;
 
@@ -63,9 +64,10 @@ pub(super) async fn guard(management: &Management, request: Request, next: Next)
 }
 
 fn unarmed() -> Problem {
-    Problem::not_found(
-        "Fault injection is disabled on this node; start it with --chaos and a token (--chaos-token-file)",
-    )
+    Problem::not_found(format!(
+        "{} on this node; start it with --chaos and a token (--chaos-token-file)",
+        KnownError::FaultsDisabled
+    ))
 }
 
 fn chaos(management: &Management) -> Result<&Chaos, Problem> {

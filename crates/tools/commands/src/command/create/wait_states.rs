@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use console::truncate_str;
 use serde_json::{Value, json};
 use skep_client::Client;
-use skep_rest_model::Key;
 use skep_rest_model::search::{ElementInstance, Incident, Wait, WaitState};
+use skep_rest_model::{Key, KnownError};
 
 use crate::failure::Failure;
 use crate::output::{Format, note, or_empty, rows_as_table};
@@ -24,7 +24,7 @@ const CAUSE_WIDTH_MAX: usize = 80;
 
 /// The key of the instance that an error is about, whose result was awaited in vain.
 pub(super) fn instance_of(message: &str) -> Option<i64> {
-    let (_, behind) = message.split_once("process instance '")?;
+    let (_, behind) = message.split_once(KnownError::ResultTimeout.phrase())?;
     behind.split('\'').next()?.parse().ok()
 }
 
