@@ -1,15 +1,17 @@
-//! Why a connector has no result.
+//! The error of a connector, with its code and its retry policy.
 
 use std::time::Duration;
 
 use serde_json::json;
 use skep_feel::Value;
 
-use crate::api::ApiError;
-use crate::feel::{context, from_json};
+use crate::data::feel::{context, from_json};
+
+/// The error code of a call without a response, as Camunda's connector reports it.
+pub(crate) const NO_RESPONSE: &str = "408";
 
 /// The variable `error`. Its message may contain secrets until it is masked.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Failure {
     pub(crate) code: Option<String>,
     pub(crate) message: String,
@@ -19,7 +21,7 @@ pub(crate) struct Failure {
     pub(crate) is_permanent: bool,
     /// The least backoff, whatever the model sets.
     pub(crate) retry_after: Duration,
-    /// The endpoint has done nothing, and asks to try later. The job waits, and keeps its retries.
+    /// The endpoint has rejected the request with a rate limit. The job waits, and keeps its retries.
     pub(crate) is_throttled: bool,
     /// The request may have arrived, though its response has not.
     pub(crate) is_interrupted: bool,
@@ -28,15 +30,11 @@ pub(crate) struct Failure {
 impl Failure {
     /// A failure that uses up one retry.
     pub(crate) fn retryable(code: &str, message: impl Into<String>) -> Self {
-        Self {
-            code: Some(code.to_owned()),
-            message: message.into(),
-            variables: None,
-            is_permanent: false,
-            retry_after: Duration::ZERO,
-            is_throttled: false,
-            is_interrupted: false,
-        }
+        Self { code: Some(code.to_owned()), message: message.into(), ..Self::default() }
+    }
+
+    pub(crate) fn no_response(message: impl Into<String>) -> Self {
+        Self::retryable(NO_RESPONSE, message)
     }
 
     /// A failure with a code that raises an incident at once.
@@ -62,27 +60,12 @@ impl Failure {
 /// A mistake in the model or in the settings.
 impl From<String> for Failure {
     fn from(message: String) -> Self {
-        Self {
-            code: None,
-            message,
-            variables: None,
-            is_permanent: true,
-            retry_after: Duration::ZERO,
-            is_throttled: false,
-            is_interrupted: false,
-        }
+        Self { message, is_permanent: true, ..Self::default() }
     }
 }
 
 impl From<&str> for Failure {
     fn from(message: &str) -> Self {
         message.to_owned().into()
-    }
-}
-
-/// It has no code, so that an error expression cannot mistake the cluster's 404 for that of the endpoint.
-impl From<ApiError> for Failure {
-    fn from(error: ApiError) -> Self {
-        Self { is_permanent: !error.is_transient(), ..error.to_string().into() }
     }
 }

@@ -1,52 +1,47 @@
 //! The built-in connectors. They reach the cluster only through its public REST API, also inside a server. See ADR 38.
 //!
-//! | module | job |
-//! |---|---|
-//! | `runtime` | starts and stops everything |
-//! | `api`, `remote` | the cluster's REST API, in this process or over HTTP |
-//! | `state` | what runtimes share through that API: path owners, listener problems, encrypted tokens, receipts of mails |
-//! | `declaration` | the settings of each connector, and the element templates that are generated from them |
-//! | `outbound` | the job worker, result and error expressions, and one file per connector |
-//! | `inbound` | finds the deployed listeners, correlates events, and has the webhook and the e-mail listener |
-//! | `secrets` | where secrets come from, where a model may use them, and their masking |
-//! | `egress` | the only way to other hosts: the allowlist and the HTTP clients |
-//! | `documents`, `multipart`, `media`, `packed` | document references and message bodies |
-//! | `mail` | SMTP, IMAP and MIME for the e-mail connectors |
-//! | `feel` | FEEL over JSON |
-//! | `listen` | the webhook port of `skep connectors` |
+//! A module uses only the layers below it in this table. `Cargo.toml` declares them for `cargo xtask tidy`, together with
+//! the layers inside `outbound` and `inbound`.
 //!
-//! To add an outbound connector, declare its settings, implement `outbound::Connector` in a file of its own, and list it in
-//! `outbound::all`, in `skep_bpmn::connectors::BUILT_IN` and among the templates.
+//! | layer | job |
+//! |---|---|
+//! | `runtime`, `listen` | starts and stops everything; the webhook port of `skep connectors` |
+//! | `outbound`, `inbound` | the job worker and its connectors; the webhook and the e-mail listener |
+//! | `shared`, `mail` | the settings and clients that all connectors share; SMTP, IMAP and MIME |
+//! | `cluster`, `egress`, `secrets` | the cluster's REST API; the only way to other hosts; secret stores and masking |
+//! | `failure` | the error of a connector, with its code and its retry policy |
+//! | `data`, `cache` | FEEL over JSON, message bodies and files; the bounded cache |
+//! | `declaration`, `limits` | the settings of each connector, and the element templates that are generated from them |
+//!
+//! To add an outbound connector, declare its settings, implement `outbound::connector::Connector` in a file of its own, and
+//! list it in `outbound::all`, in `skep_bpmn::connectors::BUILT_IN` and among the templates.
 //!
 //! *Never:* a request that bypasses `egress`; a secret in an error or a log; a masked result; state on a local disk.
 #![forbid(unsafe_code)]
 
-mod api;
+mod cache;
+mod cluster;
+mod data;
 mod declaration;
-mod documents;
 mod egress;
 mod failure;
-mod feel;
 mod inbound;
 mod limits;
 mod listen;
 mod mail;
-mod media;
-mod multipart;
 mod outbound;
-mod packed;
-mod remote;
 mod runtime;
 mod secrets;
-mod state;
+mod shared;
 
-pub use api::Transport;
+pub use cluster::api::Transport;
+pub use cluster::remote::Remote;
 pub use egress::Allowlist;
 pub use inbound::WebhookProblems;
 pub use listen::{listen, metrics_routes};
-pub use remote::Remote;
-pub use runtime::{Connectors, Settings};
+pub use runtime::Connectors;
 pub use secrets::Secrets;
+pub use shared::Settings;
 
 /// Validates the settings of a built-in connector, as far as that needs neither variables nor secrets.
 ///

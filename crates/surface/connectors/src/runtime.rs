@@ -1,43 +1,16 @@
-//! The running connectors, and what they share.
+//! The running connectors.
 
-use std::num::NonZeroU32;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::Router;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::api::{Api, Transport};
-use crate::egress::{Allowlist, Egress};
+use crate::cluster::api::Transport;
+use crate::inbound;
 use crate::limits::STOP_GRACE;
-use crate::secrets::Secrets;
-use crate::state::State;
-use crate::{inbound, outbound};
-
-/// What the operator decides.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Settings {
-    /// The hosts that may be called.
-    pub allowlist: Allowlist,
-    /// The secrets of all tenants.
-    pub secrets: Secrets,
-    /// CA certificates besides the system's.
-    pub ca_file: Option<PathBuf>,
-    /// The URL of a forward proxy.
-    pub proxy: Option<String>,
-    /// Concurrent jobs of each connector.
-    pub concurrency: NonZeroU32,
-    /// The URL in front of `/inbound`, for signatures that cover it.
-    pub public_url: Option<String>,
-}
-
-pub(crate) struct Shared {
-    pub(crate) settings: Settings,
-    pub(crate) api: Api,
-    pub(crate) state: Arc<State>,
-    pub(crate) egress: Egress,
-}
+use crate::outbound;
+use crate::shared::{Settings, Shared};
 
 /// The job workers and the webhook listeners. Dropping this ends them at once.
 pub struct Connectors {
@@ -63,9 +36,7 @@ impl Connectors {
                 "with --connectors-proxy only host names are checked; the proxy has to block internal addresses"
             );
         }
-        let api = Api::new(transport);
-        let (state, egress) = (Arc::new(State::new(api.clone())), Egress::new(&settings));
-        let shared = Arc::new(Shared { settings, api, state, egress });
+        let shared = Shared::new(settings, transport);
         let (stop, mut workers, mut discovery) =
             (CancellationToken::new(), JoinSet::new(), JoinSet::new());
         for connector in outbound::all() {

@@ -2,33 +2,29 @@
 
 mod allowlist;
 mod socket;
-mod stream;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lru::LruCache;
-use parking_lot::Mutex;
+use bytes::Bytes;
 use skep_http::limits::REDIRECTS_MAX;
 use skep_http::tls::{self, Roots, Tls};
 use skep_http::{
     AddressCheck, Client, Endpoint, ErrorKind, Method, Options, Proxies, Redirects, Request,
-    Response,
+    Response, Streaming,
 };
 use tokio::sync::Semaphore;
 use url::{Origin, Url};
 
 pub use self::allowlist::Allowlist;
+use crate::cache::Cache;
 use crate::failure::Failure;
-use crate::limits::{BODY_BYTES_MAX, CACHE_ENTRIES_MAX, LARGE_BODIES_MAX, TIMEOUT_DEFAULT};
-use crate::runtime::Settings;
-
-/// The error code of a call without a response, as Camunda's connector reports it.
-pub(crate) const NO_RESPONSE: &str = "408";
+use crate::limits::{BODY_BYTES_MAX, LARGE_BODIES_MAX, TIMEOUT_DEFAULT};
 
 const CA_ADVICE: &str = "set --connectors-ca-file to the CA certificate";
 
-/// How a model wants to connect.
+/// The connection settings of a call.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Connection {
     pub(crate) connect_timeout: Option<Duration>,
@@ -40,11 +36,27 @@ pub(crate) struct Connection {
     pub(crate) identity: Option<(String, String)>,
 }
 
+impl Connection {
+    /// The default timeouts, and no redirects.
+    pub(crate) const DEFAULT: Self = Self {
+        connect_timeout: Some(TIMEOUT_DEFAULT),
+        read_timeout: Some(TIMEOUT_DEFAULT),
+        follows_redirects: false,
+        trusted: None,
+        identity: None,
+    };
+
+    /// For a caller that sets a deadline for the whole exchange.
+    pub(crate) fn without_read_timeout() -> Self {
+        Self { read_timeout: None, ..Self::DEFAULT }
+    }
+}
+
 pub(crate) struct Egress {
     allowlist: Arc<Allowlist>,
     roots: Roots,
     proxies: Proxies,
-    clients: Mutex<LruCache<(Origin, Connection), Client>>,
+    clients: Cache<(Origin, Connection), Client>,
 }
 
 /// Parses a URL. The error does not quote it, because a part of a secret would escape the mask.
@@ -58,28 +70,28 @@ impl From<skep_http::Error> for Failure {
         match error.kind() {
             ErrorKind::Invalid | ErrorKind::Redirect => error.to_string().into(),
             ErrorKind::BodyTooLarge => format!("{error}; request less, or use a job worker").into(),
-            ErrorKind::Connect => Self::retryable(NO_RESPONSE, error.to_string()),
+            ErrorKind::Connect => Self::no_response(error.to_string()),
             ErrorKind::Timeout | ErrorKind::Transport => {
-                Self { is_interrupted: true, ..Self::retryable(NO_RESPONSE, error.to_string()) }
+                Self { is_interrupted: true, ..Self::no_response(error.to_string()) }
             }
         }
     }
 }
 
 impl Egress {
-    pub(crate) fn new(settings: &Settings) -> Self {
+    pub(crate) fn new(
+        allowlist: &Allowlist,
+        ca_file: Option<PathBuf>,
+        proxy: Option<&str>,
+    ) -> Self {
         Self {
-            allowlist: Arc::new(settings.allowlist.clone()),
-            roots: settings
-                .ca_file
-                .clone()
-                .map_or(Roots::System, Roots::SystemAndFile)
-                .loaded("", CA_ADVICE),
+            allowlist: Arc::new(allowlist.clone()),
+            roots: ca_file.map_or(Roots::System, Roots::SystemAndFile).loaded("", CA_ADVICE),
             // Not from the environment: a proxy resolves names itself, so the operator has to choose it knowingly.
             proxies: Proxies::from_variables(|name| {
-                settings.proxy.clone().filter(|_| name == "all_proxy")
+                proxy.filter(|_| name == "all_proxy").map(str::to_owned)
             }),
-            clients: Mutex::new(LruCache::new(CACHE_ENTRIES_MAX)),
+            clients: Cache::default(),
         }
     }
 
@@ -108,16 +120,24 @@ impl Egress {
         Err(format!("more than {REDIRECTS_MAX} redirects; use the final URL").into())
     }
 
+    /// Returns at the response head. It follows the redirects that keep the origin and the method.
+    pub(crate) async fn open(&self, mut request: Request) -> Result<Streaming, Failure> {
+        for _ in 0..=REDIRECTS_MAX {
+            let client =
+                self.client(request.endpoint.url(), &Connection::without_read_timeout())?;
+            let response = client.open(request.clone()).await?;
+            let (status, headers) = (response.status, response.headers.clone());
+            let head = Response { status, headers, body: Bytes::new() };
+            if !Redirects::SameOrigin.follow(&mut request, &head)? {
+                return Ok(response);
+            }
+        }
+        Err(format!("more than {REDIRECTS_MAX} redirects; use the final URL").into())
+    }
+
     /// A successful GET with the default timeouts.
     pub(crate) async fn download(&self, name: &str, url: &str) -> Result<Response, Failure> {
-        let timeout = Some(TIMEOUT_DEFAULT);
-        let connection = Connection {
-            connect_timeout: timeout,
-            read_timeout: timeout,
-            follows_redirects: true,
-            trusted: None,
-            identity: None,
-        };
+        let connection = Connection { follows_redirects: true, ..Connection::DEFAULT };
         let response =
             self.send(Request::new(Method::GET, endpoint(name, url)?), connection).await?;
         if response.status.is_success() {
@@ -161,6 +181,6 @@ impl Egress {
                 title_case_headers: true,
             })?)
         };
-        self.clients.lock().try_get_or_insert((url.origin(), connection.clone()), create).cloned()
+        self.clients.try_get((url.origin(), connection.clone()), create)
     }
 }

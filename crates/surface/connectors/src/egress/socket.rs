@@ -1,5 +1,6 @@
 //! TCP and TLS for protocols other than HTTP, under the same allowlist and certificate authorities.
 
+use std::io;
 use std::sync::Arc;
 
 use skep_http::tls::Tls;
@@ -10,7 +11,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::ServerName;
 use url::Host;
 
-use super::{Egress, NO_RESPONSE};
+use super::Egress;
 use crate::failure::Failure;
 use crate::limits::TIMEOUT_DEFAULT;
 
@@ -25,6 +26,10 @@ fn parse(host: &str) -> Result<Host, Failure> {
     Ok(host.parse().map(Host::Ipv6).or_else(|_| Host::parse(host)).map_err(|_| INVALID_HOST)?)
 }
 
+async fn in_time<T>(step: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    timeout(TIMEOUT_DEFAULT, step).await?
+}
+
 impl Egress {
     /// Connects to an address that was checked, so DNS rebinding cannot change it. The HTTP proxy is not used.
     pub(crate) async fn connect(&self, host: &str, port: u16) -> Result<TcpStream, Failure> {
@@ -37,26 +42,23 @@ impl Egress {
         };
         self.allowlist.check_host(&borrowed, port)?;
         let failed = |cause: String| format!("cannot connect to {host}:{port}: {cause}");
-        let resolved = timeout(TIMEOUT_DEFAULT, lookup_host((name.as_str(), port))).await;
-        let addresses = resolved.unwrap_or_else(|elapsed| Err(elapsed.into()));
-        let addresses: Vec<_> = addresses
-            .map_err(|error| Failure::retryable(NO_RESPONSE, failed(error.to_string())))?
-            .collect();
+        let addresses = in_time(lookup_host((name.as_str(), port))).await;
+        let addresses =
+            addresses.map_err(|error| Failure::no_response(failed(error.to_string())))?;
         let (mut denied, mut unreachable) = ("it has no address".to_owned(), None);
         for address in addresses {
             if let Err(cause) = self.allowlist.check_address(&name, address.ip(), port) {
                 denied = cause;
                 continue;
             }
-            let connected = timeout(TIMEOUT_DEFAULT, TcpStream::connect(address)).await;
-            let connected = connected.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            let connected = in_time(TcpStream::connect(address)).await;
             match connected.and_then(|it| it.set_nodelay(true).map(|()| it)) {
                 Ok(stream) => return Ok(stream),
                 Err(error) => unreachable = Some(error.to_string()),
             }
         }
         Err(match unreachable {
-            Some(cause) => Failure::retryable(NO_RESPONSE, failed(cause)),
+            Some(cause) => Failure::no_response(failed(cause)),
             None => failed(denied).into(),
         })
     }
@@ -71,10 +73,9 @@ impl Egress {
         let name = ServerName::try_from(host.clone()).map_err(|_| INVALID_HOST)?;
         let tls = Tls { roots: self.roots.clone(), ..Tls::default() };
         let handshake = TlsConnector::from(Arc::new(tls.client_config())).connect(name, stream);
-        let secured = timeout(TIMEOUT_DEFAULT, handshake).await;
-        secured.unwrap_or_else(|elapsed| Err(elapsed.into())).map_err(|error| {
+        in_time(handshake).await.map_err(|error| {
             let cause = tls.explain(&error, &host).unwrap_or_else(|| error.to_string());
-            Failure::retryable(NO_RESPONSE, format!("TLS with {host} failed: {cause}"))
+            Failure::no_response(format!("TLS with {host} failed: {cause}"))
         })
     }
 }

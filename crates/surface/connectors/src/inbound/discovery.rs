@@ -6,24 +6,23 @@ use std::sync::Arc;
 
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
-use skep_bpmn::connectors::{EMAIL_INBOUND, WEBHOOK, usages};
+use skep_bpmn::connectors::{EMAIL_INBOUND, WEBHOOK, WORKER_NAME, usages};
 use skep_rest_model::imports::HoldPage;
 use skep_rest_model::search::SearchResult;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::email;
-use super::properties::Properties;
-use super::routes::{self, Definition, Listener, Routes, Version};
+use super::listener::routes::{self, Routes, Version};
+use super::listener::{Definition, Listener};
+use super::mailbox;
 use super::webhook::{self, Webhook};
-use crate::api::{Api, ApiError, typed};
+use crate::cluster::api::{Api, ApiError, typed};
 use crate::limits::{
     API_BACKOFF_MAX, DISCOVERY_DOWNLOADS, DISCOVERY_INTERVAL, DISCOVERY_PAGE_ROWS, DISCOVERY_PAUSE,
     DISCOVERY_TIMEOUT, MAIL_STATUS_WAIT, POLL_TIMEOUT,
 };
-use crate::outbound::WORKER_NAME;
-use crate::runtime::Shared;
-use crate::secrets::{Mask, Substitution};
+use crate::secrets::Mask;
+use crate::shared::Shared;
 
 const SEARCH: &str = "/v2/process-definitions/search";
 
@@ -54,11 +53,10 @@ pub(super) fn problem(
     listener: &Listener,
 ) -> Option<(String, String)> {
     if listener.is_email() {
-        return Some((listener.element_id.clone(), email::status(shared, listener)));
+        return Some((listener.element_id.clone(), mailbox::status(shared, listener)));
     }
     let (tenant, mut mask) = (&*listener.definition.tenant_id, Mask::default());
-    let secrets = Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
-    let mut properties = Properties::new(&listener.inbound, Some(secrets));
+    let mut properties = listener.properties(shared, &mut mask);
     let path = Webhook::read(&mut properties).and_then(|_| webhook::path(&mut properties));
     let cause = match path.map(|path| routes.of_tenant(tenant, &path)) {
         Err(cause) => mask.text(&cause),
@@ -68,7 +66,7 @@ pub(super) fn problem(
         }
         Ok(_) => return None,
     };
-    Some((listener.element_id.clone(), format!("The webhook cannot listen: {cause}.")))
+    Some((listener.element_id.clone(), webhook::cannot_listen(&cause)))
 }
 
 impl Discovery {
@@ -92,7 +90,7 @@ impl Discovery {
         let logins = async {
             for listener in &own {
                 if listener.is_email() {
-                    email::checked(shared, listener).await;
+                    mailbox::checked(shared, listener).await;
                 }
             }
         };
@@ -112,13 +110,7 @@ impl Discovery {
                 continue;
             }
             last_error = None;
-            let (routes, latest) = (known.routes.clone(), known.latest.clone());
-            self.checked.send_replace(Check {
-                began: Some(began),
-                routes,
-                latest,
-                mail: known.mail.clone(),
-            });
+            self.checked.send_replace(Check { began: Some(began), ..known.check.clone() });
             sleep(DISCOVERY_PAUSE).await;
             let _ = timeout(DISCOVERY_INTERVAL, self.wanted.notified()).await;
         }
@@ -142,13 +134,11 @@ struct Known {
     /// The newest definition and the number of all. Every deployment and deletion changes it.
     fingerprint: Value,
     listed: Option<Instant>,
-    latest: Arc<Vec<Arc<Listener>>>,
-    mail: MailListeners,
     /// When the secrets in paths were last read.
     resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
-    routes: Arc<Routes>,
     holds: Holds,
+    check: Check,
 }
 
 /// The imported definitions whose start events are closed, by key, each with whether it waits for its resumption.
@@ -187,13 +177,12 @@ impl Known {
             |it: &&Arc<Listener>| hold.is_none_or(|waits| !waits && !it.inbound.starts_instance);
         self.listeners[definition].iter().filter(is_open).cloned().collect()
     }
+
     /// Forgets the definitions with a path whose secret was added, rotated or removed.
     fn forget_moved(&mut self, shared: &Shared) {
         let is_current = |it: &Arc<Listener>| {
-            let (secrets, tenant) = (&shared.settings.secrets, &*it.definition.tenant_id);
-            let secrets = Substitution { secrets, tenant, mask: &mut Mask::default() };
             it.is_email()
-                || webhook::path(&mut Properties::new(&it.inbound, Some(secrets))).ok() == it.path
+                || webhook::path(&mut it.properties(shared, &mut Mask::default())).ok() == it.path
         };
         if self.listeners.extract_if(|_, listeners| !listeners.iter().all(is_current)).count() > 0 {
             self.fingerprint = Value::Null;
@@ -239,16 +228,16 @@ impl Known {
         self.listeners.retain(|definition, _| existing.contains(definition));
         self.holds = self.read_holds(&shared.api).await?;
         let open: HashMap<_, _> = all.iter().map(|it| (it, self.open_listeners(it))).collect();
-        self.latest = Arc::new(latest.iter().flat_map(|it| &open[it]).cloned().collect());
+        self.check.latest = Arc::new(latest.iter().flat_map(|it| &open[it]).cloned().collect());
         let mail = all.iter().flat_map(|it| &open[it]).filter(|it| it.is_email());
-        self.mail =
+        self.check.mail =
             Arc::new(mail.map(|it| (it.clone(), latest.contains(&it.definition))).collect());
         let version = |definition| Version {
             definition,
             is_latest: latest.contains(definition),
             listeners: &open[definition],
         };
-        self.routes = Arc::new(routes::build(all.iter().map(version)));
+        self.check.routes = Arc::new(routes::build(all.iter().map(version)));
         (self.fingerprint, self.listed) = (fingerprint, Some(Instant::now()));
         Ok(())
     }
@@ -285,14 +274,13 @@ async fn load(
         let (what, cause) = match usage.connector_type.as_str() {
             WEBHOOK => {
                 let mask = &mut Mask::default();
-                let secrets = Substitution { secrets: &shared.settings.secrets, tenant, mask };
-                let mut properties = Properties::new(&listener.inbound, Some(secrets));
+                let mut properties = listener.properties(shared, mask);
                 let path = webhook::path(&mut properties);
                 let error = path.clone().and_then(|_| Webhook::read(&mut properties)).err();
                 listener.path = path.ok();
                 ("a webhook", error.map(|it| mask.text(&it)))
             }
-            EMAIL_INBOUND => ("an e-mail listener", email::misconfiguration(shared, &listener)),
+            EMAIL_INBOUND => ("an e-mail listener", mailbox::misconfiguration(shared, &listener)),
             _ => continue,
         };
         if let Some(cause) = cause.filter(|_| is_latest) {

@@ -1,13 +1,19 @@
 //! Inbound connectors: listeners whose settings are the properties of an event.
+//!
+//! | layer | job |
+//! |---|---|
+//! | `server` | the routes under `/inbound/`, and the start of all tasks |
+//! | `email`, `publication` | polls the mailboxes; stores the results of discovery in the cluster |
+//! | `discovery`, `owners` | finds the deployed listeners; the tenant of each shared path |
+//! | `webhook`, `mailbox` | the settings and the requests of a webhook; the settings and the status of an e-mail listener |
+//! | `listener` | a listening element: its properties, its route, and the correlation of its events |
 
-mod correlation;
 mod discovery;
 mod email;
+mod listener;
+mod mailbox;
 mod owners;
-mod properties;
 mod publication;
-mod rejection;
-mod routes;
 mod server;
 mod webhook;
 
@@ -20,13 +26,13 @@ pub(crate) use self::server::start;
 pub(crate) fn check(usage: &Usage) -> Result<(), String> {
     match (&usage.inbound, usage.connector_type.as_str()) {
         (Some(inbound), WEBHOOK) => {
-            let mut properties = properties::Properties::new(inbound, None);
+            let mut properties = listener::properties::Properties::new(inbound, None);
             let path = webhook::path(&mut properties);
             let read = path.and_then(|_| webhook::Webhook::read(&mut properties));
-            read.map(drop).map_err(|cause| format!("The webhook cannot listen: {cause}."))
+            read.map(drop).map_err(|cause| webhook::cannot_listen(&cause))
         }
         (Some(inbound), EMAIL_INBOUND) => {
-            email::check(inbound).map_err(|it| email::cannot_listen(&it))
+            mailbox::check(inbound).map_err(|it| mailbox::cannot_listen(&it))
         }
         _ => Ok(()),
     }

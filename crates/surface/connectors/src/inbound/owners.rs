@@ -5,9 +5,9 @@ use std::collections::HashMap;
 
 use parking_lot::Mutex;
 
-use super::routes::Definition;
-use crate::api::ApiError;
-use crate::state::{State, StateError};
+use super::listener::Definition;
+use crate::cluster::api::ApiError;
+use crate::cluster::state::{State, StateError};
 
 /// Holds the owners that a cluster below feature level 3 could not store.
 #[derive(Default)]

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep};
 
 use super::discovery::{self, Discovery};
+use super::listener::Listener;
+use super::listener::routes::Routes;
 use super::owners::Owners;
-use super::routes::{Listener, Routes};
-use crate::api::ApiError;
+use crate::cluster::api::ApiError;
+use crate::cluster::state::StateError;
 use crate::limits::{API_BACKOFF_MAX, DISCOVERY_INTERVAL};
-use crate::runtime::Shared;
-use crate::state::StateError;
+use crate::shared::Shared;
 
 pub(super) async fn run(shared: &Shared, discovery: &Discovery, owners: &Owners) {
     let (mut checks, mut published, mut last_error) =
@@ -50,7 +51,7 @@ struct Published {
     warned: HashSet<String>,
 }
 
-/// A permanent error concerns one process, so the others go on.
+/// A permanent error concerns one process, so the others continue.
 fn note(first: &mut Result<(), ApiError>, error: ApiError) -> Result<(), ApiError> {
     if error.is_transient() {
         return Err(error);

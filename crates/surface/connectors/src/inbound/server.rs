@@ -17,20 +17,18 @@ use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::discovery::{self, Discovery};
-use super::email;
+use super::listener::routes::{Route, Routes};
 use super::owners::Owners;
-use super::publication;
-use super::rejection::Rejection;
-use super::routes::{Route, Routes};
-use super::webhook::{self, Delivery, KeySets};
+use super::webhook::{self, Delivery, KeySets, Rejection};
+use super::{email, publication};
 use crate::limits::{
     WEBHOOK_BUFFER_BYTES, WEBHOOK_BYTES_MAX, WEBHOOK_SMALL_BYTES, WEBHOOK_TIMEOUT,
 };
-use crate::runtime::Shared;
+use crate::shared::Shared;
 
-pub(super) struct Server {
-    pub(super) shared: Arc<Shared>,
-    pub(super) key_sets: KeySets,
+struct Server {
+    shared: Arc<Shared>,
+    key_sets: KeySets,
     discovery: Arc<Discovery>,
     owners: Owners,
     buffer: Semaphore,
@@ -43,14 +41,12 @@ pub type WebhookProblems =
 
 /// The routes, their status, and the task that they need.
 pub(crate) fn start(shared: Arc<Shared>) -> (Router, WebhookProblems, impl Future<Output = ()>) {
-    let (key_sets, discovery, owners) = Default::default();
-    let buffer = Semaphore::new(WEBHOOK_BUFFER_BYTES);
     let server = Arc::new(Server {
+        key_sets: KeySets::new(shared.clone()),
         shared,
-        key_sets,
-        discovery,
-        owners,
-        buffer,
+        discovery: Arc::default(),
+        owners: Owners::default(),
+        buffer: Semaphore::new(WEBHOOK_BUFFER_BYTES),
         runtime: Handle::current(),
     });
     let router = Router::new().route("/inbound/{*path}", any(respond)).with_state(server.clone());
@@ -125,7 +121,7 @@ impl Server {
             tracing::warn!(%error, "webhooks cannot search message subscriptions");
             Rejection::unavailable()
         })?;
-        webhook::deliver(self, &listeners, &Delivery { head, body })
+        webhook::deliver(&self.shared, &self.key_sets, &listeners, &Delivery { head, body })
             .await
             .unwrap_or_else(|| Err(not_found()))
     }

@@ -6,6 +6,7 @@ mod authentication;
 mod event;
 mod hmac;
 mod jwt;
+mod rejection;
 
 use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
@@ -16,14 +17,16 @@ pub(super) use self::event::Delivery;
 use self::event::Event;
 use self::hmac::Hmac;
 pub(super) use self::jwt::KeySets;
-use super::correlation::Correlation;
-use super::properties::Properties;
-use super::rejection::Rejection;
-use super::routes::{Active, Listener};
-use super::server::Server;
-use crate::feel::{Feel, Scope, from_json};
-use crate::media;
-use crate::secrets::{Mask, Substitution};
+pub(super) use self::rejection::Rejection;
+use super::listener::Listener;
+use super::listener::correlation::{Command, Correlation};
+use super::listener::properties::Properties;
+use super::listener::routes::Active;
+use crate::cluster::api::Api;
+use crate::data::feel::{Feel, Scope, from_json};
+use crate::data::media;
+use crate::secrets::Mask;
+use crate::shared::Shared;
 
 pub(super) struct Webhook {
     method: &'static str,
@@ -43,6 +46,10 @@ pub(super) fn path(properties: &mut Properties<'_>) -> Result<String, String> {
         return Err("inbound.context has to be a path that does not start with @".to_owned());
     }
     Ok(path)
+}
+
+pub(super) fn cannot_listen(cause: &str) -> String {
+    format!("The webhook cannot listen: {cause}.")
 }
 
 impl Webhook {
@@ -87,7 +94,7 @@ fn response(description: &Value) -> Result<Response, String> {
         .into_response())
 }
 
-/// What a listener makes of an authenticated request.
+/// A listener's decision on an authenticated request.
 enum Verdict {
     Verification(Response),
     Unmatched,
@@ -96,7 +103,8 @@ enum Verdict {
 
 /// One request on its way through the listeners of its path.
 struct Attempt<'a> {
-    server: &'a Server,
+    shared: &'a Shared,
+    key_sets: &'a KeySets,
     delivery: &'a Delivery,
     /// Parsed for the first listener whose signature check passes.
     event: Option<Event>,
@@ -105,12 +113,13 @@ struct Attempt<'a> {
 
 /// The response; `None` without a listener.
 pub(super) async fn deliver(
-    server: &Server,
+    shared: &Shared,
+    key_sets: &KeySets,
     listeners: &[Active<'_>],
     delivery: &Delivery,
 ) -> Option<Result<Response, Rejection>> {
     let definition = &listeners.first()?.listener.definition;
-    let mut attempt = Attempt { server, delivery, event: None, mask: Mask::default() };
+    let mut attempt = Attempt { shared, key_sets, delivery, event: None, mask: Mask::default() };
     let result = attempt.run(listeners).await;
     Some(result.map_err(|rejection| {
         if let Some(cause) = rejection.cause.as_deref().map(|it| attempt.mask.text(it)) {
@@ -138,7 +147,7 @@ impl Attempt<'_> {
                         let key = || {
                             webhook.correlation.key(&Scope::of(&self.event.as_ref()?.json)).ok()?
                         };
-                        if active.takes(&self.server.shared.api, key).await? {
+                        if active.takes(&self.shared.api, key).await? {
                             activated.push(webhook);
                         }
                     }
@@ -166,13 +175,8 @@ impl Attempt<'_> {
     }
 
     async fn offer(&mut self, listener: &Listener) -> Result<(Webhook, Verdict), Rejection> {
-        let (shared, head) = (&self.server.shared, &self.delivery.head);
-        let secrets = Substitution {
-            secrets: &shared.settings.secrets,
-            tenant: &listener.definition.tenant_id,
-            mask: &mut self.mask,
-        };
-        let webhook = Webhook::read(&mut Properties::new(&listener.inbound, Some(secrets)));
+        let (shared, head) = (self.shared, &self.delivery.head);
+        let webhook = Webhook::read(&mut listener.properties(shared, &mut self.mask));
         let webhook = webhook.map_err(|cause| {
             Rejection::misconfigured(format!("{}: {cause}", listener.element_id))
         })?;
@@ -188,7 +192,7 @@ impl Attempt<'_> {
         if let Some(hmac) = &webhook.hmac {
             hmac.verify(self.delivery, &self.delivery.url(shared.settings.public_url.as_deref()))?;
         }
-        webhook.authentication.check_header(self.server, &head.headers, &mut self.mask).await?;
+        webhook.authentication.check_header(self.key_sets, &head.headers, &mut self.mask).await?;
         let event = match self.event.take() {
             Some(event) => event,
             None => Event::read(self.delivery).await?,
@@ -213,27 +217,25 @@ impl Attempt<'_> {
         activated: &[Webhook],
         mut event: Event,
     ) -> Result<Response, Rejection> {
-        let (api, definition) = (&self.server.shared.api, &listener.definition);
+        let (api, definition) = (&self.shared.api, &listener.definition);
         for webhook in activated {
             webhook.authentication.redact(&mut event.json["request"], &self.mask);
         }
-        let execute = async {
-            event
-                .store_files(api, &definition.tenant_id, &definition.process_definition_id)
-                .await?;
+        let submit = async {
+            event.store_files(api, definition).await?;
             let commands =
                 activated.iter().map(|it| it.correlation.command(definition, &event.json));
             let mut commands: Vec<_> =
                 commands.collect::<Result<_, _>>().map_err(Rejection::unprocessable)?;
             commands.dedup();
             match commands.pop().filter(|_| commands.is_empty()) {
-                Some(command) => command.execute(api).await,
+                Some(command) => execute(command, api).await,
                 None => Err(Rejection::unprocessable(
                     "The event meets the activation conditions of several elements",
                 )),
             }
         };
-        let outcome = execute.await;
+        let outcome = submit.await;
         if outcome.as_ref().map_or_else(|it| !it.may_have_been_applied, Option::is_none) {
             event.delete_files(api).await;
         }
@@ -243,4 +245,26 @@ impl Attempt<'_> {
             ..Rejection::misconfigured(cause)
         })
     }
+}
+
+/// Returns `correlation` once the command is committed; `None` for a repeated message id.
+async fn execute(Command { path, body }: Command, api: &Api) -> Result<Option<Value>, Rejection> {
+    let mut response = match api.post(path, &body).await {
+        Err(error) if error.is_duplicate && !body["messageId"].is_null() => {
+            return Ok(None);
+        }
+        // The deployment has not reached that partition yet, and a sender does not retry a 404.
+        Err(error) if error.status == 404 && !body["processDefinitionKey"].is_null() => {
+            return Err(Rejection::unavailable());
+        }
+        other => other?,
+    };
+    let awaits = body["awaitCompletion"] == true;
+    if let Value::Object(fields) = &mut response {
+        fields.retain(|name, _| {
+            ["processInstanceKey", "messageKey", "tenantId"].contains(&&**name)
+                || (awaits && name == "variables")
+        });
+    }
+    Ok(Some(response))
 }

@@ -9,7 +9,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 
 use super::account::Encryption;
 use super::{Account, Command, disconnected, in_time, no_starttls};
-use crate::egress::{Egress, NO_RESPONSE};
+use crate::egress::Egress;
 use crate::failure::Failure;
 use crate::limits::{MAIL_ERROR_CHARS_MAX, MAIL_RESPONSE_BYTES_MAX};
 
@@ -44,7 +44,7 @@ impl Reply {
 }
 
 pub(super) fn unexpected(what: &str) -> Failure {
-    Failure::retryable(NO_RESPONSE, format!("the mail server sent {what}"))
+    Failure::no_response(format!("the mail server sent {what}"))
 }
 
 /// The length of the literal that a line announces.

@@ -14,7 +14,7 @@ use mail_parser::parsers::MessageStream;
 use mail_parser::{MessageParser, MimeHeaders};
 use regex::bytes::{Captures, Regex};
 
-use crate::documents::File;
+use crate::data::file::File;
 use crate::limits::{MAIL_DEPTH_MAX, MAIL_HEAD_BYTES_MAX, MAIL_PARTS_MAX};
 
 /// The name of the attachment that has the source of a damaged mail.

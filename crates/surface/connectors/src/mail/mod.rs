@@ -16,7 +16,6 @@ pub(crate) use self::account::{Account, IMAP, SMTP};
 pub(crate) use self::command::Command;
 pub(crate) use self::imap::{Folder, Session, Summary, is_same_folder};
 pub(crate) use self::received::Received;
-use crate::egress::NO_RESPONSE;
 use crate::failure::Failure;
 use crate::limits::{MAIL_BYTES_PER_SECOND_MIN, MAIL_TIMEOUT};
 
@@ -30,16 +29,16 @@ async fn in_time<T>(
         let message = format!(
             "the mail server did not respond within {time:?}; check its port and its cryptographic protocol"
         );
-        Err(Failure::retryable(NO_RESPONSE, message))
+        Err(Failure::no_response(message))
     })
 }
 
 fn disconnected(error: std::io::Error) -> Failure {
-    Failure::retryable(NO_RESPONSE, format!("the connection to the mail server failed: {error}"))
+    Failure::no_response(format!("the connection to the mail server failed: {error}"))
 }
 
 /// Nothing is sent in plain text instead.
 fn no_starttls() -> Failure {
     let message = "the mail server does not accept STARTTLS; use its port for SSL, or NONE in a trusted network";
-    Failure::retryable(NO_RESPONSE, message)
+    Failure::no_response(message)
 }

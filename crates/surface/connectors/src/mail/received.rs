@@ -4,11 +4,12 @@ use html2text::render::TrivialDecorator;
 use serde_json::{Value, json};
 
 use super::{Summary, mime};
-use crate::api::{Api, ApiError};
-use crate::documents::{self, File};
+use crate::cluster::api::{Api, ApiError};
+use crate::cluster::documents;
+use crate::data::file::File;
+use crate::data::media;
 use crate::failure::Failure;
 use crate::limits::MAIL_HTML_COMPLEXITY_MAX;
-use crate::media;
 
 pub(crate) struct Received {
     /// Until [`Self::store_attachments`], its `attachments` have only their metadata.
@@ -67,7 +68,7 @@ impl Received {
     ) -> Result<(), ApiError> {
         let mut references = Vec::new();
         for file in &self.files {
-            match file.store(api, tenant, metadata.clone()).await {
+            match documents::upload(api, tenant, file, metadata.clone()).await {
                 Ok(reference) => references.push(reference),
                 Err(error) => {
                     documents::delete(api, &references).await;

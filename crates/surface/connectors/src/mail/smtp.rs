@@ -17,7 +17,7 @@ use tokio_rustls::client::TlsStream;
 
 use super::account::Encryption;
 use super::{Account, disconnected, in_time, no_starttls};
-use crate::egress::{Egress, NO_RESPONSE};
+use crate::egress::Egress;
 use crate::failure::Failure;
 
 /// A rejected recipient fails the call before anything is sent.
@@ -44,7 +44,7 @@ fn failure(error: Error) -> Failure {
             ..Failure::retryable(&code.to_string(), message)
         },
         None if error.is_client() => message.into(),
-        None => Failure::retryable(NO_RESPONSE, message),
+        None => Failure::no_response(message),
     }
 }
 
@@ -151,7 +151,8 @@ impl AsyncWrite for Secured {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::testing::{Script, egress};
+    use crate::mail::testing::Script;
+    use crate::mail::testing::egress;
 
     const HELLO: [&str; 3] = ["S 220 test", "C EHLO [127.0.0.1]", "S 250-test"];
 

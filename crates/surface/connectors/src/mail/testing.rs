@@ -10,8 +10,8 @@ use super::Account;
 use super::account::Encryption;
 use crate::egress::Egress;
 use crate::failure::Failure;
-use crate::runtime::Settings;
 use crate::secrets::Secrets;
+use crate::shared::Settings;
 
 /// The start of an IMAP session on a server without extensions.
 pub(crate) const LOGIN: &[&str] = &[
@@ -80,7 +80,7 @@ pub(crate) fn settings() -> Settings {
 }
 
 pub(crate) fn egress() -> Egress {
-    Egress::new(&settings())
+    Egress::new(&settings().allowlist, None, None)
 }
 
 /// The message of a result that has to be a failure.

@@ -5,16 +5,15 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `settings`, `definition` | what the inputs and the deployed model say |
+//! | `settings` | the inputs under `data` |
 //! | `tools`, `schema` | the tools that the model is offered, and the validation of its calls |
 //! | `context` | the state between jobs, and how a prompt, results and events advance it |
 //! | `conversation`, `memory` | messages, the context window, and their storage |
-//! | `provider` | the model call, with one file for each wire format |
+//! | `provider` | the model call, with one file for each wire format in `wire` |
 //! | `report` | the agent instance API |
 
 mod context;
 mod conversation;
-mod definition;
 mod memory;
 mod provider;
 mod report;
@@ -32,30 +31,31 @@ use skep_feel::Value as FeelValue;
 
 use self::context::{Context, Inbox, Progress};
 use self::conversation::Message;
-pub(super) use self::definition::Agents;
 use self::provider::{Finish, Provider, Reply};
 use self::report::{Reporter, Status};
 use self::settings::{Format, Settings};
 use self::tools::{Activation, Tools};
-use super::ad_hoc::Step;
-use super::known::Known;
-use super::rest::Authenticator;
-use super::upstream::quote;
-use super::{Call, Connector, Input};
-use crate::api::Retry;
-use crate::declaration::{self, Declaration};
+use super::connector::input::Input;
+use super::connector::known::Known;
+use super::connector::step::Step;
+use super::connector::{Call, Connector};
+use super::http::upstream::quote;
+use crate::data::feel;
+use crate::declaration::Group;
+use crate::declaration::agent::{OF_TASK, SETTINGS};
 use crate::failure::Failure;
-use crate::feel;
 use crate::limits::CORRECTIONS_MAX;
+use crate::outbound::connector::Descriptor;
+use crate::outbound::http::oauth::Tokens;
 use crate::secrets::Mask;
 
 const INVALID_RESPONSE: &str = "FAILED_TO_PARSE_RESPONSE_CONTENT";
 
 pub(super) struct Agent {
-    job_type: &'static str,
+    descriptor: Descriptor,
     is_sub_process: bool,
     known: Known,
-    authenticator: Authenticator,
+    tokens: Tokens,
 }
 
 /// The state of one job.
@@ -69,32 +69,8 @@ struct Turn {
 
 #[async_trait]
 impl Connector for Agent {
-    fn job_type(&self) -> &'static str {
-        self.job_type
-    }
-
-    fn settings(&self) -> Declaration {
-        declaration::agent::SETTINGS
-    }
-
-    fn inputs(&self) -> Vec<&'static str> {
-        let mut inputs = declaration::variables(self.settings());
-        if self.is_sub_process {
-            inputs.extend(["agentContext", "toolCallResults", "adHocSubProcessElements"]);
-        }
-        inputs
-    }
-
-    fn data_inputs(&self) -> &'static [&'static str] {
-        if self.is_sub_process {
-            &["/agentContext", "/toolCallResults", "/adHocSubProcessElements"]
-        } else {
-            &["/data/context", "/data/tools/toolCallResults"]
-        }
-    }
-
-    fn is_agent(&self) -> bool {
-        true
+    fn descriptor(&self) -> Descriptor {
+        self.descriptor
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {
@@ -110,7 +86,8 @@ impl Connector for Agent {
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
         if self.is_sub_process != call.job.is_ad_hoc() {
             let kind = if self.is_sub_process { "an ad-hoc sub-process" } else { "a task" };
-            return Err(format!("the job type '{}' is only for {kind}", self.job_type).into());
+            let job_type = self.descriptor.job_type;
+            return Err(format!("the job type '{job_type}' is only for {kind}").into());
         }
         let (mut turn, inbox) = Box::pin(self.read(call, input)).await?;
         let known = turn.messages.len();
@@ -143,19 +120,28 @@ impl Connector for Agent {
 
 impl Agent {
     pub(super) fn task(job_type: &'static str) -> Self {
-        let declared = [declaration::agent::SETTINGS, declaration::agent::OF_TASK].concat();
-        let known = Known::new(&declared, &[provider::INPUTS, settings::ALIASES]);
-        Self { job_type, is_sub_process: false, known, authenticator: Authenticator::default() }
+        let data_inputs = &["/data/context", "/data/tools/toolCallResults"];
+        let descriptor = Descriptor { data_inputs, ..Descriptor::new(job_type, SETTINGS) };
+        Self::new(descriptor, &[SETTINGS, OF_TASK].concat(), false)
     }
 
     pub(super) fn sub_process(job_type: &'static str) -> Self {
-        let known =
-            Known::new(declaration::agent::SETTINGS, &[provider::INPUTS, settings::ALIASES]);
-        Self { job_type, is_sub_process: true, known, authenticator: Authenticator::default() }
+        let descriptor = Descriptor {
+            variables: &["agentContext", "toolCallResults", "adHocSubProcessElements"],
+            data_inputs: &["/agentContext", "/toolCallResults", "/adHocSubProcessElements"],
+            ..Descriptor::new(job_type, SETTINGS)
+        };
+        Self::new(descriptor, SETTINGS, true)
+    }
+
+    fn new(descriptor: Descriptor, declared: &[Group], is_sub_process: bool) -> Self {
+        let descriptor = Descriptor { is_agent: true, ..descriptor };
+        let known = Known::new(declared, &[provider::INPUTS, settings::ALIASES]);
+        Self { descriptor, is_sub_process, known, tokens: Tokens::default() }
     }
 
     async fn read(&self, call: &mut Call<'_>, input: Input) -> Result<(Turn, Inbox), Failure> {
-        let (job, agents) = (call.job, call.agents.clone());
+        let (job, model) = (call.job, call.model);
         let variables = serde_json::from_str(job.variables.get())
             .map(Input)
             .map_err(|error| format!("the input cannot be read: {error}"))?;
@@ -167,7 +153,7 @@ impl Agent {
             ("agentContext", "toolCallResults", Tools::read(elements)?)
         } else {
             let container = input.text("data.tools.containerElementId")?;
-            let elements = container.map(|it| agents.elements_of(it.trim())).transpose()?;
+            let elements = container.map(|it| model.elements_of(it.trim())).transpose()?;
             let tools = Tools::read(elements.unwrap_or(&Value::Null))?;
             ("data.context", "data.tools.toolCallResults", tools)
         };
@@ -175,7 +161,7 @@ impl Agent {
         let is_own =
             context.metadata.element_instance_key.as_ref() == Some(&job.element_instance_key);
         // Without a mapping, an agent that is a tool sees the variable of the agent around it.
-        if self.is_sub_process && !is_own && agents.omits(&job.element_id, "agentContext") {
+        if self.is_sub_process && !is_own && model.omits(&job.element_id, "agentContext") {
             context = Context::default();
         }
         let messages = memory::load(call, context.conversation.take()).await?;
@@ -201,14 +187,12 @@ impl Agent {
         }
         let filter =
             json!({"elementInstanceScopeKey": call.job.element_instance_key, "state": "ACTIVE"});
-        let query = json!({"filter": filter, "page": {"limit": 1}});
         // If the last tool has just ended, this job is cancelled and its failure is rejected.
-        let api = call.shared.api.retrying(Retry::Always);
-        let running = api.post("/v2/element-instances/search", &query).await;
+        let running = call.api().exists("/v2/element-instances/search", &filter).await;
         if let Err(error) = &running {
             tracing::warn!(job = call.job.job_key, %error, "cannot tell whether the tools of an agent still run; it waits for them");
         }
-        if running.is_ok_and(|it| it["items"].as_array().is_some_and(Vec::is_empty)) {
+        if matches!(running, Ok(false)) {
             return Err(format!(
                 "the tool calls {missing} have ended without a result; give zeebe:adHoc the outputCollection \
                  toolCallResults and the outputElement \
@@ -250,14 +234,13 @@ impl Agent {
             }
             turn.context.metrics.model_calls = calls + 1;
             reporter.begin(turn, known, Status::Thinking, &call.mask).await;
-            let mut reply =
-                match Box::pin(provider::complete(call, &self.authenticator, turn)).await {
-                    Ok(reply) => reply,
-                    Err(failure) => {
-                        reporter.end(None, &turn.tools, Status::Idle).await;
-                        return Err(failure);
-                    }
-                };
+            let mut reply = match Box::pin(provider::complete(call, &self.tokens, turn)).await {
+                Ok(reply) => reply,
+                Err(failure) => {
+                    reporter.end(None, &turn.tools, Status::Idle).await;
+                    return Err(failure);
+                }
+            };
             let decided = decide(&reply, turn, &call.mask);
             let calls_tools =
                 decided.as_ref().is_ok_and(|(_, activations)| !activations.is_empty());

@@ -7,34 +7,29 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
-use lru::LruCache;
-use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
 use self::actions::Action;
-use super::input::invalid;
-use super::known::Known;
-use super::{Call, Connector, Input, Job};
-use crate::declaration::{self, Declaration};
+use super::connector::input::{Input, invalid};
+use super::connector::known::Known;
+use super::connector::{Call, Connector};
+use crate::cache::Cache;
+use crate::data::{feel, media};
+use crate::declaration;
 use crate::failure::Failure;
-use crate::limits::{CACHE_ENTRIES_MAX, MAIL_CONNECTIONS_MAX};
+use crate::limits::MAIL_CONNECTIONS_MAX;
 use crate::mail::{Account, IMAP, SMTP, Session, smtp};
-use crate::{feel, media};
+use crate::outbound::connector::Descriptor;
 
 const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
 
 static KNOWN: LazyLock<Known> = LazyLock::new(|| Known::new(declaration::email::SETTINGS, &[]));
 
+#[derive(Default)]
 pub(super) struct Email {
     /// The free connections of each server.
-    connections: Mutex<LruCache<String, Arc<Semaphore>>>,
-}
-
-impl Default for Email {
-    fn default() -> Self {
-        Self { connections: Mutex::new(LruCache::new(CACHE_ENTRIES_MAX)) }
-    }
+    connections: Cache<String, Arc<Semaphore>>,
 }
 
 /// Whether an input belongs to another protocol than this one.
@@ -58,12 +53,8 @@ fn account(input: &Input) -> Result<(Account, bool), String> {
 
 #[async_trait]
 impl Connector for Email {
-    fn job_type(&self) -> &'static str {
-        skep_bpmn::connectors::EMAIL
-    }
-
-    fn settings(&self) -> Declaration {
-        declaration::email::SETTINGS
+    fn descriptor(&self) -> Descriptor {
+        Descriptor::new(skep_bpmn::connectors::EMAIL, declaration::email::SETTINGS)
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {
@@ -76,10 +67,6 @@ impl Connector for Email {
         }
         let protocol = mappings.get("protocol").map_or("", String::as_str);
         KNOWN.check_mappings(mappings, &|path| is_leftover(protocol, path))
-    }
-
-    fn reads_model(&self, _job: &Job) -> bool {
-        true
     }
 
     async fn execute(
@@ -97,7 +84,7 @@ impl Connector for Email {
         }
         let new = || Arc::new(Semaphore::new(MAIL_CONNECTIONS_MAX));
         let endpoint = self.endpoint(&input).unwrap_or_default();
-        let connections = self.connections.lock().get_or_insert(endpoint, new).clone();
+        let connections = self.connections.get(endpoint, new);
         let _connection = connections.acquire().await;
         let result = if is_smtp {
             Box::pin(send(call, &account, &input)).await?

@@ -25,18 +25,18 @@ use skep_http::Request;
 
 use self::link::Link;
 use self::operation::Operation;
-use super::input::invalid;
-use super::known::{Known, Names};
-use super::rest::Authenticator;
-use super::{Call, Connector, Input, Job, upstream};
-use crate::declaration::{self, Declaration};
-use crate::egress::NO_RESPONSE;
-use crate::failure::Failure;
+use super::connector::input::{Input, invalid};
+use super::connector::known::{Known, Names};
+use super::connector::{Call, Connector};
+use super::http::authentication::Authentication;
+use super::http::upstream;
+use crate::data::{feel, media};
+use crate::declaration;
+use crate::egress;
+use crate::failure::{Failure, NO_RESPONSE};
 use crate::limits::{MCP_CLOSE_TIMEOUT, MCP_TIMEOUT_DEFAULT};
-use crate::{egress, feel, media};
-
-/// The code of a JSON-RPC error, and of a violation of the protocol.
-const MCP_ERROR: &str = "MCP_ERROR";
+use crate::outbound::connector::Descriptor;
+use crate::outbound::http::oauth::Tokens;
 
 /// A cache would only save time, so a model may ask for one.
 const ALIASES: Names = &[("data", "options.clientCache")];
@@ -48,7 +48,7 @@ type Session = RunningService<RoleClient, ClientConfig>;
 
 #[derive(Default)]
 pub(super) struct McpClient {
-    authenticator: Authenticator,
+    tokens: Tokens,
 }
 
 /// The inputs under `data.transport`.
@@ -84,20 +84,12 @@ impl Server {
 
 #[async_trait]
 impl Connector for McpClient {
-    fn job_type(&self) -> &'static str {
-        skep_bpmn::connectors::MCP_CLIENT
-    }
-
-    fn settings(&self) -> Declaration {
-        declaration::mcp::SETTINGS
+    fn descriptor(&self) -> Descriptor {
+        Descriptor::new(skep_bpmn::connectors::MCP_CLIENT, declaration::mcp::SETTINGS)
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {
         Some(Server::read(input).map(|it| it.request.endpoint.to_string()).unwrap_or_default())
-    }
-
-    fn reads_model(&self, _job: &Job) -> bool {
-        true
     }
 
     fn check(&self, mappings: &BTreeMap<String, String>) -> Result<(), String> {
@@ -107,30 +99,21 @@ impl Connector for McpClient {
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
         if call.attempts.is_calling_tool {
-            return Err(may_have_run(Failure::retryable(
-                NO_RESPONSE,
+            return Err(may_have_run(Failure::no_response(
                 "the worker stopped during the tool call",
             )));
         }
         KNOWN.check_input(&input, &|_| false)?;
-        filter::reject_misplaced(call.agents.mappings_of(&call.job.element_id))?;
+        filter::reject_misplaced(call.mappings())?;
         let (mut server, operation) = (Server::read(&input)?, Operation::read(&input)?);
-        let mut rejected = None;
+        let mut authentication =
+            Authentication::of(&server.authentication, &mut server.request, &mut call.mask)?;
         let mut result = loop {
-            let Server { authentication, request, .. } = &mut server;
-            let cached = self
-                .authenticator
-                .apply(call, authentication, request, rejected.as_deref())
-                .await?;
-            let link = Link::new(call.shared.clone(), request.clone());
+            authentication.authorize(&self.tokens, call, &mut server.request).await?;
+            let link = Link::new(call.shared.clone(), server.request.clone());
             match Box::pin(run(call, &link, &server, &operation)).await {
-                // A cached token may have been revoked.
                 Err(it)
-                    if it.code.as_deref() == Some("401")
-                        && cached.is_some()
-                        && rejected.is_none() =>
-                {
-                    rejected = cached;
+                    if it.code.as_deref() == Some("401") && authentication.retry_unauthorized() => {
                 }
                 Err(it) => {
                     let failure =
@@ -148,6 +131,11 @@ impl Connector for McpClient {
         stored.map_err(|it| if operation.calls_tool() { may_have_run(it) } else { it })?;
         Ok(feel::from_json(&result))
     }
+}
+
+/// A JSON-RPC error, or a violation of the protocol.
+fn mcp_error(message: impl Into<String>) -> Failure {
+    Failure::retryable("MCP_ERROR", message)
 }
 
 /// Whether the server has rejected the request before it ran anything.
@@ -173,9 +161,7 @@ async fn run(
 ) -> Result<Value, Failure> {
     let mut session = link.within(server.timeout, Box::pin(connect(link, server.is_sse))).await?;
     if operation.calls_tool() {
-        let attempts = call.attempts.calling_tool();
-        attempts.store(&call.shared.api).await?;
-        call.attempts = attempts;
+        call.record(|it| it.is_calling_tool = true).await?;
     }
     let result = link.within(server.timeout, Box::pin(operation.perform(&session))).await;
     let _ = session.close_with_timeout(MCP_CLOSE_TIMEOUT).await;
@@ -205,6 +191,6 @@ async fn connect(link: &Link, is_sse: bool) -> Result<Session, Failure> {
             ClientInitializeError::LegacyFallbackFailed { fallback, .. } => *fallback,
             other => other,
         };
-        Failure::retryable(MCP_ERROR, format!("the handshake with the MCP server failed: {cause}"))
+        mcp_error(format!("the handshake with the MCP server failed: {cause}"))
     })
 }

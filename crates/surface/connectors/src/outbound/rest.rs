@@ -1,10 +1,7 @@
 //! `io.camunda:http-json:1`: one HTTP request.
 
-mod authentication;
-mod authenticator;
 mod body;
 mod credential;
-mod oauth;
 mod return_format;
 
 use std::collections::BTreeMap;
@@ -16,30 +13,23 @@ use serde_json::{Map, Value, json};
 use skep_feel::Value as FeelValue;
 use skep_http::{Request, Response};
 
-pub(super) use self::authenticator::Authenticator;
-use self::oauth::Tokens;
 use self::return_format::ReturnFormat;
-use super::input::invalid;
-use super::known::Known;
-use super::model::spellings;
-use super::{Call, Connector, Input, Job};
-use crate::api::Retry;
-use crate::declaration::{self, Declaration};
-use crate::documents::File;
+use super::connector::input::{Input, invalid};
+use super::connector::known::Known;
+use super::connector::model::spellings;
+use super::connector::{Call, Connector, Job};
+use super::http::packed;
+use crate::data::file::File;
+use crate::data::{feel, media};
+use crate::declaration;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
 use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
-use crate::{feel, media, packed};
+use crate::outbound::connector::Descriptor;
+use crate::outbound::http::authentication::Authentication;
+use crate::outbound::http::oauth::Tokens;
 
-const METHODS: [Method; 7] = [
-    Method::GET,
-    Method::POST,
-    Method::PUT,
-    Method::PATCH,
-    Method::DELETE,
-    Method::HEAD,
-    Method::OPTIONS,
-];
+const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 
 /// Templates that are built on this connector have helper inputs of their own, also under `authentication`.
 static KNOWN: LazyLock<Known> =
@@ -52,16 +42,9 @@ pub(super) struct Rest {
 
 #[async_trait]
 impl Connector for Rest {
-    fn job_type(&self) -> &'static str {
-        skep_bpmn::connectors::REST
-    }
-
-    fn settings(&self) -> Declaration {
-        declaration::rest::SETTINGS
-    }
-
-    fn has_helpers(&self) -> bool {
-        true
+    fn descriptor(&self) -> Descriptor {
+        let plain = Descriptor::new(skep_bpmn::connectors::REST, declaration::rest::SETTINGS);
+        Descriptor { has_helpers: true, has_headers: true, ..plain }
     }
 
     fn reads_model(&self, job: &Job) -> bool {
@@ -77,9 +60,9 @@ impl Connector for Rest {
         call.reject_null(&input, credential::INPUT)?;
         // A process variable must not choose where a credential goes.
         if !input.get(credential::INPUT).is_null() {
-            if call.agents.omits(&call.job.element_id, "url") {
+            if call.model.omits(&call.job.element_id, "url") {
                 input.0["url"] = Value::Null;
-            } else if !call.agents.is_known() && !credential::has_url(&input)? {
+            } else if !call.model.is_known() && !credential::has_url(&input)? {
                 return Err(format!(
                     "the credential in '{}' has no URL, and the connector cannot read the model to see where 'url' comes \
                      from; add the URL to the credential, or grant the permission READ_PROCESS_DEFINITION",
@@ -91,10 +74,6 @@ impl Connector for Rest {
         Ok(input)
     }
 
-    fn has_headers(&self) -> bool {
-        true
-    }
-
     fn endpoint(&self, input: &Input) -> Option<String> {
         let endpoint = input.get("url").as_str().and_then(|it| egress::endpoint("", it).ok());
         Some(endpoint.map(|it| it.to_string()).unwrap_or_default())
@@ -103,40 +82,26 @@ impl Connector for Rest {
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
         let (connection, format) = (connection(&input)?, ReturnFormat::read(&input)?);
         let mut request = request(&input)?;
-        let grant = authentication::apply(&input, &mut request, &mut call.mask)?;
+        let mut authentication =
+            Authentication::read(&input, connection.clone(), &mut request, &mut call.mask)?;
         if !request.method.is_safe() {
             Box::pin(body::write(call, &input, &mut request)).await?;
         }
         drop(input);
-        let mut rejected = None;
         let response = loop {
-            let mut token = None;
-            if let Some(grant) = &grant {
-                let current =
-                    Box::pin(self.tokens.get(call, grant, &connection, rejected.as_deref()))
-                        .await?;
-                authentication::set(
-                    &mut request,
-                    "authorization",
-                    &format!("Bearer {}", current.value),
-                )?;
-                token = current.was_cached.then_some(current.value);
-            }
+            authentication.authorize(&self.tokens, call, &mut request).await?;
             let response = call.shared.egress.send(request.clone(), connection.clone()).await?;
-            // A cached token may have been revoked.
-            if response.status != StatusCode::UNAUTHORIZED || token.is_none() || rejected.is_some()
-            {
+            if response.status != StatusCode::UNAUTHORIZED || !authentication.retry_unauthorized() {
                 break response;
             }
-            rejected = token;
         };
         Box::pin(result(call, response, format)).await
     }
 }
 
 fn request(input: &Input) -> Result<Request, String> {
-    let method = input.required("method")?;
-    let method = METHODS.into_iter().find(|it| it.as_str().eq_ignore_ascii_case(method.trim()));
+    let method = input.required("method")?.trim().to_ascii_uppercase();
+    let method = method.parse::<Method>().ok().filter(|it| METHODS.contains(&it.as_str()));
     let method = method
         .ok_or_else(|| invalid("method", "GET, POST, PUT, PATCH, DELETE, HEAD or OPTIONS"))?;
     let url = input.required("url")?;
@@ -215,10 +180,7 @@ async fn result(
     });
     if format == ReturnFormat::Document {
         let file = File::new(file_name(&headers), media::content_type(&headers), body.clone());
-        let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
-        result["document"] = file
-            .store(&call.shared.api.retrying(Retry::Always), &call.job.tenant_id, origin)
-            .await?;
+        result["document"] = call.upload(&file).await?;
     }
     let mut result = feel::from_json(&result);
     if let FeelValue::Context(entries) = &mut result {
@@ -255,7 +217,7 @@ fn headers_json(call: &Call<'_>, headers: &HeaderMap) -> Value {
         json.insert(name.to_string(), value);
     }
     let of_task = call.job.custom_headers.values().flat_map(|it| spellings(it));
-    for word in of_task.chain(call.spellings.iter().map(String::as_str)) {
+    for word in of_task.chain(call.model.spellings.iter().map(String::as_str)) {
         if let Some(value) = json.get(&word.to_ascii_lowercase()).cloned() {
             json.insert(word.to_owned(), value);
         }

@@ -4,27 +4,26 @@ use async_trait::async_trait;
 use serde_json::json;
 use skep_feel::Value;
 
-use super::input::invalid;
-use super::{Call, Connector, Input};
-use crate::api::Retry;
-use crate::declaration::{self, Declaration};
+use super::connector::input::{Input, invalid};
+use super::connector::{Call, Connector};
+use crate::cluster::api::Retry;
+use crate::data::feel;
+use crate::declaration;
 use crate::failure::Failure;
-use crate::feel;
+use crate::outbound::connector::{Descriptor, Job};
 
 pub(super) struct SendMessage;
 
 #[async_trait]
 impl Connector for SendMessage {
-    fn job_type(&self) -> &'static str {
-        skep_bpmn::connectors::SEND_MESSAGE
+    fn descriptor(&self) -> Descriptor {
+        let plain =
+            Descriptor::new(skep_bpmn::connectors::SEND_MESSAGE, declaration::message::SETTINGS);
+        Descriptor { has_helpers: true, ..plain }
     }
 
-    fn settings(&self) -> Declaration {
-        declaration::message::SETTINGS
-    }
-
-    fn has_helpers(&self) -> bool {
-        true
+    fn reads_model(&self, _job: &Job) -> bool {
+        false
     }
 
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure> {
@@ -42,11 +41,8 @@ impl Connector for SendMessage {
         let path = match input.text("correlationType.type")?.as_deref() {
             Some("correlate") => "/v2/messages/correlation",
             None | Some("publish") => {
-                let time_to_live = input.text("correlationType.timeToLive")?;
-                let time_to_live = feel::duration(
-                    "correlationType.timeToLive",
-                    time_to_live.as_deref().unwrap_or("0"),
-                )?;
+                let time_to_live =
+                    input.duration("correlationType.timeToLive")?.unwrap_or_default();
                 message["timeToLive"] = json!(time_to_live.as_millis());
                 // While the message is buffered, a repeated job does not publish it again.
                 let id = input.text("correlationType.messageId")?;

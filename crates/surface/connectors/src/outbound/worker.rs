@@ -1,5 +1,10 @@
 //! The job worker of one connector: activation, lease renewal, and the command that ends a job.
 
+mod executor;
+mod functions;
+pub(super) mod outcome;
+mod slots;
+
 use std::collections::HashSet;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -9,21 +14,24 @@ use http::Method;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::json;
+use skep_bpmn::connectors::WORKER_NAME;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::job::{Executor, Job, WORKER_NAME};
-use super::outcome::Outcome;
-use super::{Connector, attempts};
-use crate::api::{ApiError, Retry};
+use self::executor::Executor;
+use self::outcome::Outcome;
+use super::connector::{Connector, Job, attempts};
+use crate::cluster::api::{Api, ApiError, Retry};
 use crate::limits::{
     API_BACKOFF_MAX, COMMANDS_MAX, JOB_LEASE, JOB_RENEWAL, POLL_JOBS_MAX, POLL_TIMEOUT,
 };
-use crate::runtime::Shared;
+use crate::shared::Shared;
 
 struct Worker {
     executor: Executor,
+    /// Retries all transient failures.
+    api: Api,
     /// Keys of the jobs whose call is in flight. One returns if its lease ends during an outage.
     executing: Mutex<HashSet<String>>,
     commands: Semaphore,
@@ -36,8 +44,9 @@ pub(crate) async fn work(
     stop: CancellationToken,
 ) {
     let (concurrency, job_type) =
-        (shared.settings.concurrency.get() as usize, connector.job_type());
+        (shared.settings.concurrency.get() as usize, connector.descriptor().job_type);
     let worker = Arc::new(Worker {
+        api: shared.api.retrying(Retry::Always),
         executor: Executor::new(shared, connector),
         executing: Mutex::default(),
         commands: Semaphore::new(COMMANDS_MAX),
@@ -79,12 +88,12 @@ impl Worker {
         struct Activated {
             jobs: Vec<Job>,
         }
-        let Executor { shared, connector, .. } = &self.executor;
-        let variables = [connector.inputs(), vec![attempts::VARIABLE]].concat();
+        let Executor { shared, descriptor, .. } = &self.executor;
+        let variables = [descriptor.inputs(), vec![attempts::VARIABLE]].concat();
         let request = json!({
-            "type": connector.job_type(), "worker": WORKER_NAME, "fetchVariable": variables,
+            "type": descriptor.job_type, "worker": WORKER_NAME, "fetchVariable": variables,
             "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),
-            "tenantFilter": "ASSIGNED", "withLease": connector.is_agent(),
+            "tenantFilter": "ASSIGNED", "withLease": descriptor.is_agent,
         });
         let response = shared.api.json(Method::POST, "/v2/jobs/activation", &request).await?;
         serde_json::from_slice(&response)
@@ -122,15 +131,11 @@ impl Worker {
     async fn renew(&self, job: &Job) {
         loop {
             tokio::time::sleep(JOB_RENEWAL).await;
-            let (path, body) = (
-                format!("/v2/jobs/{}", job.job_key),
-                json!({"changeset": {"timeout": JOB_LEASE.as_millis()}}),
-            );
+            let path = format!("/v2/jobs/{}", job.job_key);
+            let body = json!({"changeset": {"timeout": JOB_LEASE.as_millis()}});
             let _permit = self.commands.acquire().await;
-            let api = self.executor.shared.api.retrying(Retry::Always);
-            let _ =
-                tokio::time::timeout(JOB_RENEWAL, Box::pin(api.json(Method::PATCH, &path, &body)))
-                    .await;
+            let renewal = Box::pin(self.api.json(Method::PATCH, &path, &body));
+            let _ = tokio::time::timeout(JOB_RENEWAL, renewal).await;
         }
     }
 
@@ -143,13 +148,11 @@ impl Worker {
                 self.send(job, Outcome::incident(message)).await
             }
             Err(error) if matches!(error.status.as_u16(), 400 | 413) => {
-                let advice =
-                    "select a part of the response with resultExpression, or set storeResponse";
-                self.send(
-                    job,
-                    Outcome::incident(format!("the result cannot be stored: {error}; {advice}")),
-                )
-                .await
+                let message = format!(
+                    "the result cannot be stored: {error}; select a part of the response with resultExpression, or set \
+                     storeResponse"
+                );
+                self.send(job, Outcome::incident(message)).await
             }
             other => other,
         };
@@ -160,24 +163,15 @@ impl Worker {
     }
 
     async fn send(&self, job: &Job, outcome: Outcome) -> Result<(), ApiError> {
-        let Executor { shared, connector, .. } = &self.executor;
         let (label, command, mut body) = outcome.into_command(job.retries);
         if let Some(token) = &job.job_lease_token {
             // The body is an object with other members.
             body.insert_str(1, &format!(r#""jobLeaseToken":{},"#, json!(token)));
         }
         let _permit = self.commands.acquire().await;
-        shared
-            .api
-            .retrying(Retry::Always)
-            .send(
-                Method::POST,
-                &format!("/v2/jobs/{}/{command}", job.job_key),
-                "application/json",
-                body.into(),
-            )
-            .await?;
-        metrics::counter!("skep_connector_jobs_total", "type" => connector.job_type(), "outcome" => label).increment(1);
+        let path = format!("/v2/jobs/{}/{command}", job.job_key);
+        self.api.send(Method::POST, &path, "application/json", body.into()).await?;
+        metrics::counter!("skep_connector_jobs_total", "type" => self.executor.descriptor.job_type, "outcome" => label).increment(1);
         Ok(())
     }
 }

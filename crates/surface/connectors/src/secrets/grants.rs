@@ -9,7 +9,9 @@ use serde_json::Value;
 use skep_feel::Expression;
 
 use super::{Substitution, placeholders};
-use crate::outbound::FUNCTION_KEY;
+
+/// The key that makes an object a call of an intrinsic function.
+pub(crate) const FUNCTION_KEY: &str = "camunda.function.type";
 
 /// The name under which function calls are counted. No secret has it.
 const CALL: &str = "()";

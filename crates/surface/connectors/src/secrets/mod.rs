@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use skep_secrets::Secrets as Store;
 
-pub(crate) use self::grants::Grants;
+pub(crate) use self::grants::{FUNCTION_KEY, Grants};
 pub(crate) use self::mask::Mask;
 
 /// The two secret stores. Neither falls back to the other.

@@ -6,15 +6,16 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::plan::Plan;
-use super::receipt::{Receipt, exists};
-use crate::api::{Api, ApiError, Retry};
+use super::receipt::Receipt;
+use crate::cluster::api::{Api, ApiError, Retry};
+use crate::data::feel::Scope;
 use crate::failure::Failure;
-use crate::feel::Scope;
-use crate::inbound::correlation::{Command, Correlation};
-use crate::inbound::routes::{Definition, Listener, Route};
+use crate::inbound::listener::correlation::{Command, Correlation};
+use crate::inbound::listener::routes::Route;
+use crate::inbound::listener::{Definition, Listener};
 use crate::limits::{MAIL_CLAIM, MAIL_MESSAGE_TTL_MIN, MAIL_START_PAUSES};
 use crate::mail::Received;
-use crate::runtime::Shared;
+use crate::shared::Shared;
 
 const PUBLICATION: &str = "/v2/messages/publication";
 
@@ -62,13 +63,13 @@ impl Progress {
     }
 
     /// Follows up on the messages of a mail, without the mail. `None` if it has to be delivered, or tried again.
-    pub(super) async fn follow_up(&mut self, shared: &Shared) -> Result<Option<Verdict>, Failure> {
+    pub(super) async fn follow_up(&mut self, api: &Api) -> Result<Option<Verdict>, Failure> {
         if !self.is_published || !self.delivered.is_empty() {
             return Ok(None);
         }
         for (receipt, _) in &mut self.receipts {
-            receipt.refresh(shared).await?;
-            if receipt.is_taken(&shared.api).await? {
+            receipt.refresh().await?;
+            if receipt.is_taken(api).await? {
                 self.delivered.insert(receipt.process_id().to_owned());
             }
         }
@@ -91,9 +92,9 @@ impl Progress {
     }
 
     /// For a mail that is marked or gone.
-    pub(super) async fn delete_receipts(&mut self, shared: &Shared) {
+    pub(super) async fn delete_receipts(&mut self) {
         for (receipt, _) in std::mem::take(&mut self.receipts) {
-            receipt.delete(shared).await;
+            receipt.delete().await;
         }
     }
 }
@@ -239,14 +240,12 @@ impl<'a> Delivery<'a> {
             }
             match self.send(receiver, false).await {
                 Ok(Some(response)) => {
-                    receipt
-                        .record(shared, response["messageKey"].as_str().map(str::to_owned))
-                        .await;
+                    receipt.record(response["messageKey"].as_str().map(str::to_owned)).await;
                 }
                 Ok(None) => is_repeated_event = receipt.is_new && has_own_id(message),
                 Err(failure) => {
                     if receipt.is_new && failure.is_permanent {
-                        receipt.delete(shared).await;
+                        receipt.delete().await;
                     }
                     return Err(failure);
                 }
@@ -302,7 +301,7 @@ impl<'a> Delivery<'a> {
         self.shared.api.retrying(Retry::IfNotApplied)
     }
 
-    /// A business id is unique only while its instance is active, so creations take turns: of the messages with one id,
+    /// A business id is unique only while its instance is active, so creations are serialised: of the messages with one id,
     /// only the first is accepted until it expires.
     async fn claim(&self, api: &Api, definition: &Definition) -> Result<bool, ApiError> {
         let claim = json!({
@@ -320,7 +319,7 @@ impl<'a> Delivery<'a> {
             "businessId": self.id, "processDefinitionId": definition.process_definition_id,
             "tenantId": definition.tenant_id,
         });
-        exists(api, "/v2/process-instances/search", &filter).await
+        api.exists("/v2/process-instances/search", &filter).await
     }
 }
 

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::mailbox::{Mailbox, Settings};
-use crate::inbound::correlation::Correlation;
-use crate::inbound::routes::{Health, Listener, Route};
-use crate::runtime::Shared;
+use crate::inbound::listener::correlation::Correlation;
+use crate::inbound::listener::routes::Route;
+use crate::inbound::listener::{Health, Listener};
+use crate::inbound::mailbox::{Mailbox, Settings};
 use crate::secrets::Mask;
+use crate::shared::Shared;
 
 /// A tenant, and one of its mailboxes.
 pub(super) type Key = (String, Mailbox);
@@ -39,7 +40,7 @@ pub(super) fn build(shared: &Shared, listeners: &[(Arc<Listener>, bool)]) -> Pla
     for (listener, is_latest) in listeners.iter().filter(|it| it.1 || !it.0.inbound.starts_instance)
     {
         let Ok(Settings { mailbox, interval, correlation }) =
-            Settings::of(shared, listener, &mut Mask::default())
+            Settings::read(&mut listener.properties(shared, &mut Mask::default()))
         else {
             continue;
         };
@@ -47,7 +48,7 @@ pub(super) fn build(shared: &Shared, listeners: &[(Arc<Listener>, bool)]) -> Pla
             || Plan { interval, routes: Vec::new(), members: Vec::new(), mask: Mask::default() };
         let plan =
             plans.entry((listener.definition.tenant_id.clone(), mailbox)).or_insert_with(new);
-        let _ = Settings::of(shared, listener, &mut plan.mask);
+        let _ = Settings::read(&mut listener.properties(shared, &mut plan.mask));
         plan.members.push(Member {
             listener: listener.clone(),
             is_latest: *is_latest,

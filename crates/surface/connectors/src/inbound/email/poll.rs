@@ -7,10 +7,10 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::delivery::{Delivery, Progress, Verdict};
-use super::mailbox::Handling;
 use super::plan::{Key, Plan};
 use super::schedule::Scheduler;
 use crate::failure::Failure;
+use crate::inbound::mailbox::Handling;
 use crate::limits::{MAIL_BYTES_MAX, MAIL_PLAN_AGE_MAX, MAIL_RETRIES_MAX, MAIL_RETRY_PAUSE};
 use crate::mail::{Command, Folder, Received, Session, Summary};
 
@@ -143,7 +143,7 @@ impl<'a> Poll<'a> {
         let gone: Vec<u32> = self.memory.remaining.keys().copied().filter(is_gone).collect();
         for uid in gone {
             let mut remaining = self.memory.remaining.remove(&uid).unwrap_or_default();
-            remaining.progress.delete_receipts(&self.scheduler.shared).await;
+            remaining.progress.delete_receipts().await;
         }
         self.memory.follow(plan);
         Ok(self.memory.queue(&uids))
@@ -194,7 +194,7 @@ impl<'a> Poll<'a> {
         progress: &mut Progress,
     ) -> Result<Option<Verdict>, Failure> {
         let scheduler = self.scheduler;
-        if let Some(verdict) = progress.follow_up(&scheduler.shared).await? {
+        if let Some(verdict) = progress.follow_up(&scheduler.shared.api).await? {
             return Ok(Some(verdict));
         }
         let is_unseen_only = self.key.1.is_unseen_only;
@@ -235,7 +235,7 @@ impl<'a> Poll<'a> {
         }
         self.memory.unmarked = None;
         if let Some(remaining) = self.memory.remaining.get_mut(&uid) {
-            remaining.progress.delete_receipts(&self.scheduler.shared).await;
+            remaining.progress.delete_receipts().await;
         }
         Ok(())
     }

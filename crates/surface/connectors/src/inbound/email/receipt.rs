@@ -7,14 +7,13 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_env::{Clock, SystemClock};
-use skep_rest_model::search::SearchResult;
 
-use crate::api::{Api, ApiError, typed};
+use crate::cluster::api::{Api, ApiError};
+use crate::cluster::state::Register;
 use crate::failure::Failure;
-use crate::inbound::routes::Definition;
+use crate::inbound::listener::Definition;
 use crate::limits::MAIL_CLOCK_SKEW;
-use crate::runtime::Shared;
-use crate::state::{StateError, TokenId};
+use crate::shared::Shared;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -25,7 +24,7 @@ struct Stored {
 }
 
 pub(super) struct Receipt {
-    id: TokenId,
+    register: Register,
     /// Matches the correlations of all messages with this name and correlation key.
     filter: Value,
     time_to_live_ms: i64,
@@ -34,21 +33,8 @@ pub(super) struct Receipt {
     pub(super) is_new: bool,
 }
 
-fn failure(error: StateError) -> Failure {
-    match error {
-        StateError::Failed(error) => error.into(),
-        StateError::Unsupported => error.to_string().into(),
-    }
-}
-
 fn parse(text: &str) -> Result<Stored, Failure> {
     Ok(serde_json::from_str(text).map_err(|it| format!("its receipt cannot be read: {it}"))?)
-}
-
-/// Whether a search has a result.
-pub(super) async fn exists(api: &Api, path: &str, filter: &Value) -> Result<bool, ApiError> {
-    let found = api.post(path, &json!({"filter": filter, "page": {"limit": 1}})).await?;
-    Ok(!typed::<SearchResult>(&found)?.items.is_empty())
 }
 
 impl Receipt {
@@ -64,26 +50,27 @@ impl Receipt {
             "messageName": publication["name"], "correlationKey": publication["correlationKey"],
             "tenantId": definition.tenant_id,
         });
-        let id = TokenId {
+        let register = Register {
+            state: shared.state.clone(),
             tenant_id: definition.tenant_id.clone(),
             process_id: definition.process_definition_id.clone(),
             capability: super::hashed_id(&json!([mail_id, filter])),
         };
         let first = json!(Stored { time_ms: SystemClock.now_ms(), message_key: None }).to_string();
-        let text = shared.state.swap_token(&id, None, Some(&first)).await.map_err(failure)?;
+        let text = register.swap(None, Some(&first)).await?;
         let text = text.unwrap_or_else(|| first.clone());
-        Ok(Self { id, filter, time_to_live_ms, stored: parse(&text)?, is_new: text == first })
+        Ok(Self { register, filter, time_to_live_ms, stored: parse(&text)?, is_new: text == first })
     }
 
     pub(super) fn is_same(&self, other: &Self) -> bool {
-        self.id.capability == other.id.capability
+        self.register.capability == other.register.capability
     }
 
     pub(super) fn process_id(&self) -> &str {
-        &self.id.process_id
+        &self.register.process_id
     }
 
-    /// False before the publication, after a crash during it, and while another runtime is at it.
+    /// False before the publication, after a crash during it, and while another runtime publishes it.
     pub(super) fn has_key(&self) -> bool {
         self.stored.message_key.is_some()
     }
@@ -93,20 +80,19 @@ impl Receipt {
     }
 
     /// Stores the key of the published message. If that fails, this runtime still has it.
-    pub(super) async fn record(&mut self, shared: &Shared, message_key: Option<String>) {
+    pub(super) async fn record(&mut self, message_key: Option<String>) {
         let before = json!(self.stored).to_string();
         self.stored = Stored { time_ms: SystemClock.now_ms(), message_key };
         let after = json!(self.stored).to_string();
-        if let Err(error) = shared.state.swap_token(&self.id, Some(&before), Some(&after)).await {
+        if let Err(error) = self.register.swap(Some(&before), Some(&after)).await {
             tracing::warn!(%error, "cannot store the message key of a mail");
         }
     }
 
     /// Reads the key that another runtime may have stored meanwhile.
-    pub(super) async fn refresh(&mut self, shared: &Shared) -> Result<(), Failure> {
+    pub(super) async fn refresh(&mut self) -> Result<(), Failure> {
         if !self.has_key()
-            && let Some(text) =
-                shared.state.swap_token(&self.id, None, None).await.map_err(failure)?
+            && let Some(text) = self.register.swap(None, None).await?
         {
             self.stored = parse(&text)?;
         }
@@ -123,13 +109,13 @@ impl Receipt {
             let since = Timestamp::from_millisecond(since).unwrap_or(Timestamp::UNIX_EPOCH);
             filter["correlationTime"] = json!({"$gte": since.to_string()});
         }
-        exists(api, "/v2/correlated-message-subscriptions/search", &filter).await
+        api.exists("/v2/correlated-message-subscriptions/search", &filter).await
     }
 
     /// A receipt that remains only takes a few bytes.
-    pub(super) async fn delete(self, shared: &Shared) {
-        let deleted = match shared.state.swap_token(&self.id, None, None).await {
-            Ok(Some(text)) => shared.state.swap_token(&self.id, Some(&text), None).await,
+    pub(super) async fn delete(self) {
+        let deleted = match self.register.swap(None, None).await {
+            Ok(Some(text)) => self.register.swap(Some(&text), None).await,
             other => other,
         };
         if let Err(error) = deleted {

@@ -10,12 +10,12 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use super::cannot_listen;
 use super::plan::{self, Key, Plan, Plans};
 use super::poll::{Memory, Poll};
 use crate::inbound::discovery::{Check, Discovery, MailListeners};
+use crate::inbound::mailbox::cannot_listen;
 use crate::limits::{DISCOVERY_INTERVAL, MAIL_BACKOFF_MAX, MAIL_BUFFER_BYTES, MAIL_POLL_MIN};
-use crate::runtime::Shared;
+use crate::shared::Shared;
 
 /// What all polls share.
 pub(super) struct Scheduler {
@@ -82,7 +82,7 @@ impl Scheduler {
     }
 }
 
-pub(in crate::inbound) async fn run(shared: Arc<Shared>, discovery: Arc<Discovery>) {
+pub(crate) async fn run(shared: Arc<Shared>, discovery: Arc<Discovery>) {
     let mut checks = discovery.subscribe();
     let scheduler = Arc::new(Scheduler::new(shared, discovery));
     // `None` while a poll runs.

@@ -7,19 +7,20 @@ use bytes::Bytes;
 use http::{Request, StatusCode};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use skep_bpmn::connectors::Inbound;
 use tokio::sync::watch;
 
 use super::plan::{self, Key, Plan};
 use super::poll::{Memory, Poll};
 use super::schedule::Scheduler;
-use super::*;
-use crate::api::{Api, Transport};
-use crate::egress::Egress;
+use crate::cluster::api::Transport;
 use crate::failure::Failure;
-use crate::inbound::routes::Definition;
+use crate::inbound::listener::{Definition, Listener};
+use crate::inbound::mailbox::check;
 use crate::limits::MAIL_BYTES_MAX;
+use crate::mail::IMAP;
 use crate::mail::testing::{self, LOGIN, RECONNECT, Script, message};
-use crate::state::State;
+use crate::shared::Shared;
 
 #[derive(Default)]
 struct Cluster {
@@ -128,9 +129,7 @@ impl Runtime {
     fn on(cluster: Cluster, inbound: Inbound, responses: &[(u16, Value)]) -> Self {
         let cluster = Arc::new(cluster);
         cluster.responses.lock().extend(responses.iter().cloned());
-        let (api, settings) = (Api::new(cluster.clone()), testing::settings());
-        let (state, egress) = (Arc::new(State::new(api.clone())), Egress::new(&settings));
-        let shared = Arc::new(Shared { settings, api, state, egress });
+        let shared = Shared::new(testing::settings(), cluster.clone());
         let definition = Definition {
             process_definition_key: "1".to_owned(),
             process_definition_id: "p".to_owned(),

@@ -4,11 +4,10 @@ use http::{HeaderMap, header};
 use serde_json::Value;
 use subtle::ConstantTimeEq;
 
-use super::jwt::Jwt;
-use crate::feel::{Feel, Scope};
-use crate::inbound::properties::{Properties, missing};
-use crate::inbound::rejection::Rejection;
-use crate::inbound::server::Server;
+use super::jwt::{Jwt, KeySets};
+use super::rejection::Rejection;
+use crate::data::feel::{Feel, Scope};
+use crate::inbound::listener::properties::{Properties, missing};
 use crate::secrets::Mask;
 
 pub(super) enum Authentication {
@@ -54,7 +53,7 @@ impl Authentication {
     /// Checks `Authorization`, before the body is parsed, and masks the credentials.
     pub(super) async fn check_header(
         &self,
-        server: &Server,
+        key_sets: &KeySets,
         headers: &HeaderMap,
         mask: &mut Mask,
     ) -> Result<(), Rejection> {
@@ -71,7 +70,7 @@ impl Authentication {
                 Some(r#"Basic realm="webhook""#),
             ),
             Self::Jwt(jwt) => jwt
-                .verify(server, credentials("Bearer"))
+                .verify(key_sets, credentials("Bearer"))
                 .await
                 .map(|()| mask.add(credentials("Bearer"))),
         }

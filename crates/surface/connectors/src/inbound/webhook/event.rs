@@ -7,11 +7,13 @@ use http::request::Parts;
 use http::{StatusCode, header};
 use serde_json::{Map, Value, json};
 
-use crate::api::{Api, ApiError};
-use crate::documents::{self, File};
-use crate::inbound::rejection::Rejection;
+use super::rejection::Rejection;
+use crate::cluster::api::{Api, ApiError};
+use crate::cluster::documents;
+use crate::data::file::File;
+use crate::data::media::{self, FORM, MULTIPART};
+use crate::inbound::listener::Definition;
 use crate::limits::{WEBHOOK_PARTS_MAX, WEBHOOK_VALUES_MAX};
-use crate::media::{self, FORM, MULTIPART};
 
 /// A request with its whole body.
 pub(crate) struct Delivery {
@@ -123,11 +125,11 @@ impl Event {
     pub(super) async fn store_files(
         &mut self,
         api: &Api,
-        tenant: &str,
-        process_id: &str,
+        definition: &Definition,
     ) -> Result<(), ApiError> {
         for (index, file) in self.files.iter().enumerate() {
-            let stored = file.store(api, tenant, json!({"processDefinitionId": process_id})).await;
+            let metadata = json!({"processDefinitionId": definition.process_definition_id});
+            let stored = documents::upload(api, &definition.tenant_id, file, metadata).await;
             self.json["documents"][index] =
                 stored.map_err(|error| ApiError { may_have_been_applied: false, ..error })?;
         }

@@ -10,9 +10,9 @@ use skep_env::{Clock, SystemClock};
 use subtle::ConstantTimeEq;
 
 use super::Delivery;
-use crate::inbound::properties::Properties;
-use crate::inbound::rejection::Rejection;
-use crate::{feel, media};
+use super::rejection::Rejection;
+use crate::data::{feel, media};
+use crate::inbound::listener::properties::Properties;
 
 // These signature headers select the scheme of their sender.
 const STRIPE: &str = "stripe-signature";

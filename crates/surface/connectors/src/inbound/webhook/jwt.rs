@@ -3,21 +3,19 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use lru::LruCache;
 use serde_json::Value;
 use skep_env::{Clock, SystemClock};
 use skep_jwk::Key;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
-use crate::feel::{Feel, Scope};
-use crate::inbound::properties::{Properties, missing};
-use crate::inbound::rejection::Rejection;
-use crate::inbound::server::Server;
-use crate::limits::{
-    CACHE_ENTRIES_MAX, CLOCK_SKEW_SECONDS, KEYS_REFETCH_PAUSE, KEYS_TTL, TIMEOUT_DEFAULT,
-};
-use crate::media;
+use super::rejection::Rejection;
+use crate::cache::Cache;
+use crate::data::feel::{Feel, Scope};
+use crate::data::media;
+use crate::inbound::listener::properties::{Properties, missing};
+use crate::limits::{CLOCK_SKEW_SECONDS, KEYS_REFETCH_PAUSE, KEYS_TTL, TIMEOUT_DEFAULT};
+use crate::shared::Shared;
 
 const URL: &str = "inbound.auth.jwt.jwkUrl";
 const ISSUER: &str = "inbound.auth.jwt.issuer";
@@ -69,13 +67,16 @@ impl Jwt {
         })
     }
 
-    pub(super) async fn verify(&self, server: &Server, token: &str) -> Result<(), Rejection> {
+    pub(super) async fn verify(&self, key_sets: &KeySets, token: &str) -> Result<(), Rejection> {
         let invalid = || Rejection {
             challenge: Some("Bearer"),
             ..Rejection::unauthorized("The token is missing, invalid or expired")
         };
-        let claims =
-            self.claims(server, token).await?.filter(|it| self.accepts(it)).ok_or_else(invalid)?;
+        let claims = key_sets
+            .claims(&self.url, token)
+            .await?
+            .filter(|it| self.accepts(it))
+            .ok_or_else(invalid)?;
         let roles = self
             .roles
             .as_ref()
@@ -94,40 +95,6 @@ impl Jwt {
             && self.issuer.as_ref().is_none_or(|it| claims["iss"] == *it)
             && (self.audiences.is_empty()
                 || self.audiences.iter().any(|it| has(&claims["aud"], it)))
-    }
-
-    /// The claims, if a key of the set has signed the token.
-    async fn claims(&self, server: &Server, token: &str) -> Result<Option<Value>, Rejection> {
-        let Ok(header) = jsonwebtoken::decode_header(token) else { return Ok(None) };
-        let verify =
-            |keys: &[Key]| keys.iter().find_map(|key| key.verify(token.as_bytes(), &header));
-        let set = server.key_sets.0.lock().get_or_insert(self.url.clone(), Arc::default).clone();
-        if let claims @ Some(_) = verify(&set.current()) {
-            return Ok(claims);
-        }
-        let mut last = set.last_download.lock().await;
-        if last.as_ref().is_none_or(|(time, _)| time.elapsed() >= KEYS_REFETCH_PAUSE) {
-            let keys = self
-                .download(server)
-                .await
-                .map(|keys| *set.keys.lock() = Some((Instant::now(), keys.into())));
-            *last = Some((Instant::now(), keys.err()));
-        }
-        match &*last {
-            Some((_, cause @ Some(_))) => {
-                Err(Rejection { cause: cause.clone(), ..Rejection::unavailable() })
-            }
-            _ => Ok(verify(&set.current())),
-        }
-    }
-
-    async fn download(&self, server: &Server) -> Result<Vec<Key>, String> {
-        let response =
-            timeout(TIMEOUT_DEFAULT, server.shared.egress.download(URL, &self.url)).await;
-        let response =
-            response.map_err(|_| format!("{URL} timed out"))?.map_err(|it| it.message)?;
-        let keys = Key::read_set(&serde_json::from_slice(&response.body).unwrap_or_default());
-        keys.ok_or_else(|| format!("{URL} returns no JWK Set"))
     }
 }
 
@@ -156,10 +123,46 @@ impl KeySet {
 }
 
 /// JWK Sets by URL.
-pub(crate) struct KeySets(parking_lot::Mutex<LruCache<String, Arc<KeySet>>>);
+pub(crate) struct KeySets {
+    shared: Arc<Shared>,
+    sets: Cache<String, Arc<KeySet>>,
+}
 
-impl Default for KeySets {
-    fn default() -> Self {
-        Self(LruCache::new(CACHE_ENTRIES_MAX).into())
+impl KeySets {
+    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self { shared, sets: Cache::default() }
+    }
+
+    /// The claims, if a key of the set at `url` has signed the token.
+    async fn claims(&self, url: &str, token: &str) -> Result<Option<Value>, Rejection> {
+        let Ok(header) = jsonwebtoken::decode_header(token) else { return Ok(None) };
+        let verify =
+            |keys: &[Key]| keys.iter().find_map(|key| key.verify(token.as_bytes(), &header));
+        let set = self.sets.get(url.to_owned(), Arc::default);
+        if let claims @ Some(_) = verify(&set.current()) {
+            return Ok(claims);
+        }
+        let mut last = set.last_download.lock().await;
+        if last.as_ref().is_none_or(|(time, _)| time.elapsed() >= KEYS_REFETCH_PAUSE) {
+            let keys = self
+                .download(url)
+                .await
+                .map(|keys| *set.keys.lock() = Some((Instant::now(), keys.into())));
+            *last = Some((Instant::now(), keys.err()));
+        }
+        match &*last {
+            Some((_, cause @ Some(_))) => {
+                Err(Rejection { cause: cause.clone(), ..Rejection::unavailable() })
+            }
+            _ => Ok(verify(&set.current())),
+        }
+    }
+
+    async fn download(&self, url: &str) -> Result<Vec<Key>, String> {
+        let response = timeout(TIMEOUT_DEFAULT, self.shared.egress.download(URL, url)).await;
+        let response =
+            response.map_err(|_| format!("{URL} timed out"))?.map_err(|it| it.message)?;
+        let keys = Key::read_set(&serde_json::from_slice(&response.body).unwrap_or_default());
+        keys.ok_or_else(|| format!("{URL} returns no JWK Set"))
     }
 }

@@ -10,7 +10,7 @@ use super::memory::Conversation;
 use super::provider::Reply;
 use super::tools::{self, Activation, Tool, Tools};
 use crate::failure::Failure;
-use crate::outbound::input::{Input, invalid};
+use crate::outbound::connector::input::{Input, invalid};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]

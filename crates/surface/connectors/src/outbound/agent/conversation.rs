@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::documents::DOCUMENT_KEY;
-use crate::media;
+use crate::cluster::documents::DOCUMENT_KEY;
+use crate::data::media;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

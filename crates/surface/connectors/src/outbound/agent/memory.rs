@@ -9,16 +9,14 @@ use skep_env::{Clock, SystemClock};
 
 use super::context::Context;
 use super::conversation::Message;
-use crate::api::Retry;
-use crate::documents::File;
+use crate::cluster::documents;
+use crate::data::file::File;
 use crate::failure::Failure;
-use crate::feel;
 use crate::limits::{AGENT_CONTEXT_BYTES_MAX, CONVERSATION_BYTES_MAX};
-use crate::outbound::Call;
-use crate::outbound::input::{Input, invalid};
+use crate::outbound::connector::Call;
+use crate::outbound::connector::input::{Input, invalid};
 
 const TYPE: &str = "data.memory.storage.type";
-const TIME_TO_LIVE: &str = "data.memory.storage.timeToLive";
 
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
@@ -43,10 +41,7 @@ impl Storage {
         match input.text(TYPE)?.as_deref() {
             None | Some("in-process") => Ok(Self::InProcess),
             Some("camunda-document") => Ok(Self::Document {
-                time_to_live: input
-                    .text(TIME_TO_LIVE)?
-                    .map(|it| feel::duration(TIME_TO_LIVE, &it))
-                    .transpose()?,
+                time_to_live: input.duration("data.memory.storage.timeToLive")?,
                 properties: input.context("data.memory.storage.customProperties")?,
             }),
             Some(_) => Err(invalid(TYPE, "in-process or camunda-document")),
@@ -89,16 +84,13 @@ pub(super) async fn store(
                 )
                 .into());
             }
-            let job = call.job;
-            let metadata = json!({
-                "processDefinitionId": job.process_definition_id, "processInstanceKey": job.process_instance_key,
-                "expiresAt": time_to_live.map(time_in), "customProperties": properties,
-            });
+            let mut metadata = call.job.document_metadata();
+            metadata["expiresAt"] = json!(time_to_live.map(time_in));
+            metadata["customProperties"] = properties.clone();
             let file = File::new("conversation.json", "application/json", content.into());
-            let api = call.shared.api.retrying(Retry::Always);
-            Conversation::CamundaDocument {
-                document: file.store(&api, &job.tenant_id, metadata).await?,
-            }
+            let document =
+                documents::upload(&call.api(), &call.job.tenant_id, &file, metadata).await?;
+            Conversation::CamundaDocument { document }
         }
     });
     let context = json!(context);

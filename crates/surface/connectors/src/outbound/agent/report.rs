@@ -16,10 +16,9 @@ use super::conversation::{Block, Message, Role};
 use super::memory::time_in;
 use super::provider::Reply;
 use super::tools::{Tools, fingerprint};
-use crate::api::{Api, ApiError, Retry};
+use crate::cluster::api::{Api, ApiError, Retry};
 use crate::limits::HISTORY_BLOCK_BYTES_MAX;
-use crate::outbound::Call;
-use crate::outbound::job::Job;
+use crate::outbound::connector::{Call, Job};
 use crate::secrets::Mask;
 
 #[derive(Clone, Copy, Serialize)]
@@ -46,9 +45,9 @@ pub(super) struct Reporter<'a> {
 impl<'a> Reporter<'a> {
     pub(super) fn new(call: &Call<'a>) -> Self {
         Self {
-            api: call.shared.api.retrying(Retry::Always),
+            api: call.api(),
             job: call.job,
-            is_enabled: call.agents.is_reported(&call.job.element_id),
+            is_enabled: call.model.is_reported(&call.job.element_id),
             iteration: 1,
             items: 0,
             key: None,

@@ -8,11 +8,11 @@ use skep_bpmn::connectors::SECRETS_HEADER;
 use super::conversation::{Block, Message, Role};
 use super::memory::Storage;
 use super::schema;
-use crate::documents::DOCUMENT_KEY;
+use crate::cluster::documents::DOCUMENT_KEY;
+use crate::data::media;
 use crate::limits::{CONTEXT_WINDOW_DEFAULT, MODEL_CALLS_DEFAULT};
-use crate::media;
-use crate::outbound::input::{Input, invalid};
-use crate::outbound::known::Names;
+use crate::outbound::connector::input::{Input, invalid};
+use crate::outbound::connector::known::Names;
 
 const USER_PROMPT: &str = "data.userPrompt.prompt";
 const SCHEMA: &str = "data.response.format.schema";

@@ -7,7 +7,8 @@ use super::context::{Collected, Context, Inbox, Progress};
 use super::conversation::{self, Block, Message, Role, ToolCall, ToolResult};
 use super::provider::{Provider, check};
 use super::tools::Tools;
-use crate::outbound::{Connector, Input};
+use crate::outbound::connector::Connector;
+use crate::outbound::connector::input::Input;
 use crate::secrets::Mask;
 
 fn said(role: Role, text: &str) -> Message {

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::conversation::{Message, ToolCall, ToolResult};
-use super::provider::FAILED_MODEL_CALL;
+use super::provider::failed_call;
 use super::schema::violation;
 use crate::failure::Failure;
 use crate::limits::TOOL_NAME_CHARS_MAX;
-use crate::outbound::upstream::quote;
+use crate::outbound::http::upstream::quote;
 use crate::secrets::Mask;
 
 const GATEWAY_TYPE: &str = "io.camunda.agenticai.gateway.type";
@@ -73,7 +73,7 @@ impl Activation {
 impl Tool {
     /// Models often send null for an optional parameter, and a tool cannot tell that from an absent one.
     fn validate(&self, arguments: &Value, mask: &Mask) -> Result<(), Failure> {
-        let required = crate::media::items(&self.input_schema["required"]);
+        let required = crate::data::media::items(&self.input_schema["required"]);
         let members = arguments.as_object().into_iter().flatten();
         let given: Map<String, Value> = members
             .filter(|(name, value)| {
@@ -84,13 +84,10 @@ impl Tool {
         let name = &self.name;
         match violation(&self.input_schema, &Value::Object(given)) {
             Ok(None) => Ok(()),
-            Ok(Some(cause)) => Err(Failure::retryable(
-                FAILED_MODEL_CALL,
-                format!(
-                    "the model called the tool '{name}' with arguments that violate its schema: {}",
-                    quote(&cause, mask)
-                ),
-            )),
+            Ok(Some(cause)) => Err(failed_call(format!(
+                "the model called the tool '{name}' with arguments that violate its schema: {}",
+                quote(&cause, mask)
+            ))),
             Err(cause) => Err(Failure::permanent(
                 INVALID_SCHEMA,
                 format!(
@@ -184,15 +181,15 @@ impl Tools {
                 quote(&call.name, mask),
                 quote(&names.join(", "), mask)
             );
-            return Err(Failure::retryable(FAILED_MODEL_CALL, message));
+            return Err(failed_call(message));
         };
         if !call.arguments.is_object() {
             let message = format!(
                 "the model called the tool '{}' with arguments that are not a JSON object: {}",
                 tool.name,
-                quote(&crate::media::plain(&call.arguments), mask)
+                quote(&crate::data::media::plain(&call.arguments), mask)
             );
-            return Err(Failure::retryable(FAILED_MODEL_CALL, message));
+            return Err(failed_call(message));
         }
         let tool_call = match &tool.mcp_name {
             // Its server validates the arguments, and tells the model what is wrong.

@@ -2,16 +2,13 @@
 
 use serde_json::{Value, json};
 
-use crate::api::Retry;
 use crate::failure::Failure;
 use crate::limits::{MAIL_FETCH_BATCH, MAIL_LIST_DEFAULT, RESULT_BYTES_MAX};
 use crate::mail::{Command, Received, Session, Summary, is_same_folder};
-use crate::outbound::Call;
-use crate::outbound::input::{Input, invalid};
+use crate::outbound::connector::Call;
+use crate::outbound::connector::input::{Input, invalid};
 
 const DISCRIMINATOR: &str = "data.imapActionDiscriminator";
-
-const TO_FOLDER: &str = "toFolder";
 
 pub(super) struct Action {
     folder: String,
@@ -38,31 +35,23 @@ fn path(name: &str) -> String {
     format!("data.imapAction.{name}")
 }
 
-impl Kind {
-    /// Besides the folder.
-    fn inputs(&self) -> &'static [&'static str] {
-        match self {
-            Self::List { .. } => &["maxToBeRead", "sortField", "sortOrder"],
-            Self::Search(_) => &["criteria"],
-            Self::Read { .. } | Self::Delete { .. } => &["messageId"],
-            Self::Move { .. } => &["messageId", TO_FOLDER],
-        }
-    }
-}
-
 impl Action {
     pub(super) fn read(input: &Input) -> Result<Self, String> {
         let id = || input.required(&path("messageId"));
-        let (folder_input, kind) = match input.required(DISCRIMINATOR)?.as_str() {
-            "listEmailsImap" => ("listEmailsFolder", list(input)?),
+        // The inputs of each action; the first is its folder.
+        let (own, kind): (&[&str], _) = match input.required(DISCRIMINATOR)?.as_str() {
+            "listEmailsImap" => {
+                (&["listEmailsFolder", "maxToBeRead", "sortField", "sortOrder"], list(input)?)
+            }
             "searchEmailsImap" => {
                 let criteria = criteria(Command::new(" "), &input.context(&path("criteria"))?)?;
-                ("searchEmailFolder", Kind::Search(criteria))
+                (&["searchEmailFolder", "criteria"], Kind::Search(criteria))
             }
-            "readEmailImap" => ("readEmailFolder", Kind::Read { id: id()? }),
-            "deleteEmailImap" => ("deleteEmailFolder", Kind::Delete { id: id()? }),
+            "readEmailImap" => (&["readEmailFolder", "messageId"], Kind::Read { id: id()? }),
+            "deleteEmailImap" => (&["deleteEmailFolder", "messageId"], Kind::Delete { id: id()? }),
             "moveEmailImap" => {
-                ("fromFolder", Kind::Move { id: id()?, target: input.required(&path(TO_FOLDER))? })
+                let kind = Kind::Move { id: id()?, target: input.required(&path("toFolder"))? };
+                (&["fromFolder", "messageId", "toFolder"], kind)
             }
             _ => {
                 let all = "listEmailsImap, searchEmailsImap, readEmailImap, deleteEmailImap or moveEmailImap";
@@ -70,7 +59,6 @@ impl Action {
             }
         };
         // The folder of another action would silently mean INBOX, and its criteria all mails.
-        let own = [&[folder_input][..], kind.inputs()].concat();
         let mut names =
             input.get("data.imapAction").as_object().into_iter().flat_map(|it| it.keys());
         if let Some(name) =
@@ -82,10 +70,7 @@ impl Action {
                 own.join(", ")
             ));
         }
-        Ok(Self {
-            folder: input.text(&path(folder_input))?.unwrap_or_else(|| "INBOX".into()),
-            kind,
-        })
+        Ok(Self { folder: input.text(&path(own[0]))?.unwrap_or_else(|| "INBOX".into()), kind })
     }
 
     pub(super) async fn run(
@@ -163,7 +148,7 @@ fn criteria(mut command: Command, criterion: &Value) -> Result<Command, String> 
         let field = ["FROM", "SUBJECT", "BODY"].into_iter().find(|it| field.as_deref() == Some(it));
         let value = Some(&criterion["value"]).filter(|it| it.is_string() || it.is_number());
         let (field, value) = field.zip(value).ok_or_else(malformed)?;
-        return Ok(command.syntax(field).text(&crate::media::plain(value)));
+        return Ok(command.syntax(field).text(&crate::data::media::plain(value)));
     };
     let all = criterion["criteria"].as_array().and_then(|it| it.split_last());
     let ((last, others), (open, prefix, close)) = match (all, operator.as_str()) {
@@ -222,9 +207,7 @@ async fn read(call: &Call<'_>, session: &mut Session, id: &str) -> Result<Value,
     let summary = find(session, id).await?.ok_or_else(not_found)?;
     let source = session.download(&summary).await?.ok_or_else(not_found)?;
     let (mut mail, job) = (Received::parse(&summary, source).await?, call.job);
-    let origin = json!({"processDefinitionId": job.process_definition_id, "processInstanceKey": job.process_instance_key});
-    mail.store_attachments(&call.shared.api.retrying(Retry::Always), &job.tenant_id, &origin)
-        .await?;
+    mail.store_attachments(&call.api(), &job.tenant_id, &job.document_metadata()).await?;
     Ok(mail.json)
 }
 
@@ -241,7 +224,9 @@ async fn expect_moved(session: &mut Session, id: &str, target: &str) -> Result<(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::testing::{LOGIN, Script, egress};
+    use crate::mail::testing::LOGIN;
+    use crate::mail::testing::Script;
+    use crate::mail::testing::egress;
 
     fn action(name: &str, inputs: Value) -> Result<Action, String> {
         Action::read(&Input(

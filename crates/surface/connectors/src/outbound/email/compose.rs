@@ -11,9 +11,9 @@ use lettre::message::{
 use serde_json::Value;
 use skep_env::{OsRandom, Random};
 
-use crate::documents::File;
-use crate::media;
-use crate::outbound::input::{Input, invalid};
+use crate::data::file::File;
+use crate::data::media;
+use crate::outbound::connector::input::{Input, invalid};
 
 /// The headers that come from other inputs. Those that start with `Content-` do too.
 const RESERVED: [&str; 6] = ["from", "to", "cc", "bcc", "subject", "mime-version"];

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::outbound::input::{Input, invalid};
+use crate::outbound::connector::input::{Input, invalid};
 
 /// The filters of both modes apply in each.
 const GROUPS: [&str; 2] = ["toolModeFilters", "standaloneModeFilters"];

@@ -14,12 +14,11 @@ use skep_http::{Request, Response, Streaming};
 use sse_stream::{Sse, SseStream};
 use tokio_util::sync::CancellationToken;
 
-use super::MCP_ERROR;
-use crate::egress::NO_RESPONSE;
+use super::mcp_error;
+use crate::data::media;
 use crate::failure::Failure;
-use crate::media;
-use crate::outbound::upstream;
-use crate::runtime::Shared;
+use crate::outbound::http::upstream;
+use crate::shared::Shared;
 
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
 
@@ -61,10 +60,9 @@ impl Link {
             match tokio::time::timeout(timeout, self.failed.run_until_cancelled(step)).await {
                 Ok(Some(Ok(result))) => return Ok(result),
                 Ok(Some(Err(failure))) => failure,
-                Ok(None) | Err(_) => Failure::retryable(
-                    NO_RESPONSE,
-                    format!("the MCP server timed out after {timeout:?}"),
-                ),
+                Ok(None) | Err(_) => {
+                    Failure::no_response(format!("the MCP server timed out after {timeout:?}"))
+                }
             };
         Err(self.failure.lock().take().unwrap_or(failure))
     }
@@ -72,10 +70,7 @@ impl Link {
     /// Ends the session, and returns an error for the SDK.
     pub(super) fn fail(&self, failure: Failure) -> io::Error {
         let failure = if self.is_resuming {
-            Failure::retryable(
-                MCP_ERROR,
-                format!("cannot resume the response: {}", failure.message),
-            )
+            mcp_error(format!("cannot resume the response: {}", failure.message))
         } else {
             failure
         };
@@ -85,10 +80,7 @@ impl Link {
     }
 
     pub(super) fn malformed(&self, cause: impl std::fmt::Display) -> io::Error {
-        self.fail(Failure::retryable(
-            MCP_ERROR,
-            format!("the MCP server's response is malformed: {cause}"),
-        ))
+        self.fail(mcp_error(format!("the MCP server's response is malformed: {cause}")))
     }
 
     /// The error code is the status, as in the REST connector.

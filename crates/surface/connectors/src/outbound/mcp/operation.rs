@@ -9,13 +9,12 @@ use rmcp::model::{
 use serde_json::{Value, json};
 
 use super::filter::Filter;
-use super::{MCP_ERROR, Session};
-use crate::api::Retry;
-use crate::documents::File;
+use super::{Session, mcp_error};
+use crate::data::file::File;
+use crate::data::media;
 use crate::failure::Failure;
-use crate::media;
-use crate::outbound::Call;
-use crate::outbound::input::{Input, invalid};
+use crate::outbound::connector::Call;
+use crate::outbound::connector::input::{Input, invalid};
 
 const MODE: &str = "data.connectorMode";
 
@@ -102,8 +101,7 @@ impl Operation {
     /// The protocol's result, with all pages of a list, and the same in every revision.
     pub(super) async fn perform(&self, session: &Session) -> Result<Value, Failure> {
         let result = self.request(session).await;
-        let mut result = result
-            .map_err(|it| Failure::retryable(MCP_ERROR, format!("the MCP request failed: {it}")))?;
+        let mut result = result.map_err(|it| mcp_error(format!("the MCP request failed: {it}")))?;
         if let Some(members) = result.as_object_mut() {
             members.retain(|name, _| {
                 !["_meta", "resultType", "ttlMs", "cacheScope"].contains(&&**name)
@@ -190,24 +188,19 @@ fn take_base64(block: &mut Value) -> Option<Value> {
 
 /// Rejects a result with a credential, and replaces the base64 of images, audio and binary resources by a member `document`.
 pub(super) async fn store_binaries(call: &Call<'_>, result: &mut Value) -> Result<(), Failure> {
-    let (job, api) = (call.job, call.shared.api.retrying(Retry::Always));
     const SUBJECT: &str = "the MCP server's result";
     let binaries: Vec<_> = blocks(result).into_iter().map(take_base64).collect();
     call.mask.reject_credential(SUBJECT, result)?;
     for (block, encoded) in blocks(result).into_iter().zip(binaries) {
         let Some(Value::String(encoded)) = encoded else { continue };
         let content = BASE64_STANDARD.decode(encoded).map_err(|_| {
-            Failure::retryable(
-                MCP_ERROR,
-                "the MCP server's response is malformed: it has invalid base64",
-            )
+            mcp_error("the MCP server's response is malformed: it has invalid base64")
         })?;
         call.mask.reject_credential(SUBJECT, &json!(str::from_utf8(&content).ok()))?;
         let text = |name| block[name].as_str().unwrap_or_default();
         let name = text("uri").rsplit('/').next().unwrap_or_default();
         let file = File::new(name, text("mimeType"), content.into());
-        let origin = json!({"processDefinitionId": job.process_definition_id, "processInstanceKey": job.process_instance_key});
-        block["document"] = file.store(&api, &job.tenant_id, origin).await?;
+        block["document"] = call.upload(&file).await?;
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ use rmcp::transport::streamable_http_client::{
 use skep_http::Request;
 
 use super::link::{EVENT_STREAM, Events, Link};
-use crate::media;
+use crate::data::media;
 
 const SESSION_ID: &str = "mcp-session-id";
 

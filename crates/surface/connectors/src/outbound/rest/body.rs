@@ -5,12 +5,13 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 use skep_http::Request;
 
-use super::authentication::set;
-use crate::documents::DOCUMENT_KEY;
+use crate::cluster::documents::DOCUMENT_KEY;
+use crate::data::media::{self, FORM, MULTIPART};
+use crate::data::multipart::Multipart;
 use crate::failure::Failure;
-use crate::media::{self, FORM, MULTIPART};
-use crate::multipart::Multipart;
-use crate::outbound::{Call, Input};
+use crate::outbound::connector::Call;
+use crate::outbound::connector::input::Input;
+use crate::outbound::http::authentication::set;
 
 pub(super) async fn write(
     call: &mut Call<'_>,

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::outbound::input::Input;
+use crate::outbound::connector::input::Input;
 
 pub(super) const INPUT: &str = "authenticationConfiguration";
 

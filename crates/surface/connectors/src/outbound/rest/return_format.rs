@@ -4,9 +4,10 @@ use encoding_rs::Encoding;
 use http::HeaderMap;
 use skep_feel::Value;
 
-use crate::outbound::input::{Input, invalid};
+use crate::data::media;
+use crate::outbound::connector::input::{Input, invalid};
+use crate::outbound::http::packed;
 use crate::secrets::Mask;
-use crate::{media, packed};
 
 pub(super) const INPUT: &str = "documentReturnFormat";
 

@@ -7,16 +7,17 @@ use http::{HeaderMap, Method};
 use serde_json::{Number, Value, json};
 use skep_http::{Endpoint, Request};
 
-use super::Wire;
 use super::aws::{self, Signer};
+use super::wire::Wire;
+use crate::data::media;
+use crate::egress;
 use crate::limits::MODEL_TIMEOUT_DEFAULT;
 use crate::outbound::agent::settings::count;
-use crate::outbound::input::{Input, invalid};
-use crate::outbound::known::Names;
-use crate::outbound::rest::Authenticator;
-use crate::outbound::upstream;
+use crate::outbound::connector::input::{Input, invalid};
+use crate::outbound::connector::known::Names;
+use crate::outbound::http::authentication::Authentication;
+use crate::outbound::http::upstream;
 use crate::secrets::Mask;
-use crate::{egress, media};
 
 const ADVICE: &str = "use openai, openaiCompatible, anthropic or bedrock, with the vendor's API or a compatible endpoint";
 
@@ -24,24 +25,22 @@ const AWS_TYPES: &str = "credentials or apiKey; no model may use the server's ow
 
 const CONNECTION: &str = "endpoint headers queryParameters bodyProperties apiKey organizationId projectId \
                           authentication.type|apiKey|organizationId|projectId";
+const OAUTH: &str = "oauthTokenEndpoint clientId clientSecret scopes audience clientAuthentication";
 const PARAMETERS: &str =
     "maxTokens maxCompletionTokens maxOutputTokens temperature topP effort customParameters";
 const ANTHROPIC_PARAMETERS: &str = "topK thinking.mode|budgetTokens|display promptCaching.enabled";
 
-pub(in crate::outbound::agent) const INPUTS: Names = &[
+pub(crate) const INPUTS: Names = &[
     ("provider", "type"),
     (
         "provider.openai|openaiCompatible|anthropic",
         "model.model timeouts.timeout api.type backend.type",
     ),
     ("provider.openai|openaiCompatible|anthropic", CONNECTION),
-    ("provider.openai|openaiCompatible|anthropic.authentication", Authenticator::OAUTH_INPUTS),
+    ("provider.openai|openaiCompatible|anthropic.authentication", OAUTH),
     ("provider.openai|openaiCompatible|anthropic.backend.*", CONNECTION),
     ("provider.openai|openaiCompatible|anthropic.backend.*", "*Credential"),
-    (
-        "provider.openai|openaiCompatible|anthropic.backend.*.authentication",
-        Authenticator::OAUTH_INPUTS,
-    ),
+    ("provider.openai|openaiCompatible|anthropic.backend.*.authentication", OAUTH),
     ("provider.openai|openaiCompatible|anthropic.model.parameters", PARAMETERS),
     ("provider.openai|openaiCompatible.api.completions|responses", PARAMETERS),
     ("provider.anthropic.api.messages", PARAMETERS),
@@ -52,21 +51,26 @@ pub(in crate::outbound::agent) const INPUTS: Names = &[
     ("provider.bedrock.model.parameters", "maxTokens temperature topP promptCaching.enabled"),
 ];
 
-pub(in crate::outbound::agent) struct Provider {
+pub(crate) struct Provider {
     /// The input `provider.type`.
-    pub(in crate::outbound::agent) name: String,
-    pub(in crate::outbound::agent) model: String,
+    pub(crate) name: String,
+    pub(crate) model: String,
     pub(super) wire: Wire,
     pub(super) parameters: Parameters,
     pub(super) timeout: Duration,
-    /// The settings of an OAuth grant, or null.
-    pub(super) oauth: Value,
     endpoint: Endpoint,
-    api_key: Option<String>,
-    signer: Option<Signer>,
+    credentials: Credentials,
     headers: HeaderMap,
     /// Further members of the body, or null.
     body: Value,
+}
+
+enum Credentials {
+    None,
+    ApiKey(String),
+    /// The settings of a grant.
+    OAuth(Value),
+    Aws(Signer),
 }
 
 pub(super) struct Parameters {
@@ -131,7 +135,7 @@ impl Groups<'_> {
 }
 
 /// Rejects a provider or a backend that Skep lacks, if the model names it without an expression or a secret.
-pub(in crate::outbound::agent) fn check(inputs: &BTreeMap<String, String>) -> Result<(), String> {
+pub(crate) fn check(inputs: &BTreeMap<String, String>) -> Result<(), String> {
     let constant = |path: &str| {
         let source = inputs.get(path).map(|it| it.trim());
         source.filter(|it| !it.is_empty() && !it.starts_with('=') && !it.contains("secrets."))
@@ -147,7 +151,7 @@ pub(in crate::outbound::agent) fn check(inputs: &BTreeMap<String, String>) -> Re
 }
 
 /// Whether an input belongs to another provider than the chosen one. An expression may choose any.
-pub(in crate::outbound::agent) fn is_leftover(chosen: &str, path: &[&str]) -> bool {
+pub(crate) fn is_leftover(chosen: &str, path: &[&str]) -> bool {
     default_url(chosen, None).is_ok()
         && matches!(path, ["provider", name, ..] if *name != "type" && *name != chosen)
 }
@@ -192,7 +196,7 @@ fn connection_groups<'a>(input: &'a Input, root: &str, backend: Option<&str>) ->
 }
 
 impl Provider {
-    pub(in crate::outbound::agent) fn read(input: &Input) -> Result<Self, String> {
+    pub(crate) fn read(input: &Input) -> Result<Self, String> {
         let name = input.required("provider.type")?;
         let root = format!("provider.{name}");
         let backend = input.text(&format!("{root}.backend.type"))?;
@@ -229,10 +233,9 @@ impl Provider {
             "openai-project": connection.text(&["authentication.projectId", "projectId"])?,
         }))?;
         headers.extend(media::headers(&connection.context(&["headers"])?)?);
-        let ((api_key, oauth), signer) = match region {
-            Some(region) => aws_credentials(&connection, region)
-                .map(|(key, signer)| ((key, Value::Null), signer))?,
-            None => (credentials(&connection, default_url == Some(&*url))?, None),
+        let credentials = match region {
+            Some(region) => aws_credentials(&connection, region)?,
+            None => credentials(&connection, default_url == Some(&*url))?,
         };
         let prefixes = vec![format!("{root}.api.{api}"), format!("{root}.model.parameters")];
         let parameters = Groups { input, prefixes };
@@ -248,25 +251,28 @@ impl Provider {
             parameters: Parameters::read(&parameters)?,
             name,
             wire,
-            oauth,
             endpoint,
-            api_key,
-            signer,
+            credentials,
             headers,
             body,
         })
     }
 
     /// Its host and port.
-    pub(in crate::outbound::agent) fn endpoint(&self) -> String {
+    pub(crate) fn endpoint(&self) -> String {
         self.endpoint.to_string()
     }
 
     /// The model's own headers and body members win.
-    pub(super) fn request(&self, mut body: Value, mask: &mut Mask) -> Result<Request, String> {
+    pub(super) fn request(
+        &self,
+        mut body: Value,
+        mask: &mut Mask,
+    ) -> Result<(Request, Authentication), String> {
         merge(&mut body, &self.body);
         let mut request = Request::new(Method::POST, self.endpoint.clone());
-        if let Some(key) = self.api_key.as_deref().map(str::trim) {
+        if let Credentials::ApiKey(key) = &self.credentials {
+            let key = key.trim();
             mask.add(key);
             request.headers = media::headers(&match self.wire {
                 Wire::Anthropic => json!({"x-api-key": key}),
@@ -275,8 +281,11 @@ impl Provider {
         }
         request.headers.extend(self.headers.clone());
         request.body = body.to_string().into();
-        self.signer.iter().try_for_each(|it| it.sign(&mut request))?;
-        Ok(request)
+        if let Credentials::Aws(signer) = &self.credentials {
+            signer.sign(&mut request)?;
+        }
+        let oauth = if let Credentials::OAuth(it) = &self.credentials { it } else { &Value::Null };
+        Authentication::of(oauth, &mut request, mask).map(|it| (request, it))
     }
 }
 
@@ -307,40 +316,34 @@ impl Parameters {
     }
 }
 
-/// An API key, and the settings of an OAuth grant or null. A vendor's own API needs one of them.
-fn credentials(groups: &Groups<'_>, is_vendor: bool) -> Result<(Option<String>, Value), String> {
+/// A vendor's own API needs an API key or an OAuth grant.
+fn credentials(groups: &Groups<'_>, is_vendor: bool) -> Result<Credentials, String> {
     let key_path = groups.path(&["authentication.apiKey", "apiKey"]);
     let type_path = groups.path(&["authentication.type"]);
-    let key = match groups.input.text(&type_path)?.map(|it| it.to_ascii_lowercase()).as_deref() {
-        None if !is_vendor => groups.input.text(&key_path)?,
-        None | Some("apikey") => Some(groups.input.required(&key_path)?),
-        Some("none" | "noauth") => None,
+    match groups.input.text(&type_path)?.map(|it| it.to_ascii_lowercase()).as_deref() {
+        None if !is_vendor => {
+            Ok(groups.input.text(&key_path)?.map_or(Credentials::None, Credentials::ApiKey))
+        }
+        None | Some("apikey") => groups.input.required(&key_path).map(Credentials::ApiKey),
+        Some("none" | "noauth") => Ok(Credentials::None),
         Some(kind) if kind.starts_with("oauth") => {
             let mut oauth = groups.input.context(type_path.trim_end_matches(".type"))?;
             oauth["type"] = json!("oauth-client-credentials-flow");
-            return Ok((None, oauth));
+            Ok(Credentials::OAuth(oauth))
         }
-        Some(_) => {
-            return Err(invalid(&type_path, "none, apiKey or oauth-client-credentials-flow"));
-        }
-    };
-    Ok((key, Value::Null))
+        Some(_) => Err(invalid(&type_path, "none, apiKey or oauth-client-credentials-flow")),
+    }
 }
 
 /// A Bedrock API key, or an access key.
-fn aws_credentials(
-    groups: &Groups<'_>,
-    region: String,
-) -> Result<(Option<String>, Option<Signer>), String> {
+fn aws_credentials(groups: &Groups<'_>, region: String) -> Result<Credentials, String> {
     let required = |name| groups.input.required(&groups.path(&[name]));
     match required("authentication.type")?.as_str() {
-        "apiKey" => Ok((Some(required("authentication.apiKey")?), None)),
+        "apiKey" => required("authentication.apiKey").map(Credentials::ApiKey),
         "credentials" => {
-            let (id, secret) = (
-                groups.aws_name("authentication.accessKey")?,
-                required("authentication.secretKey")?,
-            );
-            Ok((None, Some(Signer::new(region, id, secret.trim().to_owned()))))
+            let id = groups.aws_name("authentication.accessKey")?;
+            let secret = required("authentication.secretKey")?.trim().to_owned();
+            Ok(Credentials::Aws(Signer::new(region, id, secret)))
         }
         _ => Err(invalid(&groups.path(&["authentication.type"]), AWS_TYPES)),
     }

@@ -1,0 +1,6 @@
+//! Conversions between JSON, FEEL and message bodies, without IO.
+
+pub(crate) mod feel;
+pub(crate) mod file;
+pub(crate) mod media;
+pub(crate) mod multipart;
