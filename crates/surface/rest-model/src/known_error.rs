@@ -12,7 +12,7 @@ pub enum KnownError {
     Starting,
     /// The port has no such route: it is the wrong port, or that of an earlier release.
     NoSuchPath,
-    /// The search over gRPC lacks the entity.
+    /// The search over gRPC lacks the entity. The names of those that it has follow the phrase.
     UnknownEntity,
     /// The document API of an earlier release rejects the parameter `tenantId`.
     NoDocumentTenants,
@@ -29,7 +29,7 @@ impl KnownError {
             Self::ViewOff => "--view off",
             Self::Starting => "This node is starting",
             Self::NoSuchPath => "No endpoint has this path",
-            Self::UnknownEntity => "Expected the entity",
+            Self::UnknownEntity => "Expected the entity '",
             Self::NoDocumentTenants => "unknown field `tenantId`",
             Self::ResultTimeout => "process instance '",
             Self::FaultsDisabled => "Fault injection is disabled",

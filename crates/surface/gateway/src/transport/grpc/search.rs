@@ -78,7 +78,7 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
         "timers" => scope.search_state::<Timer>(&query?).await,
         "buffered-messages" => scope.search_state::<BufferedMessage>(&query?).await,
         entity => Err(GatewayError::invalid(format!(
-            "{} 'incidents', 'element-instances', 'user-tasks', 'wait-states', \
+            "{}incidents', 'element-instances', 'user-tasks', 'wait-states', \
              'timers' or 'buffered-messages', but found '{entity}'",
             KnownError::UnknownEntity
         ))),
