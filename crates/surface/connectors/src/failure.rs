@@ -21,7 +21,7 @@ pub(crate) struct Failure {
     pub(crate) is_permanent: bool,
     /// The least backoff, whatever the model sets.
     pub(crate) retry_after: Duration,
-    /// The endpoint has rejected the request with a rate limit. The job waits, and keeps its retries.
+    /// The endpoint has rejected the request without any effect, and asks for a later retry. The job waits, and keeps its retries.
     pub(crate) is_throttled: bool,
     /// The request may have arrived, though its response has not.
     pub(crate) is_interrupted: bool,

@@ -116,7 +116,6 @@ impl Register {
     /// Stores `value` if `expected` is stored, and returns what is stored afterwards. With two `None` it only reads.
     pub(crate) async fn swap(
         &self,
-
         expected: Option<&str>,
         value: Option<&str>,
     ) -> Result<Option<String>, StateError> {

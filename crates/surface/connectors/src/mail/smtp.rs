@@ -151,8 +151,7 @@ impl AsyncWrite for Secured {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::testing::Script;
-    use crate::mail::testing::egress;
+    use crate::mail::testing::{Script, egress};
 
     const HELLO: [&str; 3] = ["S 220 test", "C EHLO [127.0.0.1]", "S 250-test"];
 

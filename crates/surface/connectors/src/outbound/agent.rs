@@ -38,15 +38,14 @@ use self::tools::{Activation, Tools};
 use super::connector::input::Input;
 use super::connector::known::Known;
 use super::connector::step::Step;
-use super::connector::{Call, Connector};
+use super::connector::{Call, Connector, Descriptor};
+use super::http::oauth::Tokens;
 use super::http::upstream::quote;
 use crate::data::feel;
 use crate::declaration::Group;
 use crate::declaration::agent::{OF_TASK, SETTINGS};
 use crate::failure::Failure;
 use crate::limits::CORRECTIONS_MAX;
-use crate::outbound::connector::Descriptor;
-use crate::outbound::http::oauth::Tokens;
 use crate::secrets::Mask;
 
 const INVALID_RESPONSE: &str = "FAILED_TO_PARSE_RESPONSE_CONTENT";

@@ -13,14 +13,13 @@ use tokio::sync::Semaphore;
 use self::actions::Action;
 use super::connector::input::{Input, invalid};
 use super::connector::known::Known;
-use super::connector::{Call, Connector};
+use super::connector::{Call, Connector, Descriptor};
 use crate::cache::Cache;
 use crate::data::{feel, media};
 use crate::declaration;
 use crate::failure::Failure;
 use crate::limits::MAIL_CONNECTIONS_MAX;
 use crate::mail::{Account, IMAP, SMTP, Session, smtp};
-use crate::outbound::connector::Descriptor;
 
 const NO_POP3: &str = "Skep has no POP3; set the input 'protocol' to imap";
 

@@ -27,16 +27,15 @@ use self::link::Link;
 use self::operation::Operation;
 use super::connector::input::{Input, invalid};
 use super::connector::known::{Known, Names};
-use super::connector::{Call, Connector};
+use super::connector::{Call, Connector, Descriptor};
 use super::http::authentication::Authentication;
+use super::http::oauth::Tokens;
 use super::http::upstream;
 use crate::data::{feel, media};
 use crate::declaration;
 use crate::egress;
 use crate::failure::{Failure, NO_RESPONSE};
 use crate::limits::{MCP_CLOSE_TIMEOUT, MCP_TIMEOUT_DEFAULT};
-use crate::outbound::connector::Descriptor;
-use crate::outbound::http::oauth::Tokens;
 
 /// A cache would only save time, so a model may ask for one.
 const ALIASES: Names = &[("data", "options.clientCache")];

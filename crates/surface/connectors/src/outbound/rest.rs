@@ -17,7 +17,9 @@ use self::return_format::ReturnFormat;
 use super::connector::input::{Input, invalid};
 use super::connector::known::Known;
 use super::connector::model::spellings;
-use super::connector::{Call, Connector, Job};
+use super::connector::{Call, Connector, Descriptor, Job};
+use super::http::authentication::Authentication;
+use super::http::oauth::Tokens;
 use super::http::packed;
 use crate::data::file::File;
 use crate::data::{feel, media};
@@ -25,9 +27,6 @@ use crate::declaration;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
 use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
-use crate::outbound::connector::Descriptor;
-use crate::outbound::http::authentication::Authentication;
-use crate::outbound::http::oauth::Tokens;
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 

@@ -5,12 +5,11 @@ use serde_json::json;
 use skep_feel::Value;
 
 use super::connector::input::{Input, invalid};
-use super::connector::{Call, Connector};
+use super::connector::{Call, Connector, Descriptor, Job};
 use crate::cluster::api::Retry;
 use crate::data::feel;
 use crate::declaration;
 use crate::failure::Failure;
-use crate::outbound::connector::{Descriptor, Job};
 
 pub(super) struct SendMessage;
 

@@ -224,9 +224,7 @@ async fn expect_moved(session: &mut Session, id: &str, target: &str) -> Result<(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mail::testing::LOGIN;
-    use crate::mail::testing::Script;
-    use crate::mail::testing::egress;
+    use crate::mail::testing::{LOGIN, Script, egress};
 
     fn action(name: &str, inputs: Value) -> Result<Action, String> {
         Action::read(&Input(
