@@ -17,7 +17,7 @@ use tokio_rustls::client::TlsStream;
 
 use super::account::Encryption;
 use super::{Account, disconnected, in_time, no_starttls};
-use crate::egress::{Egress, NO_RESPONSE};
+use crate::egress::Egress;
 use crate::failure::Failure;
 
 /// A rejected recipient fails the call before anything is sent.
@@ -44,7 +44,7 @@ fn failure(error: Error) -> Failure {
             ..Failure::retryable(&code.to_string(), message)
         },
         None if error.is_client() => message.into(),
-        None => Failure::retryable(NO_RESPONSE, message),
+        None => Failure::no_response(message),
     }
 }
 
