@@ -9,7 +9,6 @@ use http::{Method, Request, StatusCode, header};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use skep_rest_model::Problem;
-use skep_rest_model::search::SearchResult;
 use tokio::time::Instant;
 
 use crate::failure::Failure;
@@ -107,7 +106,10 @@ impl Api {
     /// Whether a search has a result.
     pub(crate) async fn exists(&self, path: &str, filter: &Value) -> Result<bool, ApiError> {
         let found = self.post(path, &json!({"filter": filter, "page": {"limit": 1}})).await?;
-        Ok(!typed::<SearchResult>(&found)?.items.is_empty())
+        let items = found["items"].as_array();
+        let items =
+            items.ok_or_else(|| ApiError::unavailable("the search's response has no items"))?;
+        Ok(!items.is_empty())
     }
 
     /// The BPMN file of a process definition.
