@@ -1,4 +1,4 @@
-//! Writes agent definitions, agent instances and their history. The events are few and large, so each is one statement.
+//! Writes agent definitions, agent instances and their history. The events are rare and large, so each is one statement.
 
 use rusqlite::{Transaction, params};
 use serde_json::json;

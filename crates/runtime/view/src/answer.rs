@@ -1,4 +1,4 @@
-//! Rows as clients get them.
+//! Serializes result rows as JSON.
 
 use std::fmt::Write;
 
@@ -20,13 +20,13 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// A row as JSON, and how many of its columns are in there.
+    /// A row as JSON, and the number of columns that it used.
     pub(crate) fn row(&self, row: &Row<'_>) -> Result<(String, usize), ViewError> {
         let mut json = String::with_capacity(512);
         let mut index = 0;
         for column in self.entity.columns.iter().filter(|column| column.is_shown(self.values)) {
             json.push(if index == 0 { '{' } else { ',' });
-            // Names are ours and need no escapes.
+            // Field names are constants and need no escaping.
             let _ = write!(json, "\"{}\":", column.name);
             self.value(column, row.get_ref(index)?, &mut json);
             index += 1;
@@ -73,7 +73,7 @@ impl Writer {
         }
     }
 
-    /// A value, cut to what a list shows, and whether it was.
+    /// Appends a value, truncated for a list, and the field `isTruncated`.
     fn cut(&self, value: &str, json: &mut String) {
         if self.values != Values::Cut {
             append_json_text(value, json);

@@ -1,4 +1,4 @@
-//! Finds gaps that earlier releases left without recording them.
+//! The gap audit: finds gaps that earlier releases left without recording them.
 //!
 //! The table `usage` counts started and ended instances by minute. Only the log adds to it, and nothing removes from it. So a
 //! replica that has read at least as far as another one and has counted less has missed records.
@@ -18,12 +18,12 @@ pub(crate) fn total(connection: &Connection, minute: i64) -> Result<ViewResponse
     Ok(ViewResponse { position, total, ..ViewResponse::default() })
 }
 
-/// The minute up to which a database is yet to be compared with the other replicas.
+/// The minute up to which a database still has to be compared with the other replicas.
 pub(crate) fn pending(database: &Database) -> Result<Option<i64>, ViewError> {
     database.change(|it| it.query_row("SELECT unaudited FROM place", [], |row| row.get(0)))
 }
 
-/// No other replica has more.
+/// Ends the audit: no other replica has more history.
 pub(crate) fn finish(database: &Database) -> Result<(), ViewError> {
     database.change(|it| it.execute_batch("UPDATE place SET unaudited = NULL"))
 }

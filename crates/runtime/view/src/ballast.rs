@@ -21,7 +21,7 @@ impl Ballast {
         Self { bytes: files::size(&path).into(), path: Mutex::new(path) }
     }
 
-    /// The space that it holds.
+    /// The bytes that it occupies.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.load(Ordering::Relaxed)
     }
@@ -38,8 +38,8 @@ impl Ballast {
         }
     }
 
-    /// Frees a part of it after a write found the disk full; false when nothing is left. Whatever filled the disk would take
-    /// a larger part, too.
+    /// Frees a part of it after a write found the disk full; false if nothing is left. The part is small, because whatever
+    /// filled the disk would take the rest too.
     pub(crate) fn release(&self) -> bool {
         let path = self.path.lock();
         let before = self.bytes();

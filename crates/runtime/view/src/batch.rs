@@ -24,7 +24,7 @@ use crate::{audit_entries, deleted_definitions, erase, row, tenant};
 /// Rows of one table, by key: in this order they are written, and neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
 
-/// See the module.
+/// The pending changes of one transaction.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
     /// It begins with a purge: the database is emptied before its rows are written.
@@ -35,7 +35,7 @@ pub(crate) struct Batch {
     /// Elements of models, by definition and id.
     pub(crate) elements: BTreeMap<(Key, String), Element>,
     pub(crate) process_instances: RowMap<ProcessInstance>,
-    /// Definitions that instances went from or to.
+    /// The source and target definitions of migrations.
     pub(crate) migrated_definitions: BTreeSet<Key>,
     pub(crate) element_instances: RowMap<ElementInstance>,
     pub(crate) variables: Variables,
@@ -46,25 +46,25 @@ pub(crate) struct Batch {
     /// The job-based user tasks that were created or ended.
     pub(crate) job_tasks: BTreeSet<Key>,
     pub(crate) user_tasks: Rows<UserTask>,
-    /// In the order of the log.
+    /// In log order.
     pub(crate) ended_tasks: Vec<EndedTask>,
-    /// Of the processes with variable history.
+    /// The variable history of the processes that have it on.
     pub(crate) steps: Steps,
-    /// Process instances that somebody deleted.
+    /// Process instances that a command deleted.
     pub(crate) deleted: BTreeSet<Key>,
-    /// Decision evaluations that somebody deleted.
+    /// Decision evaluations that a command deleted.
     pub(crate) deleted_evaluations: Vec<Key>,
-    /// Process definitions and decision requirements graphs whose history somebody deleted.
+    /// Process definitions and decision requirements graphs whose history a command deleted.
     pub(crate) deleted_definitions: Vec<Key>,
     /// It ends in the middle of the entry that follows this position.
     pub(crate) entry_after: Option<u64>,
-    /// Times of its first record and of its last.
+    /// The timestamps of its first and its last record.
     pub(crate) times: Option<(i64, i64)>,
     pub(crate) decision_requirements: Rows<DecisionRequirements>,
     pub(crate) decision_definitions: Rows<DecisionDefinition>,
     pub(crate) decision_instances: BTreeMap<String, DecisionInstance>,
     pub(crate) message_subscriptions: Rows<MessageSubscription>,
-    /// Start events that were written before and wait no more.
+    /// Stored start event subscriptions that were closed.
     pub(crate) closed_starts: Vec<ClosedStart>,
     /// By position.
     pub(crate) message_correlations: BTreeMap<u64, MessageCorrelation>,
@@ -72,16 +72,16 @@ pub(crate) struct Batch {
     pub(crate) batch_operations: Rows<BatchOperation>,
     pub(crate) batch_items: BTreeMap<String, BatchItem>,
     pub(crate) audit_log: Rows<AuditEntry>,
-    /// In the order of the log.
+    /// In log order.
     pub(crate) agents: Vec<AgentEvent>,
     pub(crate) imported_keys: Rows<ImportedKey>,
     /// By process instance.
     pub(crate) late_business_ids: Rows<LateBusinessId>,
     /// Rows of an earlier batch to which an import gives their original start date.
     pub(crate) redated: BTreeSet<Key>,
-    /// What is only counted.
+    /// Counts that have no row of their own.
     pub(crate) tally: Tally,
-    /// For pages that are open, if there are any.
+    /// The keys for the console's change feed, while a client polls it.
     pub(crate) touched: Option<Touched>,
     /// Bytes of values that it holds.
     pub(crate) bytes: usize,
@@ -91,11 +91,11 @@ pub(crate) struct Batch {
 #[derive(Debug)]
 pub(crate) struct Element {
     pub(crate) name: String,
-    /// Those that searches show, a JSON object.
+    /// The extension properties that searches show, as a JSON object.
     pub(crate) properties: Option<String>,
 }
 
-/// A start event that waits no more for its message.
+/// A start event whose message subscription was closed.
 #[derive(Debug)]
 pub(crate) struct ClosedStart {
     pub(crate) definition: Key,
@@ -104,7 +104,7 @@ pub(crate) struct ClosedStart {
 }
 
 impl Batch {
-    /// How many rows wait in it.
+    /// The number of pending rows.
     pub(crate) fn len(&self) -> usize {
         self.process_definitions.len()
             + self.elements.len()
@@ -155,7 +155,7 @@ impl Batch {
             || !self.resources.is_empty()
     }
 
-    /// It has a record of this time.
+    /// Extends its time range to a record's timestamp.
     pub(crate) fn note_time(&mut self, time: i64) {
         self.times = Some((self.times.map_or(time, |(first, _)| first), time));
     }
@@ -205,7 +205,7 @@ impl Batch {
         Ok(())
     }
 
-    /// Only instances that are stored already can have flows to merge.
+    /// Only instances that are already stored can have flows to merge.
     fn write_process_instances(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         if self.process_instances.is_empty() {
             return Ok(());

@@ -18,7 +18,7 @@ pub(crate) async fn run<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.unwrap_or(Err(ViewError::Closed))
 }
 
-/// The same without waiting for it.
+/// Like [`run`], without waiting for the result.
 pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
     if simulation::is_active() {
         work();

@@ -63,7 +63,7 @@ pub(crate) fn catch_up(connection: &mut Connection) -> rusqlite::Result<()> {
     transaction.commit()
 }
 
-/// Counts the bodies among so many older element instances, the newest first; false when there are none.
+/// Counts the bodies among up to `rows` older element instances, the newest first; false if none are left.
 pub(crate) fn backfill(connection: &Connection, rows: usize) -> rusqlite::Result<bool> {
     let end = counted_from(connection)?;
     if end == 0 {

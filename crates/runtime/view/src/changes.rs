@@ -1,7 +1,7 @@
-//! What changed lately, for pages that are open: which process instances and definitions, and nothing else of it.
+//! A change feed for the console: the keys of the process instances and definitions that changed recently.
 //!
-//! It is noted only while somebody asks for it. Whoever was away for too long, or asks another replica than before,
-//! hears that much has changed.
+//! Changes are tracked only while a client polls for them. A client that paused for too long, or switched replicas, is told
+//! that anything may have changed.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -14,29 +14,29 @@ use crate::error::ViewError;
 use crate::limits::{CHANGES_KEPT_FOR, KEYS_CHANGED_MAX};
 use crate::question::Changed;
 
-/// See the module.
+/// The recent changes of one partition.
 #[derive(Debug, Default)]
 pub(crate) struct Changes(Mutex<Recent>);
 
 #[derive(Debug, Default)]
 struct Recent {
-    /// When somebody asked last.
+    /// The time of the last poll.
     asked: Option<Instant>,
-    /// What came with each write, by the position that was reached.
+    /// The changes of each write, with the position that it reached.
     writes: VecDeque<(u64, Touched)>,
-    /// Everything behind this position is in there.
+    /// `writes` is complete for the log after this position.
     begin: u64,
     keys: usize,
 }
 
-/// What some records are about.
+/// The keys that some records affect.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Touched {
     instances: BTreeSet<Key>,
     definitions: BTreeSet<Key>,
-    /// Jobs that workers got: the records say only their keys.
+    /// Activated jobs. Their records name neither instance nor definition.
     jobs: BTreeSet<Key>,
-    /// There was more than anybody wants to hear of.
+    /// There were too many keys to track.
     is_much: bool,
 }
 
@@ -112,17 +112,17 @@ impl Touched {
 }
 
 impl Changes {
-    /// Nobody noted what came up to this position.
+    /// No changes are known up to this position.
     pub(crate) fn behind(position: u64) -> Self {
         Self(Mutex::new(Recent { begin: position, ..Recent::default() }))
     }
 
-    /// Whether somebody wants to hear of them.
+    /// Whether a client has polled recently.
     pub(crate) fn are_wanted(&self) -> bool {
         self.0.lock().asked.is_some_and(|asked| asked.elapsed() < CHANGES_KEPT_FOR)
     }
 
-    /// Everything up to a position is written. Without what it touched, nobody knows what has changed.
+    /// Records a write up to a position. If its changes were not tracked, all earlier ones are discarded.
     pub(crate) fn written(&self, position: u64, touched: Option<Touched>) {
         let mut recent = self.0.lock();
         let Some(touched) = touched else {
@@ -138,7 +138,7 @@ impl Changes {
         }
     }
 
-    /// What has changed behind a position. Who asks for the first time, with 0, only hears where it begins.
+    /// The changes after a position. A first poll, with position 0, gets no keys.
     pub(crate) fn since(
         &self,
         position: u64,

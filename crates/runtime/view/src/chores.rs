@@ -1,4 +1,4 @@
-//! What the view does beside the log, a little at a time: it forgets what is old, and more when the disk gets full.
+//! Background maintenance, in small steps between writes: retention, eviction, compaction, backfills and indexes.
 
 use std::sync::Arc;
 
@@ -24,14 +24,14 @@ use crate::term::compaction::Compactor;
 use crate::view::View;
 use crate::{deleted_definitions, indexes, states};
 
-/// See the module.
+/// The maintenance schedule and progress of one partition.
 pub(crate) struct Chores {
     partition: Arc<Partition>,
     retention: Retention,
     view: View,
     clock: RetentionClock,
     due: Instant,
-    /// Rows that were written since the last time.
+    /// Rows that were written since the last pass.
     rows_written: usize,
     /// The process instances among them.
     instances_written: usize,
@@ -39,9 +39,9 @@ pub(crate) struct Chores {
     has_removed: bool,
     cleaner: Cleaner,
     compactor: Compactor,
-    /// No index is left to be added.
+    /// All optional indexes exist.
     is_indexed: bool,
-    /// People know that history goes before its time.
+    /// The warning about eviction has been logged.
     is_warned: bool,
     incomplete: Gauge,
     bytes: Gauge,
@@ -74,17 +74,17 @@ impl Chores {
         })
     }
 
-    /// When they want to be done.
+    /// When the next pass is due.
     pub(crate) fn due(&self) -> Instant {
         self.due
     }
 
-    /// Whether no index is left to be built.
+    /// Whether all optional indexes exist.
     pub(crate) fn is_indexed(&self) -> bool {
         self.is_indexed
     }
 
-    /// So much is new.
+    /// Accounts for a written batch.
     pub(crate) fn written(&mut self, batch: &Batch) {
         self.due = self.due.min(Instant::now() + CHORES_PAUSE);
         self.rows_written += batch.len();
@@ -98,7 +98,7 @@ impl Chores {
         }
     }
 
-    /// Does some of them.
+    /// Runs one pass.
     pub(crate) fn run(&mut self) -> Result<(), ViewError> {
         if self.partition.database().is_damaged() {
             return Err(ViewError::Found);
@@ -128,7 +128,7 @@ impl Chores {
 
     /// True when there is more to do.
     fn maintain(&mut self) -> Result<bool, ViewError> {
-        // As much as came, and a little more: so it never falls behind.
+        // A pass removes a little more than was written since the last one, so retention never falls behind.
         let rows_max = ROWS_REMOVED_MIN + std::mem::take(&mut self.rows_written);
         let instances_max = INSTANCES_EXPIRED_MIN + std::mem::take(&mut self.instances_written);
         let partition = self.partition.clone();

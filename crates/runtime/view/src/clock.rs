@@ -1,4 +1,4 @@
-//! The clock of retention. Deleting cannot be undone, so it takes the earliest time that is plausible.
+//! The retention clock. Deletion cannot be undone, so it uses the earliest plausible time.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::limits::{CLOCK_JUMP_MIN, CLOCK_JUMP_PROBATION, CLOCK_STORE_PAUSE};
 pub enum RetentionTime {
     /// The time of the last record, plus the time since it was read.
     Log,
-    /// The same, but never later than this clock, whose jumps count only when they last.
+    /// Like `Log`, but never later than this clock. A jump of the clock counts only if it persists.
     Wall(Arc<dyn Clock>),
     /// Nothing expires.
     Stopped,
@@ -45,12 +45,12 @@ impl RetentionClock {
         Ok(Self { source, log: log.zip(now), trusted: trusted.zip(now), disputed_ms, stored: None })
     }
 
-    /// A record of this time was read.
+    /// Advances the log time to a record's timestamp.
     pub(crate) fn observe(&mut self, time: i64) {
         self.log = Some((time, Instant::now()));
     }
 
-    /// The current time; nothing while nothing may expire.
+    /// The current time; `None` while nothing may expire.
     pub(crate) fn now(&mut self, connection: &Connection) -> rusqlite::Result<Option<i64>> {
         let log = self.log.map(|(time, at)| time.saturating_add(millis(at.elapsed())));
         let wall = match &self.source {

@@ -12,7 +12,7 @@ use crate::view::View;
 pub enum Completeness {
     /// Every record is in the database, or in the local log that it has yet to read.
     Complete,
-    /// The database is not open, for this reason.
+    /// The database is closed, for this reason.
     Closed(String),
     /// Records are missing.
     Incomplete(MissingHistory),
@@ -23,22 +23,22 @@ pub enum Completeness {
 pub struct MissingHistory {
     /// The recorded gaps. A new one is recorded only after the attempt to fetch it.
     pub gaps: Vec<Gap>,
-    /// The other replicas that have it, or have not said that they lack it too.
+    /// The other replicas that have it, or have not confirmed that they lack it too.
     pub sources: Vec<u32>,
     /// The disk has no room for the database of a source.
     pub needs_space: bool,
-    /// This process has met the gap, and no source has been removed by force since.
+    /// This process detected the gap, and no source has been removed by force since.
     pub is_new: bool,
     /// No view had read this log before the gap.
     pub is_first_view: bool,
 }
 
-/// What a view has learned about the replicas that could fill its gaps.
+/// The state of the search for replicas that could fill a view's gaps.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sources {
     /// Replicas that have responded and cannot fill any.
     pub(crate) lacking: BTreeSet<u32>,
-    /// The other replicas at the time when this process met a gap.
+    /// The other replicas at the time when this process detected a gap.
     pub(crate) at_gap: Option<Vec<u32>>,
     pub(crate) is_first_view: bool,
     pub(crate) needs_space: bool,
@@ -66,7 +66,7 @@ impl View {
             Err(error) => return Completeness::Closed(error.to_string()),
         };
         let others = self.others().map_or_else(Vec::new, |others| others.nodes(number));
-        // In this order: a gap is noted before it is recorded, and recorded before the position passes it.
+        // Read in this order: a gap is flagged before it is recorded, and recorded before the position passes it.
         let is_behind_log = partition.next_entry() < log_start;
         let is_rebuilding = partition.has_gap();
         let coverage = partition.coverage();

@@ -1,4 +1,4 @@
-//! A statistic as SQL.
+//! Aggregating queries: statistics, and the keys of all matches.
 
 use std::fmt::Write;
 
@@ -16,7 +16,7 @@ use crate::question::{Group, SearchQuery, StatisticQuery, ViewResponse};
 use crate::states;
 use crate::statistic::Statistic;
 
-/// Counts the part of this partition.
+/// Computes this partition's part of a statistic.
 pub(crate) fn run(
     connection: &Connection,
     counted: &StatisticQuery,
@@ -63,7 +63,7 @@ fn expand_readable(query: &mut Query<'_>, statistic: &Statistic) -> Result<(), V
     Ok(())
 }
 
-/// Counts what a search finds.
+/// The query that aggregates the rows which match the filter.
 fn found<'a>(
     connection: &'a Connection,
     statistic: &Statistic,
@@ -75,12 +75,12 @@ fn found<'a>(
     let over = statistic.over;
     query.sql = format!("FROM {} WHERE ", over.from);
     query.conditions(over, &counted.search)?;
-    // The first parameter is bound whether or not the statistic has steps.
+    // The first parameter is bound whether or not the statistic has time buckets.
     query.sql = statistic.sql.replace("$found", &format!("{} AND ?1 > 0", query.sql));
     Ok(query)
 }
 
-/// The process definition that a search asks for, or 0 when it asks for everything; nothing when it asks for anything else.
+/// The process definition that a filter selects, or 0 for an empty filter; `None` for any other filter.
 fn definition(statistic: &Statistic, search: &Search) -> Option<Key> {
     match (search.conditions.as_slice(), search.any.as_slice()) {
         ([], []) => Some(NO_KEY),
@@ -108,7 +108,7 @@ fn group(row: &Row<'_>, columns: usize) -> Result<Group, ViewError> {
     Ok(Group { values: (0..columns).map(value).collect::<Result<_, ViewError>>()? })
 }
 
-/// The keys of all that a search finds, up to its limit.
+/// The keys of all matches of a search, up to its limit.
 pub(crate) fn keys(
     connection: &Connection,
     SearchQuery { entity, search, .. }: &SearchQuery,
@@ -124,7 +124,7 @@ pub(crate) fn keys(
     let mut query = Query::new(connection, caller);
     query.sql = format!("SELECT {key} FROM {} WHERE ", entity.from);
     query.conditions(entity, search)?;
-    // In no order, so that the conditions lead to their rows.
+    // Unordered, so that SQLite picks the index by the conditions.
     let _ = write!(query.sql, " LIMIT {}", search.limit);
     let mut statement = connection.prepare_cached(&query.sql)?;
     let found = statement.query_map(params_from_iter(query.parameters), |row| row.get(0))?;

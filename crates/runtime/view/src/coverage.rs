@@ -1,5 +1,5 @@
-//! Coverage: which part of a partition's history a database lacks. Replicas compare it to decide who copies from whom, and
-//! when one may leave.
+//! Coverage: which part of a partition's history a database lacks. Replicas compare it to decide which one copies from which,
+//! and when one may leave the cluster.
 
 use prost::Message;
 use rusqlite::Connection;
@@ -29,16 +29,16 @@ pub struct Gap {
 /// A view's description of its database, for other replicas and the coordinator.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Inventory {
-    /// What it lacks.
+    /// The history that it lacks.
     #[prost(message, required, tag = "1")]
     pub coverage: Coverage,
-    /// Its size.
+    /// Its size on disk.
     #[prost(uint64, tag = "2")]
     pub bytes: u64,
-    /// It has met a gap, and does not follow the log yet.
+    /// It has detected a gap, and does not follow the log yet.
     #[prost(bool, tag = "3")]
     pub is_rebuilding: bool,
-    /// It knows a replica that has more.
+    /// It knows a replica that has more history.
     #[prost(bool, tag = "4")]
     pub is_outdone: bool,
     /// Every other replica has confirmed that it cannot fill the gaps. Earlier releases never say so.
@@ -56,7 +56,7 @@ impl Coverage {
         self.gaps.is_empty() && self.evicted_ms.is_none()
     }
 
-    /// Whether it has all that the other one has.
+    /// Whether it has all the history that `other` has.
     #[must_use]
     pub fn includes(&self, other: &Self) -> bool {
         let lacks_too =
@@ -64,7 +64,7 @@ impl Coverage {
         self.gaps.iter().all(lacks_too) && self.evicted_ms <= other.evicted_ms
     }
 
-    /// The same with one more gap, which no other gap follows.
+    /// Appends a gap, and merges it with those that it touches. No other gap may follow it.
     pub(crate) fn with_gap(mut self, mut gap: Gap) -> Self {
         while let Some(before) = self.gaps.pop_if(|it| it.last >= gap.after) {
             gap = Gap { after: gap.after.min(before.after), last: gap.last.max(before.last) };

@@ -1,4 +1,4 @@
-//! One SQLite database: a connection that writes, and some that read beside it.
+//! One SQLite database: a writer connection and a pool of reader connections.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,23 +25,23 @@ use crate::{
     bodies, checksum, erase, files, functions, indexes, job_assignments, rollback, schema, states,
 };
 
-/// See the module.
+/// The database of one partition, in a file or in memory.
 #[derive(Debug)]
 pub(crate) struct Database {
-    /// Closed first: who writes moves the write-ahead log into the database when nobody else has it open.
+    /// Dropped first: the writer checkpoints the WAL on close only if it is the last connection.
     readers: Mutex<Vec<Connection>>,
     /// `None` after [`Self::close`].
     writer: Mutex<Option<Connection>>,
     /// Shared by the searches that have a connection, so that [`Self::close`] can wait for them.
     searching: RwLock<()>,
-    /// Interrupts those searches.
+    /// Interrupts the running searches.
     is_closed: Arc<AtomicBool>,
-    /// None: in memory, where only one connection sees the database.
+    /// `None` in memory, where the writer is the only connection.
     path: Option<PathBuf>,
     has_checksums: bool,
     /// See [`rollback`]. Changed only while `writer` is locked.
     allows_rollback: AtomicBool,
-    /// A search or a snapshot has met a page that is damaged or unreadable.
+    /// A search or a snapshot has read a damaged or unreadable page.
     is_damaged: Arc<AtomicBool>,
     /// See [`Self::take_swept`].
     swept: AtomicUsize,
@@ -58,12 +58,12 @@ pub(crate) struct Written {
 }
 
 impl Database {
-    /// Opens or makes the database in this file.
+    /// Opens or creates the database in this file.
     pub(crate) fn open(path: &Path) -> Result<Self, ViewError> {
         Self::open_at(path, FeatureLevel::LATEST)
     }
 
-    /// The same in a cluster at this level: at level 1 the database stays usable by earlier releases, if it is.
+    /// Like [`Self::open`], at a feature level. At level 1 a database that earlier releases can use stays usable.
     pub(crate) fn open_at(path: &Path, level: FeatureLevel) -> Result<Self, ViewError> {
         Self::open_verified(path, level).map_err(|error| {
             // A newer release may have other checksums.
@@ -123,14 +123,14 @@ impl Database {
         }
     }
 
-    /// One that ends with the process.
+    /// Creates an empty database in memory.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
         let mut connection = open_in_memory()?;
         prepare(&mut connection, 0, FeatureLevel::LATEST)?;
         Ok(Self::of(connection))
     }
 
-    /// The same from the bytes of a database file.
+    /// Creates a database in memory from the bytes of a database file.
     pub(crate) fn from_image(mut image: Vec<u8>) -> Result<Self, ViewError> {
         // These bytes of the header announce a WAL, which cannot be in memory.
         image.iter_mut().skip(18).take(2).for_each(|byte| *byte = 1);
@@ -169,7 +169,7 @@ impl Database {
         self.allows_rollback.load(Ordering::Relaxed)
     }
 
-    /// From now on they refuse it.
+    /// Ends the rollback window: releases of feature level 1 refuse the database afterwards.
     pub(crate) fn end_rollback(&self) -> Result<(), ViewError> {
         let mut connection = self.writer()?;
         rollback::close(&mut connection)?;
@@ -182,12 +182,12 @@ impl Database {
         self.is_damaged.load(Ordering::Relaxed)
     }
 
-    /// What it lacks.
+    /// The history that it lacks.
     pub(crate) fn coverage(&self) -> Result<Coverage, ViewError> {
         Ok(Coverage::load(&*self.writer()?)?)
     }
 
-    /// How far the log is in it.
+    /// The log position that it has reached.
     pub(crate) fn written(&self) -> Result<Written, ViewError> {
         let connection = self.writer()?;
         let written = "SELECT next_entry, position, is_seeding FROM place";
@@ -202,7 +202,7 @@ impl Database {
         Ok(self.writer()?.query_row("SELECT entry_after FROM place", [], |row| row.get(0))?)
     }
 
-    /// What ended before this time is not in there, or not all of it; epoch milliseconds.
+    /// Instances that ended before this time may be missing; epoch milliseconds.
     pub(crate) fn since(&self) -> Result<Option<i64>, ViewError> {
         Ok(self.writer()?.query_row("SELECT since FROM place", [], |row| row.get(0))?)
     }
@@ -252,7 +252,7 @@ impl Database {
         self.swept.swap(0, Ordering::Relaxed)
     }
 
-    /// Changes something, wholly or not at all.
+    /// Runs a write transaction.
     pub(crate) fn change<T>(
         &self,
         change: impl FnOnce(&Transaction<'_>) -> rusqlite::Result<T>,
@@ -265,7 +265,7 @@ impl Database {
         Ok(done)
     }
 
-    /// Returns some free pages to the disk; false when there were none.
+    /// Returns some free pages to the file system; false if there were none.
     pub(crate) fn give_back(&self) -> Result<bool, ViewError> {
         let connection = self.writer()?;
         let free =
@@ -283,7 +283,7 @@ impl Database {
         Ok(free()? < before)
     }
 
-    /// What it has now, however it goes on.
+    /// A consistent snapshot, which later writes do not affect.
     pub(crate) fn snapshot(&self) -> Result<Snapshot, ViewError> {
         let writer = self.writer()?;
         let Some(path) = &self.path else { return Snapshot::of_memory(&writer) };
@@ -300,7 +300,7 @@ impl Database {
         Snapshot::of_file(reader, path, overlaid, self.has_checksums, self.is_damaged.clone())
     }
 
-    /// Makes durable what was written; false when readers hold some of it up.
+    /// Checkpoints the WAL, which makes all writes durable; false if readers block a part of it.
     pub(crate) fn settle(&self) -> Result<bool, ViewError> {
         Ok(self.path.is_none() || truncate_wal(&*self.writer()?)?)
     }
@@ -313,7 +313,7 @@ impl Database {
         self.read_counting(crate::limits::SEARCH_TIME_MAX, None, search)
     }
 
-    /// Runs a search, and ends it when it takes too long; or adds the steps of SQLite's virtual machine to a counter.
+    /// Runs a query under a time limit. With `steps`, it counts SQLite's virtual machine steps instead.
     pub(crate) fn read_counting<T>(
         &self,
         time_limit: Duration,
@@ -340,13 +340,13 @@ impl Database {
     }
 }
 
-/// The settings that only an empty database takes.
+/// Applies the settings that can only be changed in an empty database.
 fn write_header(connection: &Connection, has_checksums: bool) -> rusqlite::Result<()> {
     connection.pragma_update(None, "page_size", 8_192)?;
     if has_checksums {
         checksum::request_checksums(connection)?;
     }
-    // What rows leave can be given back to a full disk.
+    // Free pages can then be returned to a full disk.
     connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
     connection.pragma_update(None, "journal_mode", "WAL")
 }
@@ -405,7 +405,7 @@ fn backfill(connection: &mut Connection) -> rusqlite::Result<bool> {
     transaction.commit().map(|()| is_more)
 }
 
-/// A file that lost its end looks whole until somebody needs the end.
+/// Detects a truncated file, which SQLite would notice only when it reads the missing pages.
 fn check_length(connection: &Connection, path: &Path) -> Result<(), ViewError> {
     match truncate_wal(connection) {
         Ok(true) => {}
@@ -468,7 +468,7 @@ fn in_time<T>(
     })
 }
 
-/// How SQLite says that a statement exceeds one of its limits; they have no error code of their own.
+/// Parts of SQLite's messages for a statement that exceeds one of its limits. They have no error code of their own.
 const SQLITE_LIMITS: &[&str] = &[
     "too many",
     "too large",

@@ -17,7 +17,7 @@ const OF_DEFINITION: &[&str] = &[
     "DELETE FROM variable_name WHERE definition = ?",
     "DELETE FROM message_subscription WHERE definition = ? AND kind = 0",
     "DELETE FROM agent_definition WHERE definition = ?",
-    // Those of timer start events.
+    // Incidents of timer start events.
     "DELETE FROM incident WHERE instance = 0 AND +definition = ?",
 ];
 
@@ -32,7 +32,7 @@ pub(crate) fn delete(transaction: &Transaction<'_>, key: Key) -> rusqlite::Resul
     delete_slice(transaction, key, INSTANCES_EXPIRED_MIN)
 }
 
-/// Deletes at most so many instances of a deleted definition. True when there may be more.
+/// Deletes up to `instances_max` instances of a deleted definition. True if there may be more.
 pub(crate) fn resume(
     transaction: &Transaction<'_>,
     instances_max: usize,

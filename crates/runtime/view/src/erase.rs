@@ -1,8 +1,8 @@
 //! Deletion of history.
 //!
-//! Retention deletes an instance with those that it called; a delete command deletes it alone. Its row is removed at once.
-//! Its other rows go with it after a command, which a search must see. Otherwise they are removed in small batches, so that the
-//! log does not wait.
+//! Retention deletes an instance with those that it called; a delete command deletes it alone. The instance's row is removed
+//! at once, and its key is queued in the table `doomed`. Its other rows are then *swept*: in the same transaction for a
+//! command, whose effect a search must see, and otherwise in small batches, so that the log does not wait.
 
 pub(crate) mod bulk;
 
@@ -12,8 +12,8 @@ use skep_protocol::Key;
 use crate::entity::state::DefinitionState;
 use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
-/// Tables with rows of process instances, and the column that says whose. Rows of what belongs to them (scopes of
-/// variables, troubles) go by triggers.
+/// Tables with rows of process instances, each with the column for the instance's key. Triggers delete dependent rows: the
+/// spans of inner scopes, and `trouble`.
 const OF_INSTANCES: &[(&str, &str)] = &[
     ("element_instance", "instance"),
     ("instance_step", "instance"),
@@ -32,7 +32,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
     ("late_business_id", "key"),
 ];
 
-/// Variables are found by their spans, and these go last. Spans overlap, and a variable that counted twice towards the
+/// Variables are found by their spans, which are deleted last. Spans overlap, and a variable that counted twice towards the
 /// limit would make a partial deletion look complete.
 const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT DISTINCT v.key FROM doomed d
   CROSS JOIN variable_span s ON s.owner = d.instance CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
@@ -40,8 +40,8 @@ const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT DISTINCT 
 
 const SPANS: &str = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance BETWEEN ? AND ?)";
 
-/// Rows that belong to no process instance and have the default retention: batch operations with their items, and job
-/// counts. `?1` is the time in milliseconds, `?2` how many go at most.
+/// Rows that belong to no process instance and have the default retention: batch operations with their items, and job counts.
+/// `?1` is the cutoff in milliseconds, `?2` the maximum number of rows.
 const OF_THEMSELVES: &[&str] = &[
     "DELETE FROM batch_item WHERE rowid IN (SELECT i.rowid FROM batch_operation o JOIN batch_item i ON i.operation = o.key
        WHERE o.ended < ?1 LIMIT ?2)",
@@ -91,7 +91,7 @@ const OTHERS: &[&str] = &[
     "variable_name",
 ];
 
-/// An instance is gone, with those that it called.
+/// Deletes an instance with those that it called, and queues their other rows for the sweep.
 pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
     let mut called = transaction
         .prepare_cached("SELECT key FROM process_instance WHERE parent = ? AND parent != 0")?;
@@ -128,7 +128,7 @@ pub(crate) fn delete_evaluation(transaction: &Transaction<'_>, key: Key) -> rusq
     transaction.prepare_cached(sql)?.execute([key]).map(drop)
 }
 
-/// Deletes the oldest ended instances before their time, at most so many, and records the loss. Gives how many.
+/// Deletes up to `count` of the oldest ended instances before they expire, and records the loss. Returns their number.
 pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Result<usize> {
     let mut oldest = transaction.prepare_cached(
         "SELECT key, ended FROM process_instance
@@ -148,12 +148,12 @@ pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Re
     Ok(expired.len())
 }
 
-/// What ended up to this time is not there any more, or not all of it.
+/// Records that instances which ended up to this time may be missing.
 pub(crate) fn note_since(transaction: &Transaction<'_>, ended: i64) -> rusqlite::Result<()> {
     transaction.execute("UPDATE place SET since = max(coalesce(since, ?1), ?1)", [ended]).map(drop)
 }
 
-/// Removes about so many rows that belong to no process instance and are older than this time; gives how many.
+/// Removes about `rows_max` rows that belong to no process instance and are older than `before`. Returns their number.
 pub(crate) fn expire_others(
     transaction: &Transaction<'_>,
     before: i64,
@@ -166,7 +166,7 @@ pub(crate) fn expire_others(
     Ok(removed)
 }
 
-/// Removes at most so many entries of the audit log that are older than this time; gives how many.
+/// Removes up to `rows_max` audit log entries that are older than `before`. Returns their number.
 pub(crate) fn expire_audit_log(
     transaction: &Transaction<'_>,
     before: i64,
@@ -177,7 +177,7 @@ pub(crate) fn expire_audit_log(
     transaction.prepare_cached(sql)?.execute((before, rows_max))
 }
 
-/// Removes about so many rows of instances that are gone; gives how many it did.
+/// Removes about `rows_max` rows of doomed instances. Returns their number.
 pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite::Result<usize> {
     let mut removed = match bulk::sweep(transaction, rows_max)? {
         Some((removed, instances)) => removed + sweep_range(transaction, instances, rows_max)?,
@@ -196,7 +196,7 @@ pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite:
     Ok(removed)
 }
 
-/// Removes all rows of one instance that is gone; gives how many.
+/// Removes all rows of one doomed instance. Returns their number.
 pub(crate) fn sweep_one(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<usize> {
     sweep_range(transaction, (instance, instance), u32::MAX as usize)
 }
@@ -235,8 +235,8 @@ fn sweep_range(
     Ok(removed + transaction.prepare_cached(done)?.execute([first, last])?)
 }
 
-/// Whatever may have changed while nobody listened is gone: the state of the partition tells it anew. What has ended
-/// stays as it is.
+/// Deletes everything that may have changed during a gap in the log, before it is seeded from the partition's state. Ended
+/// instances stay.
 pub(crate) fn doom_open(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     transaction.execute_batch(
         "INSERT OR IGNORE INTO doomed SELECT key FROM process_instance WHERE ended IS NULL;

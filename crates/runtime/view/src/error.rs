@@ -205,12 +205,12 @@ impl ViewError {
             || matches!(self, Self::Torn { .. } | Self::Found | Self::Checksum | Self::Corrupt(_))
     }
 
-    /// The database has to be verified before it is used again.
+    /// Whether the database has to be verified before it is used again.
     pub(crate) fn is_suspect(&self) -> bool {
         self.is_damage() || matches!(self, Self::Unreadable)
     }
 
-    /// The disk has no room for it.
+    /// Whether the disk is full.
     pub(crate) fn is_no_space(&self) -> bool {
         matches!(self, Self::NoSpace)
             || matches!(self, Self::Disk { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)

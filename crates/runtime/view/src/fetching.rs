@@ -1,5 +1,5 @@
-//! Fetches the database of another replica, piece by piece. A broken link only costs time; when the snapshot there is gone,
-//! the transfer starts again.
+//! The receiving side of a snapshot transfer: fetches the database of another replica in chunks. It resumes after a broken
+//! link, and restarts if the sender has dropped its snapshot.
 
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -26,12 +26,12 @@ use crate::question::{Copied, Copying, ProblemKind, ViewQuery, ViewRequest, View
 use crate::snapshot::Checksums;
 use crate::view::View;
 
-/// Whether a copy of this size fits, without making the disk nearly full.
+/// Whether a copy of this size fits without making the disk nearly full.
 pub(crate) fn has_room(free_bytes: u64, copy_bytes: u64) -> bool {
     free_bytes >= copy_bytes.saturating_add(SPACE_LOW_BYTES)
 }
 
-/// What is to be fetched.
+/// One attempt to fetch a database, with the requirements on the copy.
 pub(crate) struct Fetching<'a> {
     pub(crate) view: &'a View,
     pub(crate) others: Arc<dyn Others>,
@@ -46,7 +46,7 @@ pub(crate) struct Fetching<'a> {
     pub(crate) audited: Option<&'a Database>,
 }
 
-/// Why there is no copy of a replica.
+/// Why the fetch from one replica failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FetchError {
     #[error("{0}")]
@@ -71,7 +71,7 @@ pub(crate) enum Replacement {
 }
 
 impl Fetching<'_> {
-    /// A copy of any replica; nothing when none has one.
+    /// Fetches from any replica; `None` if none has a suitable copy.
     pub(crate) async fn run(&self) -> Option<Replacement> {
         let (partition, begun) = (self.partition, Instant::now());
         loop {
@@ -92,7 +92,7 @@ impl Fetching<'_> {
         }
     }
 
-    /// A copy of one replica, which may have to reach the position first.
+    /// Fetches from one replica, after waiting for it to reach the position.
     pub(crate) async fn fetch_when_ready(&self, node: u32) -> Result<Replacement, FetchError> {
         let begun = Instant::now();
         loop {
@@ -122,7 +122,7 @@ impl Fetching<'_> {
         let (mut heard, mut previous_pass) = (Instant::now(), None);
         loop {
             match self.next_piece(node, &download).await {
-                // The snapshot is being verified there.
+                // The sender is still verifying its snapshot.
                 Ok(copied) if copied.copy == 0 && heard.elapsed() < COPY_MADE_MAX => {}
                 Ok(copied) => {
                     heard = Instant::now();
@@ -202,7 +202,7 @@ impl Fetching<'_> {
     }
 }
 
-/// The pieces that have arrived: in a file beside the database, or in memory when that has no file.
+/// The chunks received so far: in a file beside the database, or in memory if that has no file.
 #[derive(Default)]
 struct Download {
     database: Option<PathBuf>,
@@ -219,7 +219,7 @@ impl Download {
         Self { database, ..Self::default() }
     }
 
-    /// Adds a piece; the first one of another snapshot starts again.
+    /// Appends a chunk. The first chunk of another snapshot restarts the download.
     fn take(&mut self, copied: &Copied) -> Result<(), FetchError> {
         if (copied.copy, copied.digest) != (self.copy, self.digest) {
             *self = Self {

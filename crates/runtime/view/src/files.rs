@@ -32,7 +32,7 @@ pub(crate) const DAMAGED: &str = ".damaged";
 /// Suffixes of all temporary copies, with those of earlier releases.
 const TEMPORARY: [&str; 6] = [FETCHED, UPGRADED, SALVAGING, SALVAGED, ".copy", ".sent"];
 
-/// What the database of a partition is called.
+/// The file name of a partition's database.
 #[must_use]
 pub fn database_name(number: PartitionId) -> String {
     format!("partition-{number}.sqlite")
@@ -178,7 +178,7 @@ impl StagedFile {
 
 impl Drop for StagedFile {
     fn drop(&mut self) {
-        // What stays is removed when the database is opened next.
+        // A leftover is removed when the database is next opened.
         let _ = remove(&self.0);
     }
 }

@@ -1,4 +1,4 @@
-//! The log on its way into the database of one partition.
+//! The indexer: reads the committed log of one partition, folds it into batches, writes them, and acknowledges the log.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -33,27 +33,27 @@ use crate::steps::Recorder;
 use crate::view::View;
 use crate::{audit, seeding, upgrade};
 
-/// Work that runs beside the reading of the log.
+/// Work that runs concurrently with the reading of the log.
 type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
-/// See the module.
+/// The event loop that writes to one database.
 pub(crate) struct Filling<'a> {
     partition: Arc<Partition>,
     feed: &'a mut dyn Feed,
     batch: Batch,
     recorder: Recorder,
     place: Place,
-    /// The place is in the middle of the entry that follows this position. The feed only knows whole entries.
+    /// `place` is in the middle of the entry that follows this position. The feed only knows whole entries.
     entry_after: Option<u64>,
     /// The database has to be seeded from the state before it can apply the log.
     is_seeding: bool,
-    /// When the first entry came that is not written.
+    /// When the oldest unwritten entry was read.
     since: Option<Instant>,
     /// The batch is old or large enough to be written, and waits because nobody searches.
     is_deferred: bool,
-    /// When the log heard last what it may forget, and of which place.
+    /// The time and the log position of the last acknowledgement.
     acknowledged: (Instant, Place),
-    /// While the log is retained on a nearly full disk: the place to acknowledge once a donor has passed it.
+    /// While the log is retained on a nearly full disk: the position to acknowledge once a donor has passed it.
     awaits_donor: Option<Place>,
     chores: Chores,
     lag: Lag,
@@ -61,23 +61,23 @@ pub(crate) struct Filling<'a> {
     is_space_tight: bool,
     /// The log is not read before this time, unless a search waits.
     linger_until: Option<Instant>,
-    /// Bytes and records that were read lately; their ratio estimates the size of the backlog.
+    /// Recently read bytes and records; their ratio estimates the size of the backlog.
     sample: (u64, u64),
     /// When the last entries were read and applied.
     read_at: Instant,
     repair: Task<(Repair, Donor)>,
     /// The database has no checksums, and no attempt to add them was made yet.
     needs_upgrade: bool,
-    /// While it runs nothing is acknowledged: the rewritten database continues at an earlier place.
+    /// While it runs nothing is acknowledged: the rewritten database continues at an earlier position.
     upgrade: Option<Task<Result<StagedFile, ViewError>>>,
     view: &'a View,
 }
 
-/// Why a database is not filled any more.
+/// Why the indexer has stopped.
 pub(crate) enum End {
     /// The feed has ended.
     Feed,
-    /// There is a better database.
+    /// Another database is to replace this one.
     Replaced(Replacement),
 }
 
@@ -116,7 +116,7 @@ impl<'a> Filling<'a> {
         })
     }
 
-    /// Until the feed has ended, or there is a better database.
+    /// Runs until the feed ends or the database is to be replaced.
     pub(crate) async fn run(mut self) -> Result<End, ViewError> {
         let mut wanted = self.partition.wanted();
         loop {
@@ -255,7 +255,7 @@ impl<'a> Filling<'a> {
                 let linger = if self.is_deferred { LINGER_DEFERRED } else { LINGER };
                 self.linger_until = is_current.then(|| Instant::now() + linger);
             }
-            // Entries without records are gone, and nobody lacks them.
+            // The compacted entries had no records, so nothing is missing.
             News::Gap(place) if place.position <= self.place.position && !self.is_seeding => {
                 (self.place.next, self.entry_after) = (place.next, None);
                 self.since.get_or_insert_with(Instant::now);
@@ -293,7 +293,7 @@ impl<'a> Filling<'a> {
         loop {
             let (batch, place, recorder) = (&mut self.batch, self.place, &self.recorder);
             let record = unread.lend(slot, |outline| {
-                // An entry may be given again, and what is older than the place is in the database.
+                // The feed may repeat an entry. The database has all records up to `place`.
                 let is_new = outline.position > place.position;
                 if is_new {
                     batch.note_time(outline.timestamp_ms);
@@ -311,7 +311,7 @@ impl<'a> Filling<'a> {
             if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload
                 && !self.view.is_marker(value.checkpoint_id)
             {
-                // A backup has everything up to here, and nothing of what follows in the same entry.
+                // A backup includes the records up to here, and none that follow in the same entry.
                 self.place = Place { next: entry.index, position: record.position };
                 self.batch.entry_after = Some(entry_after);
                 let (batch, written) = self.take_batch();
@@ -325,8 +325,8 @@ impl<'a> Filling<'a> {
         Ok(())
     }
 
-    /// The log begins later than it is needed. Other replicas know what happened; when none does, the state says what
-    /// there is.
+    /// Handles a log that starts after the database's position: fetches the database of another replica, or else seeds from
+    /// the partition's state.
     async fn begin_anew(&mut self, place: Place) -> Result<Option<End>, ViewError> {
         self.write()?;
         let nodes = self.view.others().map(|others| others.nodes(self.partition.number()));
@@ -363,7 +363,7 @@ impl<'a> Filling<'a> {
                 self.repair = start_repair(self.view, &self.partition)?;
                 self.partition.note_gap(false);
             }
-            // Another replica's state is being taken over.
+            // The replica is installing the state snapshot of another one.
             None => tokio::time::sleep(knob!(WRITE_PAUSE)).await,
         }
         Ok(None)
@@ -430,7 +430,7 @@ impl<'a> Filling<'a> {
             && self.view.has_others(self.partition.number())
     }
 
-    /// The place up to which the log is not needed, if there is a new one.
+    /// The position up to which the log can be released, if there is a new one.
     fn releasable(&mut self) -> Option<Place> {
         if !self.retains_log_for_peer() {
             self.awaits_donor = None;
@@ -447,7 +447,7 @@ impl<'a> Filling<'a> {
         Some(read)
     }
 
-    /// Tells the log what it may forget: what is in the database for good.
+    /// Makes the database durable, and lets the log be compacted up to its position.
     fn acknowledge(&mut self) -> Result<(), ViewError> {
         self.write()?;
         if self.upgrade.is_none()
@@ -471,7 +471,7 @@ fn start_repair(
     Ok(Box::pin(Repair::new(view.clone(), partition.clone(), unaudited).find_donor()))
 }
 
-/// A time that does not come.
+/// A deadline for a timer that is not armed.
 fn far() -> Instant {
     const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     Instant::now() + DAY

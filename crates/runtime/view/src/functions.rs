@@ -1,4 +1,4 @@
-//! What SQL cannot say by itself.
+//! The SQL functions that queries and triggers need beyond SQLite's own.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use skep_search::{Cell, Condition};
 
 use crate::{cause, term};
 
-/// Adds the functions to a connection.
+/// Registers the functions on a connection.
 pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
     connection.create_scalar_function("words", 2, flags, words)?;
@@ -27,7 +27,7 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("meets", 2, flags, meets)
 }
 
-/// `term(name, value)`: what a variable is found by; nothing when it is too long.
+/// `term(name, value)`: the checksum under which a variable is indexed; NULL if it is too long.
 fn sum(context: &Context<'_>) -> rusqlite::Result<Option<u32>> {
     let (name, value): (Option<String>, Option<String>) = (context.get(0)?, context.get(1)?);
     Ok(name.zip(value).and_then(|(name, value)| term::term(&name, &value)))
@@ -39,7 +39,7 @@ fn variables_with(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
     Ok(term::keys(page, &[context.get(1)?]))
 }
 
-/// `variables_with_any(page, sums)`: the same for a JSON array of checksums.
+/// `variables_with_any(page, sums)`: like `variables_with`, for a JSON array of checksums.
 fn variables_with_any(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
     let sums: Arc<Vec<u32>> = context.get_or_create_aux(1, |json| {
         let sums = serde_json::from_str::<Vec<u32>>(json.as_str().unwrap_or_default());
@@ -111,7 +111,7 @@ fn common_message(context: &Context<'_>) -> rusqlite::Result<String> {
     Ok(cause::common_message(text(0), text(1)))
 }
 
-/// `words(known, more)`: both lists of words, each word once; one of them may be missing.
+/// `words(known, more)`: the union of two space-separated lists, either of which may be NULL.
 fn words(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
     let known: Option<String> = context.get(0)?;
     let more: Option<String> = context.get(1)?;
@@ -124,7 +124,7 @@ fn words(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
     Ok(Some(known))
 }
 
-/// Adds a word to a list of words, unless it is there.
+/// Adds a word to a space-separated list, unless the list has it.
 pub(crate) fn add_word(words: &mut String, word: &str) {
     // Most words are new, and the substring search is much quicker than splitting.
     if words.contains(word) && words.split(' ').any(|known| known == word) {
@@ -136,7 +136,7 @@ pub(crate) fn add_word(words: &mut String, word: &str) {
     words.push_str(word);
 }
 
-/// The number by which clients name the message of an error: the sum that Java makes of a text.
+/// Java's `String.hashCode`, by which clients identify an error message.
 pub(crate) fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0, |sum: i32, unit| sum.wrapping_mul(31).wrapping_add(unit.into()))
 }
@@ -157,7 +157,7 @@ fn is_match(context: &Context<'_>) -> rusqlite::Result<bool> {
     Ok(condition(context, 2)?.is_match(name, value))
 }
 
-/// `meets(value, condition)`: whether a text fulfils an encoded condition.
+/// `meets(value, condition)`: whether a value matches an encoded condition.
 fn meets(context: &Context<'_>) -> rusqlite::Result<bool> {
     let condition = condition(context, 1)?;
     let cell = match context.get_raw(0) {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use rusqlite::Connection;
 use skep_protocol::Key;
 
-/// Adds the entries of the open tasks that fulfil `$`.
+/// Adds the entries of the open tasks that match `$`.
 const ADD: &str = "INSERT OR IGNORE INTO job_assignment
     SELECT 0, j.assignee, j.key FROM job_task j WHERE $ AND j.assignee IS NOT NULL
     UNION ALL SELECT 1, item.value, j.key FROM job_task j CROSS JOIN json_each(j.candidate_groups) item WHERE $

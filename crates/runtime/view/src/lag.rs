@@ -1,4 +1,4 @@
-//! How far the view is behind the log: a view that cannot keep up says so.
+//! Measures how far the view is behind the log, for metrics, reports and warnings.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,11 +11,11 @@ use tokio::time::Instant;
 use crate::limits::{LAG_MARKS_MAX, LAG_MARKS_PAUSE, LAG_WARNED};
 use crate::partition::Partition;
 
-/// See the module.
+/// The lag of one partition.
 pub(crate) struct Lag {
     partition: Arc<Partition>,
     number: PartitionId,
-    /// What was committed at some times, the oldest first; only what is not in the view yet.
+    /// Samples of the commit position, the oldest first; only those that the view has not reached.
     marks: VecDeque<(Instant, u64)>,
     is_warned: bool,
     records: Gauge,
@@ -35,7 +35,7 @@ impl Lag {
         }
     }
 
-    /// So much is committed, and the view has read so far.
+    /// Updates the lag from the commit position and the position that the view has read.
     pub(crate) fn look(&mut self, committed: u64, read: u64) {
         let now = Instant::now();
         while self.marks.front().is_some_and(|(_, position)| *position <= read) {

@@ -1,4 +1,4 @@
-//! The life of a partition's database: opened, replaced, set aside, removed.
+//! The lifecycle of a partition's database: open, replace, set aside and remove.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -66,13 +66,13 @@ impl View {
         Ok(partition)
     }
 
-    /// A view that lacks history serves no search before it has looked for a replica that has more.
+    /// Suspends the searches of a view that lacks history, until it has looked for a replica that has more.
     pub(crate) fn doubt(&self, partition: &Partition) {
         let has_others = self.has_others(partition.number());
         partition.set_outdone(has_others && !partition.coverage().is_complete());
     }
 
-    /// Replaces a database that is not written any more.
+    /// Replaces a database whose indexer has stopped.
     pub(crate) fn replace(
         &self,
         old: Arc<Partition>,

@@ -1,4 +1,4 @@
-//! The views of the other replicas of a partition, as far as this one needs them.
+//! The interface to the views of a partition's other replicas.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,16 +8,16 @@ use skep_protocol::PartitionId;
 
 use crate::question::{ViewRequest, ViewResponse};
 
-/// Knows them; whoever runs a view in a cluster gives it one.
+/// Access to the other replicas. The node implements it when it runs in a cluster.
 #[async_trait]
 pub trait Others: Send + Sync + fmt::Debug {
-    /// The nodes that are to have another replica of a partition, those first that are asked first.
+    /// The nodes that are assigned another replica of a partition, in the order in which to query them.
     fn nodes(&self, partition: PartitionId) -> Vec<u32>;
 
     /// Whether this node leads a partition, and so writes its backups.
     fn is_leader(&self, partition: PartitionId) -> bool;
 
-    /// Asks the view of a partition on a node; nothing when the node cannot be reached, or does not answer in time.
+    /// Queries the view of a partition on a node; `None` if the node is unreachable or the request times out.
     async fn ask(
         &self,
         node: u32,

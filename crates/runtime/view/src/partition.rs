@@ -1,4 +1,4 @@
-//! The view of one partition, between the log that fills it and the searches.
+//! The view of one partition: the state that its indexer shares with searches, backups and other replicas.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -26,22 +26,22 @@ use crate::sending::Sending;
 use crate::snapshot::Snapshot;
 use crate::{analytics, audit, count, search};
 
-/// See the module.
+/// An open database with its position, coverage and pending requests.
 #[derive(Debug)]
 pub(crate) struct Partition {
     number: PartitionId,
     database: Database,
-    /// The position up to which everything can be searched; none while it is made anew.
+    /// The position up to which the database is searchable; `None` while it is seeded.
     written: watch::Sender<Option<u64>>,
-    /// The entry that follows what is written.
+    /// The index of the first unwritten entry.
     next_entry: AtomicU64,
     pub(crate) sources: Mutex<Sources>,
-    /// What was committed when the first search came.
+    /// The commit position when the first search arrived.
     first_seen: OnceLock<u64>,
     last_search: Mutex<Option<Instant>>,
-    /// Up to this position the log would have been written, had anybody searched lately.
+    /// The position up to which writes were deferred because nobody had searched recently.
     deferred: AtomicU64,
-    /// A copy of what the database says, which is read without waiting for the writer.
+    /// A cache of the stored coverage, which is read without waiting for the writer.
     coverage: Mutex<Coverage>,
     /// Another replica has history that this one lacks.
     is_outdone: AtomicBool,
@@ -53,19 +53,19 @@ pub(crate) struct Partition {
     is_closed: AtomicBool,
     /// Estimated size of the log that is committed and not written here.
     pub(crate) backlog_bytes: AtomicU64,
-    /// The position that is read, the estimated bytes of a record, and when that was noted; `None` while reading is stalled.
+    /// The read position, the estimated bytes per record, and the time of that sample; `None` while reading is stalled.
     pub(crate) reading: Mutex<Option<(u64, u64, Instant)>>,
-    /// For a backup.
+    /// The snapshot for a backup.
     held: Mutex<Option<Held>>,
-    /// For operators.
+    /// Reported to operators.
     progress: Mutex<Progress>,
     /// The highest position that a search waits for.
     wanted: watch::Sender<u64>,
-    /// The log has a gap behind what is written, and nothing has filled it yet.
+    /// The log has a gap after the written position, and nothing has filled it yet.
     has_gap: watch::Sender<bool>,
-    /// For other replicas.
+    /// Serves snapshots to other replicas.
     sending: Sending,
-    /// For pages that are open.
+    /// The change feed for the console.
     pub(crate) changes: Changes,
 }
 
@@ -127,7 +127,7 @@ impl Partition {
         self.sources.lock()
     }
 
-    /// How it is.
+    /// Its status for operators.
     pub(crate) fn report(&self) -> Report {
         let phase = match *self.written.borrow() {
             _ if self.is_blocked() => Phase::Stopped(ViewError::NoSpace.to_string()),
@@ -200,7 +200,7 @@ impl Partition {
         gaps.is_empty() || gaps == *self.shared_gaps.lock()
     }
 
-    /// The estimated size of the log up to this position that is not read yet; `None` unless the view is reading it.
+    /// The estimated size of the unread log up to `committed`; `None` unless the view is reading it.
     pub(crate) fn unread_bytes(&self, committed: u64) -> Option<u64> {
         let is_reading = !self.is_blocked() && !self.has_gap() && !self.is_outdone();
         // A thread that is blocked cannot report its stall.
@@ -213,7 +213,7 @@ impl Partition {
         self.is_blocked.load(Ordering::Relaxed)
     }
 
-    /// A write found the disk full, while the log is committed up to this position.
+    /// Records that a write found the disk full, while the log is committed up to `committed`.
     pub(crate) fn block(&self, committed: u64) {
         self.release_snapshots(false);
         let behind_records = committed.saturating_sub(self.position());
@@ -235,7 +235,7 @@ impl Partition {
         self.database.close();
     }
 
-    /// Something of it is known anew.
+    /// Updates the reported progress.
     pub(crate) fn note(&self, note: impl FnOnce(&mut Progress)) {
         note(&mut self.progress.lock());
     }
@@ -250,7 +250,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Takes the snapshot as of a checkpoint; nothing while the view has not reached its position.
+    /// Takes the snapshot as of a checkpoint; `None` while the view has not reached its position.
     pub(crate) fn take_snapshot(
         &self,
         checkpoint: u64,
@@ -280,12 +280,12 @@ impl Partition {
         self.sending.let_go();
     }
 
-    /// Whether the log has a gap behind what is written: then others know more.
+    /// Whether the log has an unfilled gap after the written position.
     pub(crate) fn has_gap(&self) -> bool {
         *self.has_gap.borrow()
     }
 
-    /// Notes whether it has.
+    /// Sets [`Self::has_gap`].
     pub(crate) fn note_gap(&self, has_gap: bool) {
         self.has_gap.send_replace(has_gap);
     }
@@ -295,7 +295,7 @@ impl Partition {
         &self.sending
     }
 
-    /// A piece of its database for a replica that has to know everything up to a position.
+    /// A chunk of a snapshot, for a replica that needs the history up to `position`.
     pub(crate) fn copy(
         self: &Arc<Self>,
         copying: Copying,
@@ -315,8 +315,8 @@ impl Partition {
         Ok(ViewResponse { copied: Some(copied), ..ViewResponse::default() })
     }
 
-    /// Notes a search, and returns the position that it must see: what was committed when the first search came, and
-    /// what was deferred.
+    /// Registers a search, and returns the position that it must see: the commit position at the first search, or that of a
+    /// deferred write.
     pub(crate) fn begin_search(&self, committed: u64) -> u64 {
         *self.last_search.lock() = Some(Instant::now());
         let deferred = if self.is_blocked() { 0 } else { self.deferred.load(Ordering::SeqCst) };
@@ -332,12 +332,12 @@ impl Partition {
         is_idle
     }
 
-    /// Tells when a search waits for a position.
+    /// Notifies the indexer when a search waits for a position.
     pub(crate) fn wanted(&self) -> watch::Receiver<u64> {
         self.wanted.subscribe()
     }
 
-    /// Whether a search waits for more than can be searched.
+    /// Whether a search waits for a position that is not written yet.
     pub(crate) fn is_awaited(&self) -> bool {
         *self.wanted.borrow() > self.written.borrow().unwrap_or_default()
     }
@@ -348,7 +348,7 @@ impl Partition {
         self.publish(batch, written)
     }
 
-    /// Lets searches see a batch that the database has.
+    /// Makes a batch visible to searches, after the database has committed it.
     pub(crate) fn publish(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         if batch.is_purge {
             self.reload_coverage()?;
@@ -361,7 +361,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Has the log up to a position written without a pause.
+    /// Requests that the log up to a position be written without delay.
     pub(crate) fn want(&self, position: u64) {
         self.wanted.send_if_modified(|wanted| {
             let is_more = position > *wanted;
@@ -370,7 +370,7 @@ impl Partition {
         });
     }
 
-    /// Waits until everything up to a position can be searched.
+    /// Waits until the view is searchable up to a position.
     pub(crate) async fn reach(&self, position: u64, patience: Duration) -> Result<(), ViewError> {
         let has = |written: &Option<u64>| written.is_some_and(|written| written >= position);
         let mut written = self.written.subscribe();
@@ -387,7 +387,7 @@ impl Partition {
             tokio::select! {
                 biased;
                 written = written.wait_for(has) => written.is_ok(),
-                // Another replica is asked, and this database may be replaced.
+                // The view fetches from another replica, and this database may be replaced.
                 _ = has_gap.wait_for(|has_gap| *has_gap) => false,
             }
         };
@@ -400,7 +400,7 @@ impl Partition {
         }
     }
 
-    /// Answers a question; takes as long as the database does.
+    /// Runs a query. It blocks the thread.
     pub(crate) fn answer(
         &self,
         asked: &ViewRequest,
@@ -447,13 +447,13 @@ impl Partition {
                 Ok(ViewResponse { changed: Some(changed), ..ViewResponse::default() })
             }
             Some(ViewQuery::Usage(minute)) => audit::total(connection, *minute),
-            // These need no query.
+            // These do not read the database.
             Some(ViewQuery::Copy(_) | ViewQuery::Inventory(())) | None => Err(ViewError::Unknown),
         }
     }
 }
 
-/// Up to where somebody finds everything.
+/// The position up to which a database is searchable.
 fn searchable(written: Written) -> Option<u64> {
     (!written.is_seeding).then_some(written.position)
 }

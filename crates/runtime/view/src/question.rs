@@ -1,4 +1,4 @@
-//! What the view is asked, and how it answers: bytes that travel between nodes. They are protobuf, and additive.
+//! Requests to a view and their responses. They travel between nodes as protobuf, so changes must be additive.
 
 use prost::Message;
 use skep_protocol::access::Rights;
@@ -11,21 +11,21 @@ use crate::entity::Entity;
 use crate::error::ViewError;
 use crate::statistic::Statistic;
 
-/// A question to the view of one partition.
+/// A request to the view of one partition.
 #[derive(Clone, PartialEq, Message)]
 pub struct ViewRequest {
-    /// The answer has everything up to this position of the partition's log.
+    /// The response reflects at least this position of the partition's log.
     #[prost(uint64, tag = "1")]
     pub position: u64,
-    /// The question.
+    /// The query.
     #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
     pub question: Option<ViewQuery>,
 }
 
-/// What can be asked.
+/// The kinds of queries.
 #[derive(Clone, PartialEq, prost::Oneof)]
 pub enum ViewQuery {
-    /// Some of an entity.
+    /// A page of an entity's rows.
     #[prost(message, tag = "2")]
     Search(SearchQuery),
     /// The file of a definition.
@@ -34,16 +34,16 @@ pub enum ViewQuery {
     /// A statistic.
     #[prost(message, tag = "10")]
     Count(StatisticQuery),
-    /// Only the keys of what a search finds.
+    /// Only the keys of a search's matches.
     #[prost(message, tag = "11")]
     Keys(SearchQuery),
-    /// A piece of the whole database, for a replica that has none.
+    /// A chunk of the whole database, for a replica that lacks history.
     #[prost(message, tag = "20")]
     Copy(Copying),
-    /// What has changed behind this position; 0 by those who did not ask before.
+    /// The changes after this position; 0 in a first poll.
     #[prost(uint64, tag = "12")]
     Changes(u64),
-    /// What the database lacks. The response does not wait for a position.
+    /// The database's coverage. The response does not wait for a position.
     #[prost(message, tag = "21")]
     Inventory(()),
     /// The sum of all usage up to this minute, in `total`.
@@ -75,7 +75,7 @@ pub struct Restricted {
 }
 
 impl ViewQuery {
-    /// Whether the answer has to have everything that is committed when somebody asks.
+    /// Whether the response must reflect everything that was committed before the request.
     #[must_use]
     pub fn is_search(&self) -> bool {
         match self {
@@ -119,41 +119,41 @@ impl ViewQuery {
     }
 }
 
-/// How far somebody is who copies a database.
+/// The receiver's progress in a snapshot transfer.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct Copying {
-    /// The copy that the pieces before were of; 0 to begin with.
+    /// The snapshot that the earlier chunks belong to; 0 at the start.
     #[prost(uint64, tag = "1")]
     pub copy: u64,
-    /// Bytes that are there.
+    /// The bytes received so far.
     #[prost(uint64, tag = "2")]
     pub offset: u64,
-    /// [`Copied::digest`] of those pieces.
+    /// [`Copied::digest`] of those chunks.
     #[prost(fixed64, optional, tag = "3")]
     pub digest: Option<u64>,
 }
 
-/// A piece of a copy; without one the copy is still being written: ask again.
+/// A chunk of a snapshot. It is empty while the snapshot is being prepared: repeat the request.
 #[derive(Clone, PartialEq, Message)]
 pub struct Copied {
-    /// The copy. When it is another one than before, it begins anew.
+    /// Identifies the snapshot. If it differs from the requested one, the transfer restarts.
     #[prost(uint64, tag = "1")]
     pub copy: u64,
-    /// Bytes of all of it.
+    /// The size of the snapshot.
     #[prost(uint64, tag = "2")]
     pub bytes: u64,
-    /// Where the piece begins.
+    /// The offset of the chunk.
     #[prost(uint64, tag = "3")]
     pub offset: u64,
-    /// The piece.
+    /// The chunk.
     #[prost(bytes = "bytes", tag = "4")]
     pub piece: bytes::Bytes,
-    /// Hash of all of it. Earlier releases send none, and their `copy` is equal for all snapshots of one size.
+    /// The hash of the snapshot. Earlier releases send none, and their `copy` is equal for all snapshots of one size.
     #[prost(fixed64, optional, tag = "5")]
     pub digest: Option<u64>,
 }
 
-/// A definition that has a file.
+/// A query for the deployed file of a definition.
 #[derive(Clone, PartialEq, Message)]
 pub struct FileQuery {
     /// The name of its entity.
@@ -167,103 +167,103 @@ pub struct FileQuery {
 /// A search in one entity.
 #[derive(Clone, PartialEq, Message)]
 pub struct SearchQuery {
-    /// Its name.
+    /// The name of the entity.
     #[prost(string, tag = "1")]
     pub entity: String,
     /// Conditions, order and page.
     #[prost(message, required, tag = "2")]
     pub search: Search,
-    /// How long values are shown.
+    /// How long values are returned.
     #[prost(enumeration = "Values", tag = "3")]
     pub values: i32,
 }
 
-/// A statistic that is asked for.
+/// A query for a statistic.
 #[derive(Clone, PartialEq, Message)]
 pub struct StatisticQuery {
-    /// Its name.
+    /// The name of the statistic.
     #[prost(string, tag = "1")]
     pub statistic: String,
-    /// What is counted; it has only conditions.
+    /// The filter; only its conditions count.
     #[prost(message, required, tag = "2")]
     pub search: Search,
-    /// Width of a step, when it is counted in steps.
+    /// The width of a time bucket, for statistics that have them.
     #[prost(int64, tag = "3")]
     pub step_ms: i64,
 }
 
-/// How long values are shown.
+/// How long values are returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub enum Values {
-    /// Cut, and said so.
+    /// Truncated, with the field `isTruncated`.
     Cut = 0,
-    /// Whole, and said so.
+    /// Complete, with the field `isTruncated`.
     Whole = 1,
-    /// Whole; nobody expects to be told.
+    /// Complete, without that field: the response for a single row.
     Alone = 2,
 }
 
-/// The answer to a question.
+/// The response to a [`ViewRequest`].
 #[derive(Clone, PartialEq, Message)]
 pub struct ViewResponse {
-    /// To a search: the first rows.
+    /// For a search: the first rows.
     #[prost(message, repeated, tag = "1")]
     pub rows: Vec<Found>,
-    /// To a search: how many there are, up to the most that it counts.
+    /// For a search: the number of matches, up to its `count_max`.
     #[prost(uint64, tag = "2")]
     pub total: u64,
-    /// To a search: there was no room for more rows.
+    /// For a search: the size limit has cut the page short.
     #[prost(bool, tag = "3")]
     pub is_cut: bool,
-    /// To a question for a file: its bytes; none when there is no such definition.
+    /// For a file: its bytes; `None` if there is no such definition.
     #[prost(bytes = "bytes", optional, tag = "4")]
     pub file: Option<bytes::Bytes>,
-    /// Why there is no answer.
+    /// Why the query failed.
     #[prost(message, optional, tag = "5")]
     pub problem: Option<Problem>,
-    /// To a question for a statistic: its groups.
+    /// For a statistic: its groups.
     #[prost(message, repeated, tag = "10")]
     pub groups: Vec<Group>,
-    /// To a question for keys: these, in no order.
+    /// For keys: the keys, unordered.
     #[prost(uint64, repeated, tag = "11")]
     pub keys: Vec<u64>,
-    /// To a question for a copy.
+    /// For a snapshot transfer: the next chunk.
     #[prost(message, optional, tag = "20")]
     pub copied: Option<Copied>,
-    /// It has everything up to this position of the partition's log, at least. Older nodes do not say.
+    /// The response reflects at least this position of the partition's log. Earlier releases send 0.
     #[prost(uint64, tag = "12")]
     pub position: u64,
-    /// To a question for changes.
+    /// For a poll of changes.
     #[prost(message, optional, tag = "13")]
     pub changed: Option<Changed>,
-    /// To a query for the inventory.
+    /// For an inventory.
     #[prost(message, optional, tag = "21")]
     pub inventory: Option<Inventory>,
     /// The problem is overload: repeating the search at once makes it worse.
     #[prost(bool, tag = "22")]
     pub is_overloaded: bool,
-    /// To a search: the database has a gap or has evicted instances, so ended instances may be missing.
+    /// For a search: the database has a gap or has evicted instances, so ended instances may be missing.
     #[prost(bool, tag = "23")]
     pub is_incomplete: bool,
-    /// To a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
+    /// For a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
     #[prost(bool, tag = "24")]
     pub is_stale: bool,
-    /// To a query for analytics; none if the definition is unknown, or not readable for the caller.
+    /// For analytics; `None` if the definition is unknown, or not readable for the caller.
     #[prost(message, optional, boxed, tag = "14")]
     pub analytics: Option<Box<Analytics>>,
 }
 
-/// What has changed.
+/// The changes after a position.
 #[derive(Clone, PartialEq, Message)]
 pub struct Changed {
-    /// These process instances.
+    /// The process instances that changed.
     #[prost(uint64, repeated, tag = "1")]
     pub instances: Vec<u64>,
-    /// These process definitions, or instances of them.
+    /// The process definitions that changed, or whose instances did.
     #[prost(uint64, repeated, tag = "2")]
     pub definitions: Vec<u64>,
-    /// Anything may have: there was too much to tell, or nobody noted it.
+    /// Anything may have changed: there were too many keys, or they were not tracked.
     #[prost(bool, tag = "3")]
     pub is_much: bool,
 }
@@ -271,7 +271,7 @@ pub struct Changed {
 /// A group of a statistic.
 #[derive(Clone, PartialEq, Message)]
 pub struct Group {
-    /// What it has in each column.
+    /// The value of each column.
     #[prost(message, repeated, tag = "1")]
     pub values: Vec<Value>,
 }
@@ -283,35 +283,35 @@ impl Row for Group {
     }
 }
 
-/// Why a question has no answer.
+/// Why a query failed.
 #[derive(Clone, PartialEq, Message)]
 pub struct Problem {
-    /// What to do about it.
+    /// The class of the failure.
     #[prost(enumeration = "ProblemKind", tag = "1")]
     pub kind: i32,
-    /// For people.
+    /// The error message.
     #[prost(string, tag = "2")]
     pub reason: String,
 }
 
-/// What can be done about a question without an answer.
+/// The classes of failures, by their remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub enum ProblemKind {
-    /// Somebody has to look at the node.
+    /// An operator has to inspect the node.
     Broken = 0,
-    /// Ask again, here or another replica.
+    /// Retry, here or on another replica.
     Unavailable = 1,
-    /// Ask for less.
+    /// Narrow the query.
     TooWide = 2,
-    /// There is no view.
+    /// The view is turned off.
     Off = 3,
     /// The request has to be changed.
     Invalid = 4,
 }
 
 impl ViewResponse {
-    /// No answer.
+    /// The response for an error.
     pub(crate) fn failed(error: &ViewError) -> Self {
         let kind = match error {
             ViewError::NoPartition(_)
@@ -355,20 +355,20 @@ impl ViewResponse {
     }
 }
 
-/// A row.
+/// A row of a search result.
 #[derive(Clone, PartialEq, Message)]
 pub struct Found {
-    /// What it has in the fields that the search is ordered by.
+    /// Its sort key: the values of the fields that the search is ordered by.
     #[prost(message, repeated, tag = "1")]
     pub place: Vec<Value>,
-    /// The row as clients get it.
+    /// The row as JSON.
     #[prost(string, tag = "2")]
     pub json: String,
 }
 
-/// A row that is compared by its place.
+/// A result row that is compared by its sort key.
 pub struct Placed<'a> {
-    /// The order that the place is of.
+    /// The order of the search.
     pub order: &'a [Order],
     /// The row.
     pub found: &'a Found,

@@ -1,4 +1,4 @@
-//! The view as a reader of the log: from its beginning on a replica to its end, whatever happens to its database.
+//! The view as a log reader: runs the indexer for the lifetime of a replica, and restarts it after errors.
 //!
 //! It acknowledges only what its database holds durably. While it cannot write, the log is retained for it.
 
@@ -38,7 +38,7 @@ impl Reader for View {
                     break;
                 }
             }
-            // The seat of a closed database may belong to the next replica already.
+            // If the database is closed, the partition's entry may already belong to the next replica.
             if open.is_none_or(|partition| !partition.is_closed()) {
                 view.set_seat(feed.partition(), None);
             }
@@ -46,7 +46,7 @@ impl Reader for View {
     }
 }
 
-/// Fills the database until the feed has ended.
+/// Runs the indexer until the feed has ended.
 async fn fill(
     view: &View,
     open: &mut Option<Arc<Partition>>,
@@ -68,7 +68,7 @@ async fn fill(
     }
 }
 
-/// Does what helps against an error. Returns the pause before the next attempt.
+/// Recovers from an error as far as possible. Returns the delay before the next attempt.
 async fn recover(
     view: &View,
     open: &mut Option<Arc<Partition>>,
@@ -85,7 +85,7 @@ async fn recover(
             return Duration::ZERO;
         }
         match open {
-            // It still serves what it has.
+            // It still serves searches up to its position.
             Some(open) => open.block(feed.committed().position),
             None => stop(ViewError::NoSpace.to_string()),
         }
@@ -107,7 +107,7 @@ async fn recover(
 
 /// Waits for a time. Breaks when the feed has ended.
 async fn wait(feed: &mut dyn Feed, pause: Duration) -> ControlFlow<()> {
-    /// Nothing comes after it but the end.
+    /// No entry follows it, so the feed returns only when it ends.
     const NOWHERE: Place = Place { next: u64::MAX, position: u64::MAX };
     tokio::select! {
         biased;

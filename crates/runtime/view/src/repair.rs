@@ -134,7 +134,7 @@ impl Repair {
         donors
     }
 
-    /// Compares a replica's total with the local ones before and after its position. Nothing: not known.
+    /// Compares a replica's usage total with the local ones before and after its position. `None` if that is inconclusive.
     async fn has_counted_more(&mut self, others: &dyn Others, node: u32) -> Option<bool> {
         let question = ViewQuery::Usage(self.unaudited?);
         if self.audited.contains(&node) || self.rejected.contains(&node) {

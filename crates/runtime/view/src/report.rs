@@ -1,17 +1,17 @@
-//! How the view of a partition is, for operators.
+//! The status of a partition's view, for operators.
 
 use std::time::Duration;
 
 use skep_protocol::PartitionId;
 
-/// What can be said of the view of one partition on this node.
+/// The status of one partition's view on this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
     /// The partition.
     pub partition: PartitionId,
     /// Whether it can be searched.
     pub phase: Phase,
-    /// How far it is.
+    /// Its lag and size.
     pub progress: Progress,
 }
 
@@ -22,18 +22,18 @@ pub enum Phase {
     Searchable(u64),
     /// It waits for the database of another replica, or is rebuilt from the state of the partition.
     Seeding,
-    /// It does not go on, for this reason.
+    /// It has stopped, for this reason.
     Stopped(String),
 }
 
-/// How far a view is, as of about a second ago.
+/// The lag and size of a view, at most about a second old.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// Records that are committed and not read yet.
     pub behind_records: u64,
     /// How long ago the oldest of them was committed.
     pub behind: Duration,
-    /// What ended before this time is not known, or not all of it; epoch milliseconds.
+    /// Instances that ended before this time may be missing; epoch milliseconds.
     pub since_ms: Option<i64>,
     /// Bytes of its files.
     pub bytes: u64,

@@ -1,4 +1,4 @@
-//! A database that a restore has copied from a backup.
+//! Databases in backups and restores: verification, log replay, and the snapshot of a stopped broker.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ use crate::limits::{BYTES_WAITING_MAX, ROWS_WAITING_MAX};
 use crate::snapshot::Snapshot;
 use crate::steps::{Recorder, VariableHistory};
 
-/// What a restored database holds.
+/// A summary of a restored database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RestoredHistory {
     /// Process instances, running and ended.
@@ -24,7 +24,7 @@ pub struct RestoredHistory {
     pub is_complete: bool,
 }
 
-/// Verifies every page of a restored database, and points it to the place where the restored log continues.
+/// Verifies every page of a restored database, and points it to the entry at which the restored log continues.
 ///
 /// # Errors
 /// When it is damaged, of a newer schema, or not of the backup's position.

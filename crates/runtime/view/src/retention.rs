@@ -51,13 +51,13 @@ impl History {
         *of_both.or(self.of_tenants.get(tenant)).or(of_process).unwrap_or(&self.usual)
     }
 
-    /// What ended before this time is to go.
+    /// The cutoff of a period: rows that ended before it have expired.
     pub(crate) fn begins(of: Duration, now_ms: i64) -> i64 {
         now_ms.saturating_sub(i64::try_from(of.as_millis()).unwrap_or(i64::MAX))
     }
 }
 
-/// Rows that ended before `?1`, oldest first, behind the cursor `(?2, ?3)`: key, end, and if `?5`, tenant and process id.
+/// Rows that ended before `?1`, oldest first, after the cursor `(?2, ?3)`: key, end, and if `?5`, tenant and process id.
 const ROOT_INSTANCES: &str = concat!(
     "SELECT i.key, i.ended, iif(?5, ",
     tenant_of!("i.definition"),
@@ -66,7 +66,7 @@ const ROOT_INSTANCES: &str = concat!(
      ORDER BY i.ended, i.key LIMIT ?4"
 );
 
-/// The same for decisions that no process evaluated.
+/// Like [`ROOT_INSTANCES`], for decisions that no process evaluated.
 const STANDALONE_DECISIONS: &str = concat!(
     "SELECT i.rowid, i.evaluated, iif(?5, ",
     tenant_of!("i.decision"),
@@ -79,7 +79,7 @@ pub(crate) struct Retention {
     history: History,
     /// For each query and period: the end and key of the last row that was skipped because it has another period.
     cursors: BTreeMap<(&'static str, Duration), (i64, Key)>,
-    /// The time of the last look.
+    /// The time of the last pass.
     last_ms: i64,
     /// When `cursors` was last cleared.
     rescanned_ms: i64,
@@ -116,7 +116,7 @@ impl Retention {
             self.cursors.clear();
             self.rescanned_ms = now_ms;
         }
-        // What was evicted is not missing any more when it would have expired.
+        // Evicted instances no longer count as missing once they would have expired.
         let longest = self.history.overrides().fold(self.usual(), Duration::max);
         let mut forget =
             transaction.prepare_cached("UPDATE place SET evicted = NULL WHERE evicted < ?")?;

@@ -9,8 +9,8 @@ use rusqlite::{Connection, OptionalExtension};
 /// The `user_version` that releases of feature level 1 accept.
 pub(crate) const USER_VERSION: i64 = 2;
 
-/// `position` is where this release has written to. When an earlier one writes on, the trigger turns off those of the
-/// rollups, which would fill `rollup_deleted` for ever.
+/// `position` is the last position that this release wrote. When an earlier release writes, the trigger turns off those of
+/// the rollups, which would fill `rollup_deleted` for ever.
 const CREATE: &str = "
     CREATE TABLE IF NOT EXISTS rollback_window (version INTEGER NOT NULL, position INTEGER NOT NULL);
     DELETE FROM rollback_window;
@@ -47,7 +47,7 @@ pub(crate) fn set_schema(connection: &Connection, version: i64) -> rusqlite::Res
     Ok(())
 }
 
-/// Announces that it is this release that is about to move the database to a position.
+/// Records that this release is about to move the database to a position.
 pub(crate) fn note_position(connection: &Connection, position: u64) -> rusqlite::Result<()> {
     connection
         .prepare_cached("UPDATE rollback_window SET position = ?")?
@@ -70,7 +70,7 @@ pub(crate) fn catch_up(connection: &mut Connection) -> rusqlite::Result<()> {
     transaction.commit()
 }
 
-/// From now on earlier releases refuse the database.
+/// Ends the rollback window: earlier releases refuse the database afterwards.
 pub(crate) fn close(connection: &mut Connection) -> rusqlite::Result<()> {
     let transaction = connection.transaction()?;
     if let Some(version) = schema(&transaction)? {

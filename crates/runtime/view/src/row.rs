@@ -1,4 +1,4 @@
-//! Rows as the log tells them: piece by piece.
+//! Partial rows, and the multi-row upserts that write them.
 
 use std::ops::Deref;
 
@@ -32,24 +32,24 @@ impl ToSql for Id {
     }
 }
 
-/// A row whose columns are known one after the other.
+/// A partial row. A column that is `None` keeps its stored value.
 pub(crate) trait Row: Default {
     /// Its table.
     const TABLE: &'static str;
-    /// Its columns behind the key.
+    /// Its columns after the key.
     const COLUMNS: &'static [&'static str];
 
-    /// Binds the columns behind the key.
+    /// Binds the columns after the key.
     fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
 
-    /// Makes rows, or adds to those that are there. Merging flows calls a function, for which SQLite copies every page that
-    /// the statement changes to a statement journal.
+    /// The upsert statement. Merging flows calls a function, for which SQLite copies every page that the statement changes to
+    /// a statement journal.
     fn upsert(merges_flows: bool) -> String {
         let columns = Self::COLUMNS;
         let added = columns.iter().map(|column| {
             let table = Self::TABLE;
             match *column {
-                // Each flow is told when it is taken.
+                // A batch has only the flows that were taken during it.
                 "flows" if merges_flows => {
                     format!("{column} = words({table}.{column}, excluded.{column})")
                 }
@@ -66,11 +66,11 @@ pub(crate) trait Row: Default {
     }
 }
 
-/// The parameters of a statement, one after the other.
+/// Binds the parameters of a statement in order.
 pub(crate) struct Parameters<'a> {
     statement: CachedStatement<'a>,
     bound: usize,
-    /// What each has from the last execution.
+    /// The values that are still bound from the last execution.
     values: Vec<Bound>,
 }
 
@@ -82,7 +82,7 @@ enum Bound {
 }
 
 impl Parameters<'_> {
-    /// Binds the next one, unless it has this value already.
+    /// Binds the next parameter, unless it already has this value.
     pub(crate) fn bind(&mut self, value: &impl ToSql) -> rusqlite::Result<()> {
         let value = value.to_sql()?;
         let next = match value {
@@ -99,8 +99,8 @@ impl Parameters<'_> {
     }
 }
 
-/// Writes rows of so many columns, many with one statement: to begin and to end one costs more than a row does. `sql` has
-/// `$rows` where their values belong.
+/// Writes rows with multi-row statements, because executing a statement costs more than a row. `sql` has `$rows` in place of
+/// the values.
 pub(crate) fn write<R>(
     transaction: &Transaction<'_>,
     sql: &str,

@@ -8,7 +8,7 @@ use skep_protocol::Key;
 /// Rows by key. Keys are assigned in ascending order, so new rows are appended, and most updates are near the end.
 #[derive(Debug, Default)]
 pub(crate) struct RowMap<R> {
-    /// Ascending. They are apart from the rows, so that a search touches few cache lines.
+    /// Ascending. They are stored apart from the rows, so that a lookup touches few cache lines.
     keys: Vec<Key>,
     rows: Vec<R>,
     /// Rows that came after one with a higher key: mostly updates of stored rows.

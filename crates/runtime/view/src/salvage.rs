@@ -158,7 +158,7 @@ struct TableCopy<'a> {
     insert: String,
 }
 
-/// How far a scan got.
+/// The outcome of a scan.
 struct Scan {
     /// The key of the last row that it copied.
     last: Option<i64>,

@@ -1,12 +1,11 @@
-//! The tables of a database, and how older ones become newer.
+//! The tables of a database: migrations, optional indexes, the rollback window, coverage and row upserts.
 
 use rusqlite::Connection;
 
 use crate::error::ViewError;
 use crate::rollback;
 
-/// The steps from one version to the next; the first makes an empty file one of version 1. What was released is
-/// never changed: a new version is a new step.
+/// The migrations, one for each version; the first creates version 1 in an empty file. A released migration never changes.
 const STEPS: &[&str] = &[
     include_str!("schema/1.sql"),
     include_str!("schema/2.sql"),
@@ -32,7 +31,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
 /// The version of a database; 0 for an empty one.
 ///
 /// # Errors
-/// When only a newer release knows it: nothing of it was changed.
+/// If only a newer release supports the version. The database is left unchanged.
 pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewError> {
     let mut found: i64 = connection.pragma_query_value(None, "user_version", |row| row.get(0))?;
     if found == rollback::USER_VERSION {

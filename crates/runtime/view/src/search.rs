@@ -1,4 +1,4 @@
-//! A search as SQL. Names and values of users are parameters, never text of a query.
+//! Read queries: translates searches, statistics and analytics into SQL. User input is always a bound parameter.
 
 use std::fmt::Write;
 
@@ -59,25 +59,25 @@ fn count(
     Ok(statement.query_row(params_from_iter(query.parameters), |row| row.get(0))?)
 }
 
-/// Where rows are looked for.
+/// How a search finds its page.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Looked {
-    /// Few are found first and sorted then.
+    /// There are few matches: collect all, then sort them.
     Few,
-    /// Only among the first ones in their order, which are looked at one by one: of many it is likely that a page is there.
-    /// To find all and sort them would take as long as they are many.
+    /// There are many matches: scan only the first rows in sort order, which probably hold a full page. Collecting and
+    /// sorting would take time in proportion to the number of matches.
     Near,
-    /// Wherever they are, in the way that SQLite thinks best.
+    /// SQLite's planner decides.
     All,
 }
 
-/// Whether rows can be looked at in this order, with a condition that most of them may not fulfil.
+/// Whether a search has a filter, and an index provides its sort order.
 fn is_walked(entity: &Entity, search: &Search) -> bool {
     let is_walked = |order: &Order| entity.column(order.field).is_some_and(|it| it.is_walked);
     !(search.conditions.is_empty() && search.any.is_empty()) && search.order.iter().all(is_walked)
 }
 
-/// Finds rows.
+/// Appends a page of rows to the response.
 fn rows(
     connection: &Connection,
     caller: Option<&Caller<'_>>,
@@ -108,7 +108,7 @@ fn rows(
         query.conditions(entity, search)?;
         query.behind(entity, search)?;
     }
-    // A plus keeps SQLite from walking through the order.
+    // A unary plus keeps SQLite from scanning the index of the sort order.
     query.order(entity, search, if looked == Looked::Few { "+" } else { "" })?;
     let _ = write!(query.sql, " LIMIT {}", search.limit);
     let mut statement = connection.prepare_cached(&query.sql)?;
@@ -127,7 +127,7 @@ fn rows(
     Ok(())
 }
 
-/// What rows are sorted by: names, not their numbers.
+/// The sort expression of a field. Enumerations sort by name, not by number.
 fn sorted(entity: &Entity, order: Order) -> Result<String, ViewError> {
     let column = entity.column(order.field).filter(|it| it.sorts).ok_or(ViewError::Unknown)?;
     let FieldKind::Choice(names) = column.kind else { return Ok(column.sql.to_owned()) };
@@ -140,9 +140,9 @@ fn sorted(entity: &Entity, order: Order) -> Result<String, ViewError> {
 }
 
 impl Query<'_> {
-    /// The first rows of an entity behind the place where the page begins, as if they were all.
+    /// Appends a `FROM` clause that is limited to the first rows after the cursor.
     fn near(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
-        // A table, what it is called, and what is joined to it.
+        // The clause consists of a table, its alias and the joins.
         let mut words = entity.from.splitn(3, ' ');
         let mut word = || words.next().unwrap_or_default();
         let (table, name, joined) = (word(), word(), word());
@@ -163,7 +163,7 @@ impl Query<'_> {
         Ok(())
     }
 
-    /// Only rows behind the place where the page begins; nothing comes before everything.
+    /// Appends the condition that a row sorts after the cursor. NULL sorts first.
     fn behind(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
         if search.after.is_empty() {
             return Ok(());

@@ -1,8 +1,8 @@
-//! A view whose log begins later than it is needed: on an upgrade from a release without a view, on a replica that took
-//! over the state of another one, and after the database was lost.
+//! Seeds a view from the partition's state when the log starts after the database's position: after an upgrade from a release
+//! without a view, after a replica has installed a state snapshot, and after the database was lost.
 //!
-//! What the state of the partition has is told as events and folded like all others; what has ended and was known
-//! before stays, unless the gap has a purge. The gap is recorded, so that it is repaired as soon as a replica has it.
+//! The state is converted to events, which are folded like those of the log. Ended instances stay, unless the gap contains a
+//! purge. The gap is recorded, so that it is repaired as soon as a replica has that history.
 
 use skep_feed::{Feed, Place};
 
@@ -16,8 +16,8 @@ use crate::partition::Partition;
 use crate::purge;
 use crate::steps::{Recorder, VariableHistory};
 
-/// Rebuilds the view, and returns the place at which the log continues, with its recorder; nothing if the state cannot be
-/// read now.
+/// Rebuilds the view. Returns the position at which the log continues, and its recorder; `None` if the state is not readable
+/// yet.
 pub(crate) async fn run(
     partition: &Partition,
     feed: &mut dyn Feed,

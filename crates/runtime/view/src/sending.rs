@@ -1,6 +1,6 @@
-//! Serves a snapshot of the database to replicas that lack history, piece by piece.
+//! The sending side of a snapshot transfer: serves the database in chunks to replicas that lack history.
 //!
-//! The snapshot is verified first, and requests meanwhile get no piece. It is kept as long as pieces are requested.
+//! The snapshot is verified first, and requests meanwhile get no chunk. It is kept as long as chunks are requested.
 
 use std::sync::Arc;
 
@@ -25,14 +25,14 @@ enum State {
     /// It is being verified.
     Making,
     Ready(Box<Ready>),
-    /// There is none, for this reason, which is told once.
+    /// Preparing it failed. The error is reported once.
     Failed(ViewError),
 }
 
 #[derive(Debug)]
 struct Ready {
     checksums: Checksums,
-    /// The end of the last piece that any replica has received.
+    /// The end of the last chunk that any replica has received.
     sent_bytes: u64,
     position: u64,
     snapshot: Snapshot,
@@ -68,7 +68,7 @@ impl Sending {
         Ok(Copied::default())
     }
 
-    /// Removes a copy that nobody asks for.
+    /// Drops a snapshot that is no longer requested.
     pub(crate) fn let_go(&self) {
         let Some(mut state) = self.0.try_lock() else { return };
         if matches!(&*state, State::Ready(ready) if ready.expires <= Instant::now()) {
@@ -78,7 +78,7 @@ impl Sending {
 }
 
 impl Ready {
-    /// Whether the requester's pieces are of this snapshot. For an earlier release that can only be ruled out.
+    /// Whether the requester's chunks are of this snapshot. For an earlier release that can only be ruled out.
     fn continues(&self, copying: &Copying) -> bool {
         copying.copy == self.checksums.copy_number()
             && copying

@@ -27,7 +27,7 @@ pub(crate) struct Checksums {
     /// Each page ends in its own CRC-32C, which cancels its content out of this one: it detects damage, but not a
     /// page of another snapshot.
     crc: u32,
-    /// Tells snapshots apart.
+    /// Distinguishes snapshots.
     pub(crate) digest: u64,
 }
 
@@ -42,7 +42,7 @@ impl Checksums {
         Self { crc: crc32c::crc32c_append(self.crc, bytes), digest: fnv::add(self.digest, bytes) }
     }
 
-    /// The value of [`crate::question::Copied::copy`]; never 0, which stands for none.
+    /// The snapshot's id in a transfer; never 0, which stands for none.
     pub(crate) fn copy_number(self) -> u64 {
         (1 << 32) | u64::from(self.crc)
     }
@@ -131,7 +131,7 @@ impl Snapshot {
         self.bytes
     }
 
-    /// The whole file, piece by piece. Damage is an error, and the view then replaces its database.
+    /// The whole file in chunks. Damage is an error, and the view then replaces its database.
     pub fn pieces(&self) -> impl Iterator<Item = Result<Vec<u8>, ViewError>> {
         let damage = if self.has_checksums { None } else { self.check_structure().err() };
         let offsets = (0..self.bytes.div_ceil(knob!(COPY_PIECE_BYTES)))
@@ -139,7 +139,7 @@ impl Snapshot {
         damage.map(Err).into_iter().chain(offsets.map(|offset| self.piece(offset)))
     }
 
-    /// Reads everything.
+    /// Reads and verifies every page.
     pub(crate) fn verify(&self) -> Result<Checksums, ViewError> {
         self.pieces().try_fold(Checksums::default(), |sums, piece| Ok(sums.append(&piece?)))
     }
@@ -154,7 +154,7 @@ impl Snapshot {
         }
     }
 
-    /// The piece at this offset; empty when no piece begins there.
+    /// The chunk at this offset; empty if no chunk begins there.
     pub(crate) fn piece(&self, offset: u64) -> Result<Vec<u8>, ViewError> {
         if offset >= self.bytes || !offset.is_multiple_of(knob!(COPY_PIECE_BYTES)) {
             return Ok(Vec::new());

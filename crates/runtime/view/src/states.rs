@@ -1,5 +1,5 @@
-//! How many process instances and elements of a definition are in each state: counted as they change, because who asks
-//! must not read a history.
+//! The table `state_count`: process and element instances by definition and state. It is maintained incrementally, so that a
+//! statistic does not scan the history.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::batch::Batch;
 use crate::bodies;
 use crate::limits::ROWS_COUNTED;
 
-/// What rows are counted by: definition, element (an empty one for process instances) and state.
+/// The key of a count: definition, element id (empty for process instances) and state.
 type Name<'a> = (Key, &'a str, i64);
 
 /// A row as the database has it.
@@ -20,7 +20,7 @@ struct Known {
     state: Option<u8>,
 }
 
-/// A state that the log said nothing about.
+/// The state of a row whose events had none.
 const UNKNOWN: i64 = -1;
 
 /// Counts what a batch is about to change. While the view is made anew it may tell of rows that are there.
@@ -99,7 +99,7 @@ pub(crate) fn name(definition: Option<Key>, element_id: &str, state: Option<u8>)
     (definition.unwrap_or_default(), element_id, state.map_or(UNKNOWN, i64::from))
 }
 
-/// Counts some rows that earlier releases left, the newest first; false when there are none.
+/// Counts some rows that earlier releases wrote, the newest first; false if none are left.
 pub(crate) fn count_older(transaction: &Transaction<'_>) -> rusqlite::Result<bool> {
     Ok(count_some_older(transaction, ROWS_COUNTED)? || bodies::backfill(transaction, ROWS_COUNTED)?)
 }
@@ -123,7 +123,7 @@ fn count_some_older(transaction: &Transaction<'_>, rows: usize) -> rusqlite::Res
     Ok(true)
 }
 
-/// Counts rows from a key on to before another one.
+/// Count the rows in a half-open range of keys.
 const OLDER: [&str; 3] = [
     "INSERT INTO state_count
        SELECT coalesce(definition, 0), coalesce(element_id, ''), coalesce(state, -1), count(*) FROM element_instance
@@ -139,7 +139,7 @@ const OLDER: [&str; 3] = [
        SELECT before FROM moved UNION SELECT after FROM moved",
 ];
 
-/// Whether everything is counted, and no instance of this definition was migrated.
+/// Whether the backfill is done, and no instance of this definition was migrated.
 pub(crate) fn are_counted(connection: &Connection, definition: Key) -> rusqlite::Result<bool> {
     let mut counted = connection.prepare_cached(
         "SELECT counted_from = 0 AND bodies_from = 0
@@ -163,7 +163,7 @@ mod tests {
     use crate::row::Id;
     use crate::statistic::{ELEMENTS, INSTANCES_BY_PROCESS, Statistic};
 
-    /// Something that happens to an instance or its elements, told as the log does.
+    /// Applies a random event of an instance or its elements to a batch.
     fn happen(random: &mut SmallRng, batch: &mut Batch, next: &mut Key) {
         let instance = 100 * random.random_range(1..(*next).max(2));
         let definition = random.random_range(1..4);
@@ -209,7 +209,7 @@ mod tests {
         }
     }
 
-    /// The groups of a statistic; a condition that always holds keeps it from using what is counted.
+    /// The groups of a statistic. A condition that always holds keeps it from using the stored counts.
     fn groups(
         database: &Database,
         statistic: &Statistic,

@@ -1,4 +1,5 @@
-//! What is counted while the log is read, because no row keeps it: who asks for a month must not read a month of rows.
+//! Per-minute counts of jobs and usage, and the names of variables. They are aggregated while the log is read, so that a
+//! query for a month does not scan a month of rows.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ pub(crate) struct Tally {
     jobs: BTreeMap<(JobGroup, Key), JobCount>,
     /// Activated jobs with their times. An activation names no definition, and may span tenants.
     activations: BTreeMap<JobGroup, Vec<(Key, i64)>>,
-    /// By minute, what was used, whose it is, and definition.
+    /// By minute, kind, assignee and definition.
     usage: BTreeMap<(i64, Used, Id, Key), u64>,
     /// Names of variables, by process definition.
     variable_names: BTreeMap<Key, Names>,
@@ -49,7 +50,7 @@ impl Names {
     }
 }
 
-/// What happened to jobs, and when last.
+/// The events of a group of jobs.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct JobCount {
     pub(crate) created: Happened,
@@ -58,7 +59,7 @@ pub(crate) struct JobCount {
     pub(crate) failed: Happened,
 }
 
-/// How often something happened, and when last.
+/// The number of events, and the time of the last one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Happened {
     count: u64,
@@ -66,7 +67,7 @@ pub(crate) struct Happened {
 }
 
 impl Happened {
-    /// It happened so many times more.
+    /// Adds `count` events.
     pub(crate) fn add(&mut self, count: usize, now: i64) {
         self.count += count as u64;
         self.last = self.last.max(Some(now));
@@ -78,27 +79,27 @@ impl Happened {
     }
 }
 
-/// What is paid for elsewhere; databases have the number.
+/// The kind of a usage count. Databases store the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(crate) enum Used {
-    /// A process instance that no other one called.
+    /// The start of a root process instance.
     Instance = 0,
     /// An evaluated decision.
     Decision = 1,
     /// A user task, by its assignee.
     Assignee = 2,
-    /// The end of a process instance that no other one called: nobody pays for it, but people want to know.
+    /// The end of a root process instance. It is not billed, and only feeds the rates.
     Ended = 3,
 }
 
 impl Tally {
-    /// How many rows wait in it.
+    /// The number of pending rows.
     pub(crate) fn len(&self) -> usize {
         self.jobs.len() + self.activations.len() + self.usage.len() + self.variable_names.len()
     }
 
-    /// What happened to the jobs of this type and worker in the minute of this time.
+    /// The counts for this job type and worker in the minute of `now`.
     pub(crate) fn job(
         &mut self,
         definition: Key,
@@ -110,13 +111,13 @@ impl Tally {
         self.jobs.entry((group, definition)).or_default()
     }
 
-    /// A worker activated these jobs.
+    /// Counts the activation of jobs.
     pub(crate) fn activated(&mut self, job_type: &str, now: i64, worker: &str, jobs: &[Key]) {
         let group = (now.div_euclid(MINUTE_MS), Id::new(job_type), Id::new(worker));
         self.activations.entry(group).or_default().extend(jobs.iter().map(|job| (*job, now)));
     }
 
-    /// Something was used.
+    /// Counts usage.
     pub(crate) fn used(
         &mut self,
         definition: Key,
@@ -134,14 +135,14 @@ impl Tally {
         self.variable_names.entry(definition).or_default()
     }
 
-    /// What it was told is the state of things: nothing happened just then.
+    /// Drops the counts of events. Seeding replays the state, so its events did not happen at their timestamps.
     pub(crate) fn forget_what_happened(&mut self) {
         self.jobs.clear();
         self.activations.clear();
         self.usage.clear();
     }
 
-    /// Adds everything to what the database has.
+    /// Adds the counts to those in the database.
     pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         let has_tenants = tenant::are_used(transaction)?;
         self.write_jobs(transaction, has_tenants)?;

@@ -73,7 +73,7 @@ pub(crate) fn write(
             let (scopes, value) = (seen.entry(name).or_default(), Value::Submitted(value.get()));
             match scopes.first_mut() {
                 Some(innermost) => innermost.value = value,
-                // It is no variable yet, so it has no key of its own.
+                // It is not a variable yet, so it has no key of its own.
                 None => scopes.push(Variable { key: task.key, scope: task.element, value }),
             }
         }

@@ -1,8 +1,9 @@
-//! Which variables have a name with a value.
+//! An inverted index of variables by name and value, organized as an LSM tree.
 //!
-//! Each commit adds a sorted run of checksums with keys of variables, and as many runs of one size become one of the next:
-//! every term is written a few times, in long rows, where an index would change a page of its own for each.
-//! Full runs are merged once more, in steps, by [`compaction`]; [`clean`] drops the terms of deleted variables.
+//! A term is the checksum of a name and a value, with the variable's key. Each commit adds a sorted run of terms, and enough
+//! runs of one level are merged into one of the next. So each term is written a few times in long rows, where a b-tree index
+//! would dirty a page for each. [`compaction`] merges full runs once more, in steps; [`clean`] drops the terms of deleted
+//! variables.
 
 pub(crate) mod clean;
 pub(crate) mod compaction;
@@ -17,19 +18,19 @@ use crate::limits::{
 pub(crate) use page::keys;
 use page::read;
 
-/// A checksum, and a variable that has it.
+/// A checksum, and the key of a variable that has it.
 pub(crate) type Term = (u32, Key);
 
-/// A checksum and the distance of a key take so many bytes at most, unless somebody changes very old variables.
+/// The maximum size of an encoded term, unless very old variables are updated.
 const TERM_BYTES: usize = 5;
 
-/// What a variable is found by; nothing when it is too long.
+/// The checksum under which a variable is indexed; `None` if it is too long.
 pub(crate) fn term(name: &str, value: &str) -> Option<u32> {
     (name.len() + value.len() <= TERM_BYTES_MAX)
         .then(|| of_joined(format!("{name}\0{value}").as_bytes()))?
 }
 
-/// The same for a name, a zero byte and a value. No name has that byte in it.
+/// Like [`term`], for a name, a zero byte and a value. No name contains that byte.
 pub(crate) fn of_joined(text: &[u8]) -> Option<u32> {
     (text.len() <= TERM_BYTES_MAX + 1).then(|| crc32c::crc32c(text))
 }
@@ -52,7 +53,7 @@ pub(crate) fn variables_with(sums: &str, reads_all_pages: bool) -> String {
     )
 }
 
-/// Whether reading every page once is quicker than seeking so many checksums in each run.
+/// Whether reading every page once is faster than seeking `sums` checksums in each run.
 pub(crate) fn is_scan_quicker(connection: &Connection, sums: usize) -> rusqlite::Result<bool> {
     if sums <= TERMS_SOUGHT_MIN {
         return Ok(false);
@@ -68,7 +69,7 @@ pub(crate) fn is_scan_quicker(connection: &Connection, sums: usize) -> rusqlite:
     Ok(pages < seeks)
 }
 
-/// Adds terms, which are in the order of their keys.
+/// Adds terms, which must be sorted by key.
 pub(crate) fn add(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Result<()> {
     if terms.is_empty() {
         return Ok(());
@@ -86,8 +87,8 @@ pub(crate) fn add(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Re
     Ok(())
 }
 
-/// Terms by their checksums. What is sorted is one number for each, which has the place of the term behind its checksum:
-/// two numbers take longer to compare.
+/// Sorts terms by checksum. It sorts one integer for each, with the term's index below its checksum, because pairs take
+/// longer to compare.
 fn sorted(terms: &[Term]) -> Vec<Term> {
     let mut places: Vec<u64> =
         terms.iter().zip(0..).map(|((sum, _), place)| u64::from(*sum) << 32 | place).collect();
@@ -96,7 +97,7 @@ fn sorted(terms: &[Term]) -> Vec<Term> {
     terms.copied().collect()
 }
 
-/// Makes one run of several; gives its level.
+/// Merges runs into one, and returns its level.
 fn merge(transaction: &Transaction<'_>, runs: &[i64]) -> rusqlite::Result<u32> {
     let mut terms = Vec::new();
     let mut pages =
@@ -111,13 +112,13 @@ fn merge(transaction: &Transaction<'_>, runs: &[i64]) -> rusqlite::Result<u32> {
             .execute(range(*run))?;
         transaction.prepare_cached("DELETE FROM term_run WHERE id = ?")?.execute([run])?;
     }
-    // It knows how to go on with what is sorted in parts.
+    // The stable sort merges presorted parts.
     terms.sort();
     terms.dedup();
     write_run(transaction, &terms)
 }
 
-/// Writes sorted terms as a new run; gives its level.
+/// Writes sorted terms as a new run, and returns its level.
 fn write_run(transaction: &Transaction<'_>, terms: &[Term]) -> rusqlite::Result<u32> {
     let level = level_of(terms.len());
     write_pages(transaction, new_run(transaction, level)?, terms)?;
@@ -148,7 +149,7 @@ fn delete_if_empty(transaction: &Transaction<'_>, run: i64) -> rusqlite::Result<
     delete.execute(range(run)).map(drop)
 }
 
-/// Runs of one level are about equally long: the next one has those that are [`RUNS_MERGED`] times longer.
+/// Runs of one level are about equally long, and those of the next [`RUNS_MERGED`] times longer.
 fn level_of(terms: usize) -> u32 {
     terms.max(1).ilog(RUNS_MERGED)
 }

@@ -1,4 +1,4 @@
-//! What a decision looked at, as clients get it.
+//! The inputs, matched rules and result of a decision as JSON.
 
 use std::fmt::Write;
 
@@ -9,7 +9,7 @@ use skep_protocol::{EvaluatedInputRecord, MatchedRuleRecord};
 /// A stored value as JSON text.
 ///
 /// # Errors
-/// When the bytes are no value.
+/// If the bytes are not valid MessagePack.
 pub fn value(bytes: &[u8]) -> Result<String, MsgpackError> {
     if bytes.is_empty() {
         return Ok("null".to_owned());
@@ -22,7 +22,7 @@ pub fn value(bytes: &[u8]) -> Result<String, MsgpackError> {
 /// The inputs of a decision table, a JSON array.
 ///
 /// # Errors
-/// When one of their values is none.
+/// If a value is not valid MessagePack.
 pub fn inputs(inputs: &[EvaluatedInputRecord]) -> Result<String, MsgpackError> {
     list(inputs, |input, json| {
         text("{\"inputId\":", &input.input_id, json);
@@ -35,7 +35,7 @@ pub fn inputs(inputs: &[EvaluatedInputRecord]) -> Result<String, MsgpackError> {
 /// The rules that matched with their outputs, a JSON array.
 ///
 /// # Errors
-/// When one of their values is none.
+/// If a value is not valid MessagePack.
 pub fn rules(rules: &[MatchedRuleRecord]) -> Result<String, MsgpackError> {
     list(rules, |rule, json| {
         let index = rule.rule_index;

@@ -9,7 +9,7 @@ use crate::files::{StagedFile, UPGRADED};
 use crate::limits::STEPS_BETWEEN_LOOKS;
 use crate::{blocking, checksum};
 
-/// Rewrites the database as of now. It stops when `wanted` is dropped.
+/// Rewrites a snapshot of the database. It stops when `wanted` is dropped.
 pub(crate) fn rewrite(database: &Path, wanted: Weak<()>) -> Result<StagedFile, ViewError> {
     let staged = StagedFile::create(database, UPGRADED)?;
     let source = open_reader(database)?;
@@ -25,7 +25,7 @@ pub(crate) fn rewrite(database: &Path, wanted: Weak<()>) -> Result<StagedFile, V
     Ok(staged)
 }
 
-/// The same on another thread, while the view goes on. Dropping the future stops it.
+/// Runs [`rewrite`] on another thread while the view continues. Dropping the future stops it.
 pub(crate) async fn rewrite_in_background(database: &Path) -> Result<StagedFile, ViewError> {
     let alive = Arc::new(());
     let (database, wanted) = (database.to_owned(), Arc::downgrade(&alive));

@@ -1,4 +1,4 @@
-//! Variables on their way into the database: their rows, and where they are found by instance, scope and value.
+//! The pending variables of a batch: their rows, and their indexes by instance, scope and value.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -23,13 +23,13 @@ pub(crate) struct Variables {
     converted: BTreeMap<(Key, usize), (Vec<u8>, Range<usize>)>,
 }
 
-/// Which variable a value is of.
+/// The variable that a value belongs to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Identity {
     pub(crate) key: Key,
     pub(crate) instance: Key,
     pub(crate) scope: Key,
-    /// It had another value before, which the database may have.
+    /// It replaces a value, which may already be stored.
     pub(crate) is_update: bool,
 }
 
@@ -72,7 +72,7 @@ impl Variables {
         length
     }
 
-    /// The same for a value in MessagePack. `root` is [`NO_KEY`] unless its instance was called.
+    /// Adds a value in MessagePack, and returns the length of its JSON. `root` is [`NO_KEY`] unless its instance was called.
     pub(crate) fn add_encoded(
         &mut self,
         identity: Identity,
@@ -100,7 +100,7 @@ impl Variables {
         length
     }
 
-    /// None, in the same buffers. New ones would be copied as they grow, and each of their pages would fault.
+    /// An empty list in the same buffers. New ones would be copied as they grow, and each of their pages would fault.
     pub(crate) fn recycled(mut self) -> Self {
         self.rows.shrink_to(4 * self.rows.len());
         self.texts.shrink_to(4 * self.texts.len());
@@ -115,7 +115,7 @@ impl Variables {
         self.rows.iter().map(|row| self.read(row))
     }
 
-    /// The same for one instance, among the first `count` variables.
+    /// Like [`Self::iter`], for one instance among the first `count` variables.
     pub(crate) fn of_instance(
         &self,
         instance: Key,
@@ -164,7 +164,7 @@ impl Variables {
             terms.extend(
                 term::of_joined(&self.texts[row.name.start..row.end]).map(|sum| (sum, key)),
             );
-            // For NULL, SQLite takes the key after the last one, and appends the row without searching its place.
+            // For NULL, SQLite takes the key after the last one, and appends the row without a b-tree search.
             parameters.bind(&Some(key).filter(|key| *key != last + 1))?;
             last = last.max(key);
             parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
@@ -183,21 +183,22 @@ fn text(utf8: &[u8]) -> ToSqlOutput<'_> {
 
 const REPLACE: &str = "INSERT OR REPLACE INTO variable_row VALUES $rows";
 
-/// Whether the database has a row of this variable. One of schema 1 goes: the new value is written as all others are.
+/// Whether `variable_row` has this variable. A row of schema 1 is deleted, so that the new value is stored in the current
+/// format.
 fn is_known(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<bool> {
     transaction.prepare_cached("DELETE FROM old_variable WHERE key = ?")?.execute([key])?;
     transaction.prepare_cached("SELECT 1 FROM variable_row WHERE key = ?")?.exists([key])
 }
 
-/// Variables that came one after the other.
+/// Collects ranges of consecutive variables with the same owner.
 #[derive(Default)]
 struct Spans {
     done: Vec<Span>,
-    /// The last ones of a scope, and of the inner scopes of a process instance.
+    /// The open span of a scope, and that of the inner scopes of a process instance.
     last: [Option<Span>; 2],
 }
 
-/// See the schema.
+/// A row of `variable_span`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Span {
     owner: Key,
@@ -207,7 +208,7 @@ struct Span {
 }
 
 impl Spans {
-    /// The variable with the next higher key.
+    /// Adds a variable. Keys must ascend.
     fn add(&mut self, key: Key, instance: Key, scope: Key) {
         self.extend(Span { owner: scope, is_inner: false, first: key, last: key });
         if scope != instance {
@@ -224,7 +225,7 @@ impl Spans {
 
     fn write(mut self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         self.done.extend(self.last.into_iter().flatten());
-        // Neighbours share pages.
+        // Sorted rows share pages.
         self.done.sort_unstable();
         // `OR REPLACE` aborts for a NULL in the key, so SQLite would copy the changed pages to a statement journal.
         let sql = "INSERT OR FAIL INTO variable_span VALUES $rows ON CONFLICT DO UPDATE SET more = excluded.more";

@@ -1,4 +1,4 @@
-//! The views of all partitions of a node.
+//! [`View`]: the registry of a node's partition views, and the entry point for queries and backups.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,7 +28,7 @@ use crate::retention::History;
 use crate::snapshot::Snapshot;
 use crate::steps::VariableHistory;
 
-/// Where databases are.
+/// Where the databases are stored.
 #[derive(Clone, Debug)]
 pub enum Place {
     /// In files of this folder.
@@ -37,35 +37,35 @@ pub enum Place {
     Memory,
 }
 
-/// What a view keeps.
+/// The settings of a view.
 #[derive(Clone)]
 pub struct Keeping {
-    /// How long.
+    /// Retention of ended instances.
     pub history: History,
     /// The processes whose steps and variable changes are recorded, besides those whose model asks for it.
     pub variable_history: VariableHistory,
     /// Retention of audit log entries.
     pub audit_retention: Duration,
-    /// By which clock.
+    /// The clock of retention.
     pub time: RetentionTime,
-    /// What has ended goes before its time when the disk is nearly full.
+    /// Whether ended instances are evicted early when the disk is nearly full.
     pub forgets_when_full: bool,
-    /// How many bytes are free where it is.
+    /// Measures the free space of the view's disk.
     pub free_bytes: FreeBytes,
 }
 
-/// Tells a number of bytes on a disk.
+/// Measures a number of bytes on a disk.
 pub type FreeBytes = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 impl Keeping {
-    /// For this time of the log, also on a full disk.
+    /// Retention by log time, without eviction.
     #[must_use]
     pub fn new(history: impl Into<History>, place: &Place) -> Self {
         let free_bytes: FreeBytes = match place {
             Place::Memory => Arc::new(|| u64::MAX),
             Place::Folder(folder) => {
                 let folder = folder.clone();
-                // Whoever cannot be asked has no limit: the disk itself still refuses.
+                // If the free space is unknown there is no limit; a full disk still fails the write.
                 Arc::new(move || OsDisk.free_bytes(&folder).unwrap_or(u64::MAX))
             }
         };
@@ -86,7 +86,7 @@ impl fmt::Debug for Keeping {
     }
 }
 
-/// What the view needs of the disk, for the admission of new work.
+/// The view's demand for disk space, for the admission of new work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SpaceDemand {
     /// Estimated bytes that it has yet to write for the committed log.
@@ -95,7 +95,7 @@ pub struct SpaceDemand {
     pub ballast_bytes: u64,
 }
 
-/// See the module; clones are the same view.
+/// The views of all partitions of a node. Clones share them.
 #[derive(Clone, Debug)]
 pub struct View(Arc<Inner>);
 
@@ -119,11 +119,11 @@ impl fmt::Debug for Inner {
     }
 }
 
-/// What there is of a partition.
+/// The state of a partition's view.
 #[derive(Clone, Debug)]
 pub(crate) enum Seat {
     Open(Arc<Partition>),
-    /// Nothing, for this reason.
+    /// It has stopped, for this reason.
     Stopped(String),
 }
 
@@ -135,7 +135,7 @@ impl View {
         Self::keeping(place, keeping)
     }
 
-    /// The same, with a say in what it keeps.
+    /// Like [`Self::new`], with other settings than the defaults.
     #[must_use]
     pub fn keeping(place: Place, keeping: Keeping) -> Self {
         let ballast = match &place {
@@ -162,7 +162,7 @@ impl View {
         }))
     }
 
-    /// What it keeps.
+    /// Its settings.
     pub(crate) fn kept(&self) -> &Keeping {
         &self.0.keeping
     }
@@ -185,8 +185,8 @@ impl View {
         self.folder().map(|folder| folder.join(database_name(number)))
     }
 
-    /// Tells the view how the broker uses the disk: the bytes that it is about to need, and those that it holds only for a
-    /// while. History is never evicted to make room for the latter.
+    /// Registers how the broker uses the disk: the bytes that it is about to need, and those that it holds only temporarily.
+    /// History is never evicted to make room for the latter.
     pub fn share_disk(&self, needed_bytes: FreeBytes, transient_bytes: FreeBytes) {
         *self.0.needed_bytes.lock() = Some(needed_bytes);
         *self.0.transient_bytes.lock() = Some(transient_bytes);
@@ -212,7 +212,7 @@ impl View {
         }
     }
 
-    /// What it needs of the disk; nothing when it is not on the broker's disk.
+    /// Its demand for disk space; `None` if it is not on the broker's disk.
     #[must_use]
     pub fn space_demand(&self) -> Option<SpaceDemand> {
         let ballast_bytes = self.0.ballast.as_ref()?.bytes();
@@ -243,13 +243,13 @@ impl View {
         self.0.ballast.as_ref().is_some_and(Ballast::release)
     }
 
-    /// There are other replicas, which may have what this view lacks.
+    /// Registers the other replicas, from which missing history is fetched.
     pub fn know(&self, others: Arc<dyn Others>) {
         *self.0.others.lock() = Some(others);
     }
 
-    /// Tells the view how to read the cluster's feature level; the default is the latest. At level 1 its databases stay
-    /// usable by earlier releases.
+    /// Registers how to read the cluster's feature level; the default is the latest. At level 1 the databases stay usable by
+    /// earlier releases.
     pub fn follow_feature_level(&self, level: impl Fn() -> FeatureLevel + Send + 'static) {
         *self.0.feature_level.lock() = Box::new(level);
     }
@@ -272,7 +272,7 @@ impl View {
         self.0.others.lock().clone()
     }
 
-    /// Changes what there is of a partition, and closes the database that was there.
+    /// Sets the state of a partition, and closes its previous database.
     pub(crate) fn set_seat(&self, number: PartitionId, seat: Option<Seat>) {
         let is_removed = seat.is_none();
         let before = match seat {
@@ -372,7 +372,7 @@ impl View {
         matches!(self.0.place, Place::Memory)
     }
 
-    /// How the views of this node are.
+    /// The status of each partition's view.
     #[must_use]
     pub fn reports(&self) -> Vec<Report> {
         let partitions = self.0.partitions.lock();
@@ -392,8 +392,8 @@ impl View {
         u32::try_from(self.0.partitions.lock().len()).unwrap_or(u32::MAX)
     }
 
-    /// Answers a question as soon as the view has what the question wants to see. `committed` is the last position that
-    /// this node knows of: who asks first after a start does not know any more what was acknowledged before.
+    /// Runs a query as soon as the view has reached the requested position. `committed` is this node's commit position. The
+    /// first search after a start waits for it, because the positions that were acknowledged before are unknown.
     pub async fn ask(
         &self,
         number: PartitionId,

@@ -17,7 +17,7 @@ pub(super) fn rolled_up_from(connection: &Connection) -> rusqlite::Result<Key> {
     connection.prepare_cached("SELECT rolled_up_from FROM place")?.query_row([], |row| row.get(0))
 }
 
-/// Applies a batch, before its rows are written. The backfill counts rows with lower keys as it finds them.
+/// Applies a batch, before its rows are written. Rows with lower keys are left to the backfill.
 pub(crate) fn apply(
     transaction: &Transaction<'_>,
     batch: &Batch,

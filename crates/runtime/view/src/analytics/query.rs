@@ -1,4 +1,4 @@
-//! Answers an analytics query from the rollups. Its cost depends on the range and the model, not on the number of instances.
+//! Serves an analytics query from the rollups. Its cost depends on the range and the model, not on the number of instances.
 
 use prost::Message;
 use rusqlite::{Connection, OptionalExtension, Row};
@@ -19,7 +19,7 @@ const ALL_ELEMENTS: &str =
 const PROCESS_ONLY: &str = "SELECT started, completed, canceled, incidents FROM rollup
     WHERE width = ? AND start = ? AND definition = ? AND element_id = ''";
 
-/// The part of this partition. It has no analytics if the definition is unknown, or the caller may not read its instances.
+/// This partition's part. It is empty if the definition is unknown, or the caller may not read its instances.
 pub(crate) fn run(
     connection: &Connection,
     query: &AnalyticsQuery,

@@ -93,7 +93,7 @@ impl Delta {
         let is_completed = fact.state == Some(COMPLETED);
         self.change(ended, definition, id, |Metrics { counts, durations }| {
             *(if is_completed { &mut counts.completed } else { &mut counts.canceled }) += sign;
-            // A task that a timer interrupts has waited all the same. A canceled process says nothing about its duration.
+            // A task that a timer interrupts has still waited. The duration of a canceled process is meaningless.
             if let Some(started) = started.filter(|_| is_completed || kind != PROCESS) {
                 durations.record(ended.saturating_sub(started), sign);
             }
@@ -166,7 +166,7 @@ pub(super) fn read_counts(row: &Row<'_>) -> rusqlite::Result<Counts> {
     })
 }
 
-/// The same with `durations` as the fifth column.
+/// Like [`read_counts`], with `durations` as the fifth column.
 pub(super) fn read_metrics(row: &Row<'_>) -> rusqlite::Result<Metrics> {
     let durations = Histogram::decode(row.get_ref(4)?.as_blob()?)
         .map_err(|error| rusqlite::Error::FromSqlConversionFailure(4, Type::Blob, error.into()))?;

@@ -13,7 +13,7 @@ pub(super) type IoResult<T = ()> = Result<T, c_int>;
 pub(super) struct WriteBuffer {
     offset: u64,
     bytes: Vec<u8>,
-    /// SQLite takes the buffered bytes for written, so the failure to write them is reported until the buffer is dropped.
+    /// SQLite considers the buffered bytes written, so a failure to write them is reported until the buffer is dropped.
     error: Option<c_int>,
 }
 
@@ -45,7 +45,8 @@ impl WriteBuffer {
         Ok(())
     }
 
-    /// Whether a read that ends at this offset needs a flush. Bytes behind the buffered ones may be behind the end of the file.
+    /// Whether a read that ends at this offset needs a flush. Bytes after the buffered ones may be beyond the end of the
+    /// file.
     pub(super) fn affects(&self, end: u64) -> bool {
         !self.bytes.is_empty() && end > self.offset
     }
@@ -61,7 +62,7 @@ impl WriteBuffer {
 pub(super) struct FrameHeaders(Vec<(u64, [u8; FRAME_HEADER_BYTES])>);
 
 impl FrameHeaders {
-    /// Records a header. It invalidates those behind it, whose checksums continue that of the old one.
+    /// Records a header. It invalidates the later ones, whose checksums continue that of the old one.
     pub(super) fn insert(&mut self, offset: u64, header: [u8; FRAME_HEADER_BYTES]) {
         if self.0.last().is_some_and(|(last, _)| *last >= offset) {
             let kept = self.0.partition_point(|(at, _)| *at < offset);

@@ -132,7 +132,7 @@ struct File {
     has_checksums: bool,
     /// Database: SQLite has opened its WAL.
     has_wal: bool,
-    /// WAL: the offset behind the frame header that was written last.
+    /// WAL: the offset after the frame header that was written last.
     header_end: u64,
     /// WAL: the open transaction has overwritten a page at this offset. From there on SQLite computes frame checksums only
     /// at the commit.

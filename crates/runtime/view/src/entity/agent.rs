@@ -32,7 +32,7 @@ const DEFINITION_COLUMNS: &[Column] = &[
     tenant(tenant_of!("g.definition")),
 ];
 
-/// The agents that workers have reported.
+/// The agent instances that job workers have reported.
 pub const AGENT_INSTANCES: Entity = Entity {
     name: "agent-instances",
     one: "an agent instance",
@@ -79,7 +79,7 @@ const INSTANCE_COLUMNS: &[Column] = &[
     json("tools", "a.tools", "[]"),
 ];
 
-/// The field of [`AGENT_HISTORY`] that a path names.
+/// The field of [`AGENT_HISTORY`] that is given in the request path.
 pub const HISTORY_OF_AGENT: &str = "agentInstanceKey";
 
 /// The items of all conversations.

@@ -34,7 +34,7 @@ pub(crate) const OPERATION_TYPES: &[&str] = &[
     "SUSPEND", "UNASSIGN", "UPDATE",
 ];
 
-/// The entity's key, as a number, in the rows that fulfil a condition.
+/// SQL for the entity's key as a number, in the rows that match a condition.
 macro_rules! key_if {
     ($condition:literal) => {
         concat!("(CASE WHEN ", $condition, " THEN nullif(CAST(a.entity AS INTEGER), 0) END)")

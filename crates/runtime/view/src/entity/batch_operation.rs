@@ -1,10 +1,10 @@
-//! Batch operations, as far as one partition has a part in them, and their items.
+//! Batch operations and their items. Each partition stores its own part of an operation.
 
 use super::state::BatchState;
 use super::{Access, Entity, boolean, choice, integer, key, opaque_key, text, time};
 use crate::access::READ_BATCH;
 
-/// The part of one partition in each operation: the gateway adds the parts before clients see them.
+/// One partition's part of each operation. The gateway sums the parts before clients see them.
 pub const BATCH_OPERATIONS: Entity = Entity {
     name: "batch-operation-parts",
     one: "a part of a batch operation",
@@ -71,13 +71,13 @@ const PROCESS_INSTANCE: &str = "coalesce((SELECT instance FROM incident WHERE ke
 
 const STATES: &[&str] = &["ACTIVE", "COMPLETED", "SKIPPED", "CANCELED", "FAILED"];
 
-/// A number of those; what had no turn before its operation was cancelled has none any more.
+/// An index into [`STATES`]. An item that is unprocessed when its operation is cancelled counts as cancelled.
 const STATE: &str = "CASE WHEN t.error_message != '' THEN 4 WHEN t.processed IS NOT NULL THEN 1 \
                      WHEN b.state = 3 THEN 3 ELSE 0 END";
 
 const _: () = assert!(BatchState::Canceled as u8 == 3, "the state of items has the number");
 
-/// Types of operations, by the numbers of records, the ones of the contract that Skep does not have among them.
+/// Operation types by their number in records, including those of Camunda's API that Skep lacks.
 pub(crate) const TYPES: &[&str] = &[
     "UNSPECIFIED",
     "CANCEL_PROCESS_INSTANCE",

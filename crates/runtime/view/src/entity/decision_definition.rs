@@ -1,10 +1,10 @@
-//! Decision definitions. They are found after their deletion, too: what was decided refers to them.
+//! Decision definitions. Deleted ones stay searchable, because decision instances refer to them.
 
 use skep_protocol::permission;
 
 use super::{Access, Column, Entity, boolean, integer, key, tenant, tenant_of, text};
 
-/// See the module.
+/// The deployed versions of decisions.
 pub const DECISION_DEFINITIONS: Entity = Entity {
     name: "decision-definitions",
     one: "a decision definition",

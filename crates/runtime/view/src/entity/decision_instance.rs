@@ -1,4 +1,4 @@
-//! Decision instances: what one decision said in an evaluation.
+//! Decision instances: the result of one decision in an evaluation.
 
 use skep_protocol::permission;
 
@@ -8,7 +8,7 @@ use super::{
     instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
-/// See the module.
+/// The evaluated decisions.
 pub const DECISION_INSTANCES: Entity = Entity {
     name: "decision-instances",
     one: "a decision instance",

@@ -1,10 +1,10 @@
-//! Decision requirements graphs: what a DMN file has.
+//! Decision requirements graphs, one for each version of a DMN file.
 
 use skep_protocol::permission;
 
 use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
 
-/// See the module.
+/// The deployed DMN files.
 pub const DECISION_REQUIREMENTS: Entity = Entity {
     name: "decision-requirements",
     one: "decision requirements",

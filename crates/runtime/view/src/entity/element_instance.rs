@@ -6,7 +6,7 @@ use super::{
     tenant_of, text, time,
 };
 
-/// See the module.
+/// The instances of all elements except the process itself.
 pub const ELEMENT_INSTANCES: Entity = Entity {
     name: "element-instances",
     one: "an element instance",
@@ -24,7 +24,7 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
     has_alternatives: true,
 };
 
-/// Types of elements, by the numbers of records.
+/// Element types by their number in records.
 pub const ELEMENT_TYPES: &[&str] = &[
     "UNSPECIFIED",
     "PROCESS",
@@ -52,7 +52,7 @@ pub const ELEMENT_TYPES: &[&str] = &[
     "SEND_TASK",
     "AD_HOC_SUB_PROCESS",
     "AD_HOC_SUB_PROCESS_INNER_INSTANCE",
-    // Of the contract; no element has it.
+    // Camunda's API defines it; no element has it.
     "UNKNOWN",
 ];
 

@@ -5,7 +5,7 @@ use skep_protocol::ImportedKind;
 use super::state::InstanceState;
 use super::{Access, Column, Entity, choice, key, tenant, tenant_of, text};
 
-/// They are kept as long as the history of their process instance.
+/// Imported keys expire with the history of their process instance.
 pub const IMPORTED_KEYS: Entity = Entity {
     name: "imported-keys",
     one: "an imported key",
@@ -24,7 +24,7 @@ const COLUMNS: &[Column] = &[
     text("source", "k.source"),
     text("sourceKey", "k.source_key").lookup(),
     key("processInstanceKey", "k.instance").lookup(),
-    // A copy that was canceled and imported again has left its keys behind.
+    // An instance that was canceled and imported again leaves its old keys behind.
     choice("processInstanceState", "p.state", InstanceState::NAMES),
     text("processDefinitionId", "d.id"),
     tenant(tenant_of!("p.definition")),

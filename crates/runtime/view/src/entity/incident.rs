@@ -9,7 +9,7 @@ use super::{
 };
 use crate::cause::cause_hash;
 
-/// See the module.
+/// Open and resolved incidents.
 pub const INCIDENTS: Entity = Entity {
     name: "incidents",
     one: "an incident",
@@ -21,13 +21,13 @@ pub const INCIDENTS: Entity = Entity {
     has_alternatives: false,
 };
 
-/// The relation to the process instance that an incident is in, or that called the one it is in.
+/// The relation to an incident's process instance, and to the callers of that instance.
 pub const OF_PROCESS_INSTANCE: &str = "the process instance";
 
-/// The relation to the element instance that an incident is at, and to those around it while it is open.
+/// The relation to an incident's element instance and, while it is open, to the enclosing ones.
 pub const OF_ELEMENT_INSTANCE: &str = "the element instance";
 
-/// Error types, by the numbers of records; behind those the ones of the contract that Skep never raises.
+/// Error types by their number in records, including those of Camunda's API that Skep never raises.
 pub const ERROR_TYPES: &[&str] = &[
     "UNKNOWN",
     "IO_MAPPING_ERROR",

@@ -6,7 +6,7 @@ use super::{
     integer, key, tenant, tenant_of, text, time,
 };
 
-/// See the module.
+/// Open and ended jobs.
 pub const JOBS: Entity = Entity {
     name: "jobs",
     one: "a job",
@@ -18,11 +18,11 @@ pub const JOBS: Entity = Entity {
     has_alternatives: false,
 };
 
-/// By the numbers of records.
+/// Job kinds by their number in records.
 const KINDS: &[&str] =
     &["BPMN_ELEMENT", "EXECUTION_LISTENER", "TASK_LISTENER", "AD_HOC_SUB_PROCESS"];
 
-/// By the numbers of records.
+/// Listener events by their number in records.
 const LISTENER_EVENTS: &[&str] = &[
     "UNSPECIFIED",
     "START",

@@ -1,11 +1,11 @@
-//! Correlated message subscriptions: messages that elements and start events took.
+//! Correlated message subscriptions: the messages that elements and start events have received.
 
 use super::{
     Access, Column, Entity, business_id_of, element_id, instances_of_business_ids,
     instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
-/// See the module.
+/// One row for each correlation of a message.
 pub const MESSAGE_CORRELATIONS: Entity = Entity {
     name: "correlated-message-subscriptions",
     one: "a correlated message subscription",
@@ -20,9 +20,9 @@ pub const MESSAGE_CORRELATIONS: Entity = Entity {
 
 const COLUMNS: &[Column] = &[
     key("messageKey", "c.message").lookup(),
-    // A message goes to one instance of each process.
+    // A message is correlated to at most one instance of each process.
     key("processInstanceKey", "c.instance").also_key().lookup(),
-    // The log does not say which subscription of a start event it was: there is one at a time.
+    // The record of a start event names no subscription, but only one is open at a time.
     key(
         "subscriptionKey",
         "coalesce(c.subscription, (SELECT max(key) FROM message_subscription \

@@ -1,4 +1,4 @@
-//! Message subscriptions: elements and start events that wait for messages, or did.
+//! Message subscriptions of catch elements and start events.
 
 use super::state::{SubscriptionKind, SubscriptionState};
 use super::{
@@ -6,11 +6,11 @@ use super::{
     instances_of_elements, integer, key, tenant, tenant_of, text, time,
 };
 
-/// See the module.
+/// Open and closed message subscriptions.
 pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
     name: "message-subscriptions",
     one: "a message subscription",
-    // Every partition has the start events; those of the first one stand for all.
+    // Every partition stores the subscriptions of start events. Only those of partition 1 are returned.
     from: "(SELECT * FROM message_subscription WHERE kind != 0 OR key >> 51 = 1 AND +instance = 0) s \
            LEFT JOIN process_definition d ON d.key = s.definition \
            LEFT JOIN process_instance p ON p.key = s.instance \

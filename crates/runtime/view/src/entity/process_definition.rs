@@ -7,7 +7,7 @@ use super::{
     Access, Column, Entity, boolean, choice, integer, key, tenant, tenant_of, text, texts,
 };
 
-/// See the module.
+/// The deployed versions of processes.
 pub const PROCESS_DEFINITIONS: Entity = Entity {
     name: "process-definitions",
     one: "a process definition",

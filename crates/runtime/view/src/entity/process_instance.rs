@@ -9,7 +9,7 @@ use super::{
 };
 use crate::cause::cause_hash;
 
-/// See the module.
+/// Running and ended process instances.
 pub const PROCESS_INSTANCES: Entity = Entity {
     name: "process-instances",
     one: "a process instance",
@@ -61,12 +61,12 @@ const COLUMNS: &[Column] = &[
     choice("elementInstanceState", "e.state", ElementState::NAMES)
         .implies(&["ACTIVE"], "p.ended IS NULL")
         .beside(OF_ELEMENT),
-    // The plus keeps SQLite from looking for each trouble in each instance.
+    // The plus keeps SQLite from looking up every row of `trouble` for each instance.
     boolean("hasElementInstanceIncident", "(+e.key IN (SELECT place FROM trouble))")
         .implies(&["true"], "p.key IN (SELECT place FROM trouble)")
         .beside(OF_ELEMENT),
     opaque_key("batchOperationKey", "b.operation").subset().beside(OF_BATCH),
-    // What clients before 8.8 send.
+    // The name that clients before Camunda 8.8 send.
     opaque_key("batchOperationId", "b.operation").subset().beside(OF_BATCH),
     integer("incidentCauseHashCode", cause_hash!()).subset().beside(OF_INCIDENT),
 ];

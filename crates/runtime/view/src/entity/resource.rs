@@ -1,10 +1,10 @@
-//! Deployed files that are neither process, decision nor form.
+//! Deployed files other than processes, decisions and forms.
 
 use skep_protocol::permission;
 
 use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
 
-/// See the module.
+/// The resources that are not deleted.
 pub const RESOURCES: Entity = Entity {
     name: "resources",
     one: "a resource",

@@ -1,4 +1,4 @@
-//! States, by the names that clients know. Databases have their numbers: a new state goes to the end.
+//! Enumerations with their names in the API. Databases store the numbers, so a new variant goes to the end.
 
 macro_rules! states {
     ($($(#[$doc:meta])* $name:ident { $($variant:ident $text:literal,)* })*) => {$(
@@ -38,15 +38,15 @@ states! {
     }
     /// Of a process definition.
     DefinitionState { Active "ACTIVE", Draining "DRAINING", Deleted "DELETED", }
-    /// Of what a decision said.
+    /// Of a decision instance.
     DecisionState { Evaluated "EVALUATED", Failed "FAILED", Unspecified "UNSPECIFIED", Unknown "UNKNOWN", }
-    /// Kinds of decisions; those that the contract does not name are unknown to it.
+    /// The type of a decision. Types that Camunda's API lacks are `Unknown`.
     DecisionKind {
         Table "DECISION_TABLE", Literal "LITERAL_EXPRESSION", Unspecified "UNSPECIFIED", Unknown "UNKNOWN",
     }
-    /// Of a message subscription: what happened to it last.
+    /// Of a message subscription: its last event.
     SubscriptionState { Created "CREATED", Correlated "CORRELATED", Deleted "DELETED", Migrated "MIGRATED", }
-    /// What waits for a message.
+    /// The kind of element that a message subscription belongs to.
     SubscriptionKind { Start "START_EVENT", Process "PROCESS_EVENT", }
     /// Of a batch operation.
     BatchState {

@@ -7,7 +7,7 @@ use super::{
     variables,
 };
 
-/// See the module.
+/// Native user tasks, which have `zeebe:userTask`.
 pub const USER_TASKS: Entity = Entity {
     name: "user-tasks",
     one: "a user task",

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::limits::VALUE_CHARS_MAX;
 
-/// See the module.
+/// The current values of variables.
 pub const VARIABLES: Entity = Entity {
     name: "variables",
     one: "a variable",
@@ -50,8 +50,8 @@ const COLUMNS: &[Column] = &[
     METADATA,
 ];
 
-/// The variables in the scopes around the user task `$`, each with its distance from the task. It joins the tables: SQLite
-/// would materialize the whole of the views over them.
+/// The variables in the scopes around the user task `$`, each with its distance from the task. It joins the tables, because
+/// SQLite would materialize the SQL views over them.
 macro_rules! seen_by_task {
     () => {
         "(WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 FROM user_task WHERE key = $ \
@@ -80,7 +80,7 @@ pub const TASK_VARIABLES: Entity = Entity {
             .only_shown(),
         tenant(TENANT).only_sorts(),
         relation(VISIBLE_TO_TASK, concat!("v.key IN (SELECT key FROM ", seen_by_task!(), ")")),
-        // Of a name the innermost one: the row of a minimum is the one that SQLite takes the key from.
+        // The innermost variable of each name: SQLite takes a bare column from the row that has the minimum.
         relation(
             EFFECTIVE_FOR_TASK,
             concat!(

@@ -114,7 +114,7 @@ pub(super) fn sweep(
     })
 }
 
-/// The same for a range of keys in which no instance stays. `None` if it has more than `rows_max` rows of a kind.
+/// Like [`sweep`], for a range of keys in which no instance stays. `None` if it has more than `rows_max` rows of a kind.
 fn sweep_run(
     transaction: &Transaction<'_>,
     range: (Key, Key),
@@ -146,7 +146,7 @@ fn sweep_run(
     Ok(Some(removed))
 }
 
-/// Where the variables of some doomed instances are.
+/// The key ranges of the variables of some doomed instances.
 #[derive(Default)]
 struct Spans {
     /// First and last keys, in order.
@@ -222,7 +222,7 @@ fn without_triggers<T>(
     result.and_then(|result| deleted.write(transaction).map(|()| result))
 }
 
-/// What deleted process instances and elements had contributed to the counts.
+/// The contribution of deleted process and element instances to the counts.
 #[derive(Default)]
 struct Deleted {
     rollups: Delta,

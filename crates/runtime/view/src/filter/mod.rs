@@ -1,4 +1,4 @@
-//! A filter as a `WHERE` clause. Names and values of users are parameters, never text of a query.
+//! Translates a filter into a `WHERE` clause. User input is always a bound parameter.
 //!
 //! The most selective conditions may use indexes. A unary plus keeps SQLite from using one for the others.
 
@@ -28,7 +28,7 @@ pub(crate) struct Query<'a> {
     pub(crate) parameters: Vec<Parameter>,
 }
 
-/// The tests that have to hold for one row of another table.
+/// For each related table, the tests that one of its rows must pass.
 type RelatedTests = BTreeMap<&'static Related, Vec<String>>;
 
 impl<'a> Query<'a> {
@@ -36,7 +36,7 @@ impl<'a> Query<'a> {
         Self { connection, caller, finds_all: true, sql: String::new(), parameters: Vec::new() }
     }
 
-    /// Adds a parameter and gives its name.
+    /// Adds a parameter, and returns its placeholder.
     pub(crate) fn parameter(&mut self, value: Parameter) -> String {
         self.parameters.push(value);
         format!("?{}", self.parameters.len())
@@ -68,7 +68,7 @@ impl<'a> Query<'a> {
         Ok(())
     }
 
-    /// Conditions that hold together. Those on another table hold for the same row of it as the `outer` ones.
+    /// A conjunction of conditions. Those on another table must match the same row of it as the `outer` ones.
     fn all_of(
         &mut self,
         entity: &Entity,
@@ -122,7 +122,7 @@ impl<'a> Query<'a> {
         Ok((terms, related))
     }
 
-    /// Whether few enough rows of another table fulfil a condition to find them first.
+    /// Whether few enough rows of another table match a condition to collect them first.
     fn is_worth_collecting(
         &self,
         table: &Related,
@@ -179,7 +179,7 @@ impl<'a> Query<'a> {
             format!("{sql} {operator} {}", self.parameter(operand))
         };
         match (test, operands) {
-            // As it is, an index may lead to it.
+            // Without a comparison, SQLite can use an index for it.
             (Test::In, [Value { kind: Some(Kind::Number(truth)) }])
                 if matches!(kind, FieldKind::Boolean) =>
             {
@@ -201,7 +201,7 @@ impl<'a> Query<'a> {
         }
     }
 
-    /// What stands between the parentheses of `IN`.
+    /// The contents of the parentheses of `IN`.
     fn values(&mut self, kind: FieldKind, values: &[Value]) -> String {
         if values.len() > VALUES_BOUND_MAX {
             return self.list(kind, values);
@@ -261,7 +261,7 @@ fn open_index<'a>(
     named.find_map(|(column, it)| Some((column.open_index.filter(|_| it.test() == Test::In)?, it)))
 }
 
-/// Whether a condition names -1 for a key that responses show so when there is none.
+/// Whether a condition compares a key with -1, which responses show for a missing one.
 fn names_missing_key(column: &Column, condition: &Condition) -> bool {
     let may_be_missing = column.shown == Shown::Always && column.sql.starts_with("nullif(");
     let is_it = |operand: &Value| match &operand.kind {
@@ -299,7 +299,7 @@ fn joined(terms: &[String], operator: &str) -> String {
     }
 }
 
-/// A value of a request as the database has it.
+/// A value of a request in its stored form.
 fn parameter(kind: FieldKind, value: &Value) -> Parameter {
     match (kind, &value.kind) {
         (FieldKind::Choice(names), Some(Kind::Text(name))) => {

@@ -1,4 +1,4 @@
-//! Conditions on variables as SQL.
+//! Translates conditions on variables into SQL.
 
 use prost::Message;
 use rusqlite::params_from_iter;
@@ -72,7 +72,7 @@ impl Query<'_> {
         } else {
             (format!("v.key - v.distance = {owner}"), owner.to_owned())
         };
-        // Whoever has no such variable has none with this value either.
+        // A negated condition also matches rows that lack the variable.
         let not = if test.is_negated() { "NOT " } else { "" };
         Ok(format!(
             "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN variable_row v ON v.key BETWEEN span.first \
@@ -81,8 +81,8 @@ impl Query<'_> {
         ))
     }
 
-    /// Of several conditions on variables, one that few variables fulfil. To collect those of the others as well could take
-    /// as long as the history is.
+    /// Among several conditions on variables, one that few variables match. Collecting the matches of the others too could
+    /// take time in proportion to the history.
     pub(super) fn rare_variable<'c>(
         &self,
         conditions: &'c [Condition],
@@ -126,7 +126,7 @@ impl Query<'_> {
         Ok(None)
     }
 
-    /// A query for the variables that may have a name and one of the operands; none when one is too long to be indexed.
+    /// A query for the variables that may have a name and one of the operands; `None` if one is too long to be indexed.
     fn with_terms(
         &mut self,
         name: &str,

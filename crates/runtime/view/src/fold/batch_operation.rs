@@ -1,5 +1,5 @@
-//! BATCH_OPERATION_CREATION, BATCH_OPERATION_EXECUTION and BATCH_OPERATION_LIFECYCLE_MANAGEMENT: operations with those
-//! of their items that are on this partition.
+//! BATCH_OPERATION_CREATION, BATCH_OPERATION_EXECUTION and BATCH_OPERATION_LIFECYCLE_MANAGEMENT: operations, with their items
+//! on this partition.
 
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,

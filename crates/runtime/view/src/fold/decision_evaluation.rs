@@ -22,7 +22,7 @@ pub(super) fn fold(
     let caller = value.caller.as_deref().cloned().unwrap_or_default();
     let last = value.evaluated_decisions.len();
     for (decision, number) in value.evaluated_decisions.iter().zip(1..) {
-        // The one that fails ends the evaluation.
+        // A failure ends the evaluation, so it belongs to the last decision.
         let is_failure = has_failed && number == last;
         let state = if is_failure { DecisionState::Failed } else { DecisionState::Evaluated };
         let written = |json: Result<String, _>| json.unwrap_or_else(|_| "null".to_owned());

@@ -64,7 +64,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
             row.deadline = Some(0);
             JobState::TimedOut
         }
-        // It can be activated as before.
+        // The job is activatable again.
         JobIntent::RecurredAfterBackoff | JobIntent::Yielded => {
             row.deadline = Some(0);
             JobState::Created
@@ -99,7 +99,7 @@ fn create(row: &mut Job, now: i64, value: &JobRecord) {
     row.created = Some(now);
 }
 
-/// The first of what changed is its state.
+/// The state names the first of retries, timeout and priority that changed.
 fn update(row: &mut Job, value: &JobRecord) -> JobState {
     let mut state = JobState::PriorityUpdated;
     if value.changes_priority {
@@ -116,7 +116,7 @@ fn update(row: &mut Job, value: &JobRecord) -> JobState {
     state
 }
 
-/// Jobs that a worker got.
+/// Applies the activation of jobs.
 pub(super) fn fold_batch(
     batch: &mut Batch,
     now: i64,

@@ -117,7 +117,7 @@ pub(super) fn fold_start(
     }
 }
 
-/// The record has a key of its own: the subscription is found by its start event.
+/// The record has a key of its own, so the subscription is found by its start event.
 fn close_start(batch: &mut Batch, now: i64, value: &MessageStartEventSubscriptionRecord) {
     let is_meant = |row: &&mut MessageSubscription| {
         row.definition == Some(value.process_definition_key)

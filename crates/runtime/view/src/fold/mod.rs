@@ -26,7 +26,7 @@ use crate::batch::Batch;
 use message::Moment;
 pub(crate) use variable::fold_siblings;
 
-/// Frequent events that change no row, and are not decoded.
+/// Frequent events that change no row, and are not decoded. A type that [`fold`] handles must not be listed.
 const IGNORED: [u8; 7] = [
     ValueType::ProcessInstanceCreation as u8,
     ValueType::ProcessInstanceResult as u8,
@@ -37,13 +37,13 @@ const IGNORED: [u8; 7] = [
     ValueType::MultiInstance as u8,
 ];
 
-/// Whether a record may tell something, before its value is read: most of the log does not.
+/// Whether a record may change a row, judged before its value is decoded. Most records do not.
 pub(crate) fn is_told(outline: &Outline) -> bool {
     if outline.record_type != RecordType::Event || IGNORED.contains(&outline.value_type) {
         return false;
     }
     let is_of_element = outline.value_type == ValueType::ProcessInstance as u8;
-    // Whoever does not know an intent has to fail.
+    // An unknown intent is decoded, so that it fails.
     !is_of_element
         || ProcessInstanceIntent::from_number(outline.intent).is_none_or(process_instance::is_told)
 }
@@ -151,12 +151,12 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
     }
 }
 
-/// Texts as a JSON array.
+/// Strings as a JSON array.
 fn list(texts: &[String]) -> String {
     serde_json::to_string(texts).unwrap_or_else(|_| "[]".to_owned())
 }
 
-/// Headers as a JSON object; of two with the same name the later one counts.
+/// Headers as a JSON object. Of two with the same name the later one wins.
 fn headers(headers: &[skep_protocol::Header]) -> String {
     let pairs = headers.iter().map(|header| (header.key.clone(), header.value.clone().into()));
     serde_json::Value::Object(pairs.collect()).to_string()

@@ -41,7 +41,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, intent: ProcessIntent, value: &P
     }
 }
 
-/// The properties that searches for message subscriptions know, as JSON objects by element.
+/// The extension properties that searches for message subscriptions use, as JSON objects by element.
 fn shown_properties(text: &str) -> BTreeMap<String, String> {
     let mut properties: BTreeMap<String, serde_json::Map<String, serde_json::Value>> =
         BTreeMap::new();

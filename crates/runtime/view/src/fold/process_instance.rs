@@ -1,4 +1,4 @@
-//! PROCESS_INSTANCE: instances, their elements and the flows that were taken.
+//! PROCESS_INSTANCE: process instances, element instances and the sequence flows that were taken.
 
 use skep_protocol::{
     ElementType, Key, ProcessInstanceBusinessIdIntent, ProcessInstanceBusinessIdRecord,
@@ -68,7 +68,7 @@ fn turn(intent: ProcessInstanceIntent) -> Option<Turn> {
     }
 }
 
-/// An instance got a business id after its start.
+/// Applies a business id that was assigned after the start.
 pub(super) fn fold_business_id(
     batch: &mut Batch,
     intent: ProcessInstanceBusinessIdIntent,

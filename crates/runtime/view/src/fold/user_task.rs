@@ -30,7 +30,7 @@ pub(super) fn fold(
         UserTaskIntent::Completed => TaskState::Completed,
         UserTaskIntent::Canceling => TaskState::Canceling,
         UserTaskIntent::Canceled => TaskState::Canceled,
-        // What listeners corrected becomes true with the change that they listen to.
+        // A listener's corrections take effect with the transition that it listens to.
         UserTaskIntent::Corrected
         | UserTaskIntent::Complete
         | UserTaskIntent::Assign
@@ -86,7 +86,7 @@ fn note_end(batch: &mut Batch, key: Key, value: &UserTaskRecord) {
     });
 }
 
-/// A date of a task in epoch milliseconds; 0 when it has none.
+/// A task's date in epoch milliseconds; 0 if it has none.
 fn time(date: &str) -> i64 {
     date.parse::<jiff::Timestamp>().map_or(0, jiff::Timestamp::as_millisecond)
 }

@@ -11,7 +11,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, intent: VariableIntent, value: &
     batch.bytes += add(&mut batch.variables, value, variable);
 }
 
-/// Folds the variables that follow `first` in the same scope, without making a record of each.
+/// Folds the variables that follow `first` in the same scope, without decoding a record for each.
 pub(crate) fn fold_siblings(batch: &mut Batch, first: &VariableRecord, unread: &mut Unread) {
     let names = batch.tally.variable_names(first.process_definition_key);
     unread.siblings(|variable| {

@@ -1,4 +1,4 @@
-//! What happened to jobs in a time. Counts are kept by the minute, so a time begins and ends with whole minutes.
+//! Job statistics. Counts are stored by the minute, so a time range is rounded to whole minutes.
 
 use skep_protocol::permission;
 
@@ -6,7 +6,7 @@ use super::{Merge, Statistic};
 use crate::access::Access;
 use crate::entity::{Column, Entity, bound, text};
 
-/// By type: type, workers, then for created, completed and failed jobs how many and when last.
+/// By type: type, workers, then count and last time of created, completed and failed jobs.
 pub const JOB_TYPES: Statistic = Statistic {
     name: "job types",
     over: &COUNTS,
@@ -26,7 +26,7 @@ pub const JOB_TYPES: Statistic = Statistic {
     ],
 };
 
-/// By worker: worker, then for jobs that it got, completed and failed how many and when last.
+/// By worker: worker, then count and last time of the jobs that it activated, completed and failed.
 pub const JOB_WORKERS: Statistic = Statistic {
     name: "job workers",
     over: &COUNTS,
@@ -36,7 +36,7 @@ pub const JOB_WORKERS: Statistic = Statistic {
     columns: NAMED,
 };
 
-/// By time: begin of the step, then as in [`JOB_TYPES`].
+/// By time bucket: its start, then the counts of [`JOB_TYPES`].
 pub const JOB_SERIES: Statistic = Statistic {
     name: "job series",
     over: &COUNTS,
@@ -46,7 +46,7 @@ pub const JOB_SERIES: Statistic = Statistic {
     columns: NAMED,
 };
 
-/// All in one group: 0, then as in [`JOB_TYPES`].
+/// Totals in one group: 0, then the counts of [`JOB_TYPES`].
 pub const JOBS_TOGETHER: Statistic = Statistic {
     name: "jobs together",
     over: &COUNTS,
@@ -56,7 +56,7 @@ pub const JOBS_TOGETHER: Statistic = Statistic {
     columns: NAMED,
 };
 
-/// Jobs that failed, by what they failed with last: code, message, workers.
+/// Failed jobs by their last error: code, message, workers.
 pub const JOB_ERRORS: Statistic = Statistic {
     name: "job errors",
     over: &FAILED,

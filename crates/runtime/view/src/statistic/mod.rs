@@ -1,5 +1,5 @@
-//! What is counted in groups: every statistic, declared once. A partition counts its part, and the parts of all
-//! partitions are added to each other.
+//! Declares the statistics: queries that aggregate rows into groups. Each partition computes its part, and the gateway merges
+//! the parts.
 
 mod incident;
 mod job;
@@ -49,41 +49,41 @@ pub const ALL: &[&Statistic] = &[
     &SUBSCRIPTIONS,
 ];
 
-/// Something that is counted in groups.
+/// A statistic: its query, and how the results of partitions are merged.
 #[derive(Debug)]
 pub struct Statistic {
-    /// Its name in questions.
+    /// The name in requests.
     pub name: &'static str,
-    /// What it is counted over; filters name its fields.
+    /// The entity that it aggregates. Filters use its fields.
     pub over: &'static Entity,
-    /// The query of a partition: `$found` stands for everything from `FROM` on to the conditions, `?1` for the width
-    /// of a step in milliseconds. `$found` has only rows that the caller may read. Rows from elsewhere need
-    /// `$readable(KEY)`, the condition that the caller has the permission of `over` on the definition with that key.
+    /// The query of a partition. `$found` stands for the `FROM` and `WHERE` clauses, and `?1` for the width of a time bucket
+    /// in milliseconds. `$found` has only rows that the caller may read. Rows from elsewhere need `$readable(KEY)`, the
+    /// condition that the caller has the permission of `over` on the definition with that key.
     pub(crate) sql: &'static str,
-    /// The same from what is counted already, for one process definition or all: `?1` is its key, or 0.
+    /// An equivalent query on precomputed counts. `?1` is the key of a process definition, or 0 for all.
     pub(crate) counted: Option<&'static str>,
-    /// What becomes of the columns when the parts of partitions meet.
+    /// How each column is merged.
     pub(crate) columns: &'static [Merge],
 }
 
-/// What becomes of a column when two partitions have the same group.
+/// How a column is merged when two partitions have the same group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Merge {
-    /// It says which group it is.
+    /// It is part of the group's key.
     Name,
     /// Like `Name`, for the tenant. Earlier releases lack the column, and have only the default tenant.
     Tenant,
-    /// Both have the same in it, or one of them nothing.
+    /// The values are equal, or one is NULL.
     Same,
-    /// Both are added.
+    /// The sum.
     Sum,
-    /// The later time counts.
+    /// The later time.
     Latest,
-    /// The earlier time counts.
+    /// The earlier time.
     Earliest,
     /// An error message: the text that both have in common.
     Message,
-    /// A JSON array of names: all of both.
+    /// The union of two JSON arrays of names.
     Members,
 }
 
@@ -94,7 +94,7 @@ impl Statistic {
         ALL.iter().copied().find(|statistic| statistic.name == name)
     }
 
-    /// The groups of all parts, by their names.
+    /// Merges the groups of all partitions, and sorts them.
     pub fn merge(&self, parts: impl IntoIterator<Item = Group>) -> Vec<Group> {
         let mut groups: BTreeMap<Vec<u8>, Group> = BTreeMap::new();
         for mut part in parts {
@@ -152,7 +152,7 @@ fn text(value: &Value) -> &str {
     }
 }
 
-/// The names in a column of names.
+/// Parses a JSON array of names.
 fn members(value: &Value) -> Vec<String> {
     match &value.kind {
         Some(Kind::Text(names)) => serde_json::from_str(names).unwrap_or_default(),
@@ -183,7 +183,7 @@ impl Group {
         self.values.get(column).filter(|value| value.kind.is_some()).map(number)
     }
 
-    /// How many names are in a column.
+    /// The number of names in a column.
     #[must_use]
     pub fn members(&self, column: usize) -> i64 {
         let names = self.values.get(column).map(members).unwrap_or_default();

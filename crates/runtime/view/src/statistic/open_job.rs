@@ -4,7 +4,7 @@ use super::{Merge, Statistic};
 use crate::access::Access;
 use crate::entity::{Entity, text};
 
-/// By type: type, jobs that a worker could take, those that one has, and those that stopped with an incident.
+/// Open jobs by type: type, activatable jobs, activated jobs, and jobs with an incident.
 pub const OPEN_JOBS: Statistic = Statistic {
     name: "open jobs",
     over: &OPEN,

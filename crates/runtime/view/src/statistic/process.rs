@@ -1,11 +1,11 @@
-//! Process definitions with what runs of them.
+//! Statistics by process definition.
 
 use super::{Merge, Statistic};
 use crate::access::Access;
 use crate::entity::{Column, Entity, relation, tenant, text};
 use crate::tenant::tenant_of;
 
-/// The query of [`INSTANCES_BY_PROCESS`], over counts by definition and for the definitions `d` that fulfil a condition.
+/// The query of [`INSTANCES_BY_PROCESS`], over counts by definition and for the definitions `d` that match a condition.
 macro_rules! by_process {
     ($counts:literal, $condition:literal) => {
         concat!(

@@ -1,4 +1,4 @@
-//! What process instances are made of.
+//! Statistics of the elements, flows and callers of process instances.
 
 use super::{Merge, Statistic};
 use crate::entity::PROCESS_INSTANCES;
@@ -40,7 +40,7 @@ pub const ELEMENTS: Statistic = Statistic {
     columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Sum, Merge::Sum],
 };
 
-/// The flows that each instance took: key, ids with blanks between them, root, key and id of the definition, tenant.
+/// The flows that each instance took: key, space-separated ids, root, key and id of the definition, tenant.
 pub const FLOWS: Statistic = Statistic {
     name: "flows",
     over: &PROCESS_INSTANCES,
@@ -53,7 +53,7 @@ pub const FLOWS: Statistic = Statistic {
     columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same, Merge::Same, Merge::Tenant],
 };
 
-/// An instance and those above it, the root first: place, key, definition and its name.
+/// An instance and its callers, the root first: negated depth, key, definition and its name.
 pub const CALLERS: Statistic = Statistic {
     name: "callers",
     over: &PROCESS_INSTANCES,

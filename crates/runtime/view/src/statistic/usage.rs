@@ -1,4 +1,4 @@
-//! How much was used in a time, by the minute.
+//! Usage metrics over a time range, by the minute.
 
 use skep_protocol::permission;
 
@@ -16,7 +16,7 @@ pub const USAGE: Statistic = Statistic {
     columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Members, Merge::Tenant],
 };
 
-/// By minute: its begin, root process instances that started, and those that ended.
+/// By minute: its start, root process instances that started, and those that ended.
 pub const RATES: Statistic = Statistic {
     name: "rates",
     over: &USED,

@@ -10,7 +10,7 @@ use skep_protocol::{
     ProcessInstanceIntent, ProcessInstanceRecord, Record, VariableRecord,
 };
 
-/// What the events of one command have shown so far.
+/// The attribution state within the events of one command.
 #[derive(Debug, Default)]
 pub(super) struct Attribution {
     /// The position of that command.
@@ -36,7 +36,7 @@ enum Writes {
     Local,
     /// Also those around it.
     Outward,
-    /// The same, after a multi-instance body has collected the element's output.
+    /// Like `Outward`, after a multi-instance body has collected the element's output.
     Collected,
 }
 
@@ -116,7 +116,7 @@ impl Attribution {
         self.transition = writes.map(|it| transition!(value, key, it));
     }
 
-    /// The key and the id of the element that set a variable. `None` if no element did, or the records do not tell.
+    /// The key and the id of the element that set a variable. `None` if no element did, or the records are ambiguous.
     pub(super) fn setter(&self, variable: &VariableRecord) -> Option<(Key, &str)> {
         let scope = variable.scope_key;
         let transition =

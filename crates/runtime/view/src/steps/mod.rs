@@ -104,7 +104,7 @@ enum Reason {
     Setting,
 }
 
-/// What one command did to one instance.
+/// The effects of one command on one instance.
 #[derive(Debug, Default)]
 struct Command {
     /// Its own row, with the element and the variables of a completed job or user task.

@@ -17,7 +17,7 @@ use crate::batch::Batch;
 use crate::database::Database;
 use crate::error::ViewError;
 
-/// Reads the log beside the fold. While no definition is recorded, it looks only at deployments.
+/// Reads the log alongside the fold. While no definition is recorded, it inspects only deployments.
 #[derive(Debug)]
 pub(crate) struct Recorder {
     setting: VariableHistory,
@@ -249,7 +249,7 @@ impl Recorder {
         self.command.as_ref().filter(|it| it.position == event.source_position)
     }
 
-    /// What the command of an event has done to an instance so far.
+    /// The entry for an event's command and an instance, which is added if it is missing.
     fn command_of<'a>(
         &self,
         batch: &'a mut Batch,
@@ -273,7 +273,7 @@ impl Recorder {
     }
 }
 
-/// The cause that a command is, and the name of its message or signal.
+/// The cause for a command, and the name of its message or signal.
 fn cause(command: &Payload) -> (Cause, Option<&String>) {
     let cause = match command {
         Payload::Message(_, it) => return (Cause::Message, Some(&it.name)),

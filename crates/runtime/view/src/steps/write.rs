@@ -34,7 +34,7 @@ pub(crate) fn write(connection: &Connection, batch: &Batch, position: u64) -> ru
         let is_current: Option<bool> = last.query_row([instance], |row| row.get(0)).optional()?;
         let has_gap = match (is_current, command.migration) {
             (None | Some(false), Some(Migration::ToUnrecorded)) => continue,
-            // After a migration to an unrecorded definition, this row says that the recording ends.
+            // After a migration to an unrecorded definition, this row marks the end of the recording.
             (Some(is_current), _) => !is_current,
             (None, Some(Migration::ToRecorded)) => true,
             (None, None) => !is_new(connection, batch, instance)?,

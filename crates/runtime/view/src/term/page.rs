@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::{TERM_BYTES, Term};
 use crate::limits::TERM_PAGE_BYTES;
 
-/// The first terms as a page, and how many they are: all of a checksum are in one.
+/// Encodes the first terms as a page, and returns their number. All terms of a checksum share a page.
 pub(super) fn first(terms: &[Term]) -> (Vec<u8>, usize) {
     let mut count = 0;
     let mut bytes = 0;
@@ -21,8 +21,7 @@ pub(super) fn first(terms: &[Term]) -> (Vec<u8>, usize) {
     (page, count)
 }
 
-/// Bytes of a page: its least key, then for each term how much larger its checksum is than the one before, and its key
-/// than the least.
+/// Encodes a page: its lowest key, then for each term the delta to the previous checksum and the delta to the lowest key.
 pub(super) fn write(terms: &[Term], bytes: &mut Vec<u8>) {
     let least = terms.iter().map(|(_, key)| *key).min().unwrap_or_default();
     write_number(least, bytes);
@@ -45,7 +44,7 @@ pub(super) fn read(mut page: &[u8]) -> impl Iterator<Item = Term> {
     })
 }
 
-/// Seven bits a byte, the lowest first; all but the last byte have the eighth.
+/// An unsigned LEB128 varint.
 fn write_number(mut number: u64, bytes: &mut Vec<u8>) {
     while number > 0x7f {
         bytes.push((number & 0x7f) as u8 | 0x80);
@@ -67,7 +66,7 @@ fn read_number(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// The keys of a page that have one of these sorted checksums, as a JSON array; nothing when there are none.
+/// The keys of a page that have one of these sorted checksums, as a JSON array; `None` if there are none.
 pub(crate) fn keys(page: &[u8], mut sums: &[u32]) -> Option<String> {
     let mut json = String::new();
     for (found, key) in read(page) {
