@@ -1,6 +1,6 @@
 //! Blocking work off the async threads, and the bound on concurrent searches.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use skep_env::simulation;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -16,6 +16,15 @@ pub(crate) async fn run<T: Send + 'static>(
         return work();
     }
     tokio::task::spawn_blocking(work).await.unwrap_or(Err(ViewError::Closed))
+}
+
+/// Like [`run`], for work that stops when the future is dropped: its argument is dead from then on.
+pub(crate) async fn run_cancellable<T: Send + 'static>(
+    work: impl FnOnce(Weak<()>) -> Result<T, ViewError> + Send + 'static,
+) -> Result<T, ViewError> {
+    let alive = Arc::new(());
+    let wanted = Arc::downgrade(&alive);
+    run(move || work(wanted)).await
 }
 
 /// Like [`run`], without waiting for the result.

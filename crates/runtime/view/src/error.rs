@@ -1,4 +1,4 @@
-//! What can go wrong.
+//! The error type of the view.
 
 use std::path::Path;
 
@@ -6,26 +6,19 @@ use rusqlite::ffi;
 
 use crate::limits::SEARCHES_RUNNING_MAX;
 
-/// Why the view cannot answer or go on.
+/// Why a query failed or the view stopped. A variant is documented where its message leaves something out.
 #[derive(Debug, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages are the documentation")]
 pub enum ViewError {
-    /// SQLite says so.
     #[error("the view's database: {0}")]
     Database(#[source] rusqlite::Error),
-    /// The end of the file is missing.
+    /// The file is shorter than its header says.
     #[error("the file has {bytes} bytes, and should have {expected}")]
-    Torn {
-        /// What there is.
-        bytes: u64,
-        /// What it says itself.
-        expected: u64,
-    },
-    /// A reader has met a page that is damaged or unreadable.
+    Torn { bytes: u64, expected: u64 },
     #[error(
         "a search, a backup or a transfer found a damaged or unreadable page; the database is being verified"
     )]
     Found,
-    /// A page is not what was written.
     #[error("the view's database is damaged: page checksum mismatch")]
     Checksum,
     /// The content is inconsistent.
@@ -34,91 +27,55 @@ pub enum ViewError {
     /// The operating system has failed a read. The file may be intact.
     #[error("a read of the view's database failed; check the disk")]
     Unreadable,
-    /// A damaged database may be the only copy of the history, and nothing can replace it.
+    /// `cause` is why the last step of the recovery failed.
     #[error(
         "view/{file} in the data folder may be the only copy of the history, and cannot be recovered ({cause}). It stays \
          in place, and recovery is retried. Repair the disk, start another replica or restore a backup; or move the \
          file away to continue without the ended instances"
     )]
-    Unrecoverable {
-        /// The file's name.
-        file: String,
-        /// Why the last step of the recovery failed.
-        cause: String,
-    },
-    /// The view cannot write.
+    Unrecoverable { file: String, cause: String },
     #[error("the disk is full; free some space, and the view catches up from the log by itself")]
     NoSpace,
     /// The database was replaced or removed meanwhile.
     #[error("the view's database was closed; try again")]
     Closed,
-    /// Another replica has history that this one lacks.
     #[error(
         "the view of partition {0} lacks history and is fetching it from another replica; try again"
     )]
     Incomplete(u32),
-    /// A replica that may have more history does not respond.
     #[error(
         "the view of partition {0} lacks history, and a replica that may have it does not respond; start that broker \
          or remove it from the cluster"
     )]
     Unconfirmed(u32),
-    /// Too many searches at once.
     #[error(
         "too many searches: this broker runs {SEARCHES_RUNNING_MAX} at a time and its queue is too long; send fewer or \
          narrower ones, and try again"
     )]
     Overloaded,
-    /// The state of the partition cannot be told.
+    /// The partition's state cannot be read for seeding.
     #[error(transparent)]
     State(#[from] skep_feed::StateError),
-    /// The view of the partition does not go on.
     #[error("partition {partition} cannot be searched on this node: {reason}")]
-    Stopped {
-        /// The partition.
-        partition: u32,
-        /// Why, and what to do.
-        reason: String,
-    },
-    /// A backup comes too late, or the view does.
+    Stopped { partition: u32, reason: String },
+    /// The backup came too late, or the view did not hold a snapshot at the checkpoint.
     #[error("the view of partition {partition} has no snapshot as of checkpoint {checkpoint}")]
-    NoSnapshot {
-        /// The partition.
-        partition: u32,
-        /// The checkpoint.
-        checkpoint: u64,
-    },
-    /// Another replica asks for a copy.
+    NoSnapshot { partition: u32, checkpoint: u64 },
+    /// The response to another replica's request for a copy.
     #[error("this node has no history of the partition to send")]
     NoHistory,
-    /// The state of the partition is not all in there.
     #[error("the view of partition {0} is being rebuilt; try again")]
     Seeding(u32),
-    /// The file is of another version.
     #[error(
         "{path} was written by a newer version of Skep (format {found}, this release reads \
          {known}): start that version, or move the file away to rebuild the view"
     )]
-    Newer {
-        /// The file.
-        path: String,
-        /// Its version.
-        found: i64,
-        /// The newest version that is known.
-        known: i64,
-    },
-    /// The disk refuses.
+    Newer { path: String, found: i64, known: i64 },
     #[error("{path}: {source}")]
-    Disk {
-        /// Where.
-        path: String,
-        /// What the system said.
-        source: std::io::Error,
-    },
-    /// An entry of the log cannot be read.
+    Disk { path: String, source: std::io::Error },
+    /// A log entry cannot be decoded.
     #[error(transparent)]
     Entry(#[from] skep_protocol::codec::DecodeError),
-    /// A question that this version does not know.
     #[error("this node runs Skep {}, which does not support the query; upgrade it", env!("CARGO_PKG_VERSION"))]
     Unknown,
     /// The rollups lack history that an earlier schema wrote.
@@ -127,50 +84,33 @@ pub enum ViewError {
          minutes"
     )]
     Backfilling,
-    /// A search took too long.
     #[error(
         "the search timed out after {seconds} s: narrow it, preferably by a key, a process \
          definition, a business id or a variable with its value"
     )]
-    TooWide {
-        /// How long it may take.
-        seconds: u64,
-    },
-    /// A filter is beyond a limit of SQLite.
+    TooWide { seconds: u64 },
+    /// A filter exceeds a limit of SQLite.
     #[error(
         "the filter is too complex: use fewer conditions, or a list with $in instead of alternatives, or send several requests"
     )]
     TooComplex,
-    /// A restricted query compares a field whose value depends on the caller.
     #[error(
         "the field '{0}' depends on the caller's tenants, so it can be neither filtered nor sorted by"
     )]
     Restricted(&'static str),
-    /// A statistic has more groups than an answer has room for.
     #[error(
         "the statistic has more than {groups} groups, which is the limit of one response: narrow \
          its filter"
     )]
-    TooManyGroups {
-        /// How many were counted.
-        groups: usize,
-    },
-    /// Nothing is known about the partition.
+    TooManyGroups { groups: usize },
     #[error("this node has no view of partition {0}")]
     NoPartition(u32),
-    /// What was acknowledged did not arrive in time.
+    /// The view did not reach the requested position in time.
     #[error(
         "the view of partition {partition} is behind: it is at position {has}, and the query \
          needs {wanted}; try again"
     )]
-    Behind {
-        /// The partition.
-        partition: u32,
-        /// What it has.
-        has: u64,
-        /// What the search has to see.
-        wanted: u64,
-    },
+    Behind { partition: u32, has: u64, wanted: u64 },
 }
 
 impl From<rusqlite::Error> for ViewError {
@@ -197,7 +137,7 @@ impl ViewError {
         move |source| Self::Disk { path: path.as_ref().display().to_string(), source }
     }
 
-    /// The database is not what was written, and no second attempt makes it better.
+    /// Whether the database is corrupt, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         use rusqlite::ErrorCode::{DatabaseCorrupt, NotADatabase};

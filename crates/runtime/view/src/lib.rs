@@ -1,116 +1,70 @@
 //! The searchable history: a materialised view of the committed log, in SQLite.
 //!
 //! The [`View`] reads the committed log of each replica on this node, folds its records into rows
-//! and keeps them in one SQLite database per partition (ADR 20). A search names an [`Entity`],
-//! which declares each field once: its name in requests and responses, and its SQL.
+//! and keeps them in one SQLite database per partition (ADR 20). A search names an [`Entity`].
 //!
-//! | module | contents |
+//! A module uses only the layers above it in this table, which `cargo xtask tidy` enforces:
+//!
+//! | layer | contents |
 //! |---|---|
-//! | `fold` | turns records into rows |
-//! | `schema` | tables and schema migrations |
-//! | `rollback` | keeps a database usable by the previous release during an upgrade |
-//! | [`entity`] | the searchable entities and their fields |
-//! | `search`, `filter` | translate a search into SQL and choose its indexes |
-//! | [`analytics`] | rollups of counts and durations by definition, element and time |
-//! | `steps` | variable history: the steps of instances, for the processes that have it on |
-//! | `access`, `catalog` | restrict a query to the rows that its caller may read |
-//! | `checksum` | page checksums |
-//! | `damage`, `salvage` | recovers a damaged database |
-//! | `coverage` | records which history a database lacks |
-//! | `repair` | anti-entropy: finds a replica that has more history |
-//! | `fetching`, `sending` | snapshot transfer between replicas |
+//! | [`limits`], `error` | constants and the error type |
+//! | `files`, `schema`, `term`, `blocking` | page checksums and snapshots; tables and migrations; the index of variables; threads |
+//! | [`entity`] | one file for each entity: its row, its search fields and its result |
+//! | [`statistic`], [`analytics`] | the declarations and results of aggregating queries |
+//! | `request` | requests and responses |
+//! | `batch` | rows that wait in memory for the next transaction |
+//! | `aggregate` | derived tables: rollups, counts and task assignments |
+//! | `search`, `retention` | queries as SQL, restricted to the caller's rights; expiry and deletion |
+//! | `write` | folds records into a batch, and stores it |
+//! | `database` | the connections and transactions of one database |
+//! | `partition` | the state that one partition's indexer shares with its searches |
+//! | `view` | the partitions of a node, and their settings |
+//! | `recovery` | gaps, damage and restores: snapshot transfer, anti-entropy, seeding, salvage |
+//! | `indexer` | reads the log, and schedules writes, maintenance and recovery |
 //!
-//! History is primary data, not a cache, because the log is compacted (ADR 23). The last five rows
+//! History is primary data, not a cache, because the log is compacted (ADR 23). `files` and `recovery`
 //! protect it. `docs/operating/history.md` has the operator's side; the ADRs are in `docs/adr/`.
 //!
 //! This crate never blocks the engine, although its backlog causes backpressure. It never puts a user's text into SQL other than as a bound
 //! parameter, and never acknowledges a log position that it has not written. The broker runs the
 //! view; the view depends on neither the broker nor the engine.
 
-mod access;
-mod agents;
+mod aggregate;
 pub mod analytics;
-mod answer;
-mod audit;
-mod audit_entries;
-mod ballast;
 mod batch;
 mod blocking;
-mod bodies;
-mod catalog;
-mod cause;
-mod changes;
-mod checksum;
-mod chores;
-mod clock;
-mod completeness;
-mod count;
-mod coverage;
-mod damage;
 mod database;
-mod deleted_definitions;
 pub mod entity;
-mod erase;
 mod error;
-mod fetching;
 mod files;
-mod filling;
-mod filter;
-mod fold;
-mod functions;
-mod indexes;
-mod job_assignments;
-mod lag;
-mod lifecycle;
+mod indexer;
 pub mod limits;
-mod others;
 mod partition;
-mod process;
-mod purge;
-mod question;
-mod reader;
-mod repair;
-mod report;
-mod restored;
+mod recovery;
+mod request;
 mod retention;
-mod rollback;
-mod row;
-mod row_map;
-mod salvage;
 mod schema;
 mod search;
-mod seeding;
-mod sending;
-mod snapshot;
-mod states;
 pub mod statistic;
-mod steps;
-mod tally;
-mod task_snapshot;
-mod tenant;
 mod term;
-pub mod trace;
-mod upgrade;
-mod variables;
 mod view;
+mod write;
 
-pub use access::Access;
-pub use clock::RetentionTime;
-pub use completeness::{Completeness, MissingHistory};
-pub use coverage::{Coverage, Gap, Inventory};
-pub use entity::Entity;
+pub use entity::{Access, Entity, Values, trace};
 pub use error::ViewError;
-pub use files::{VIEW_FOLDER, database_name};
-pub use others::Others;
-pub use process::{limit_cache_memory, use_temporary_folder};
-pub use question::{
-    Changed, Copied, Copying, FileQuery, Found, Group, Placed, Problem, ProblemKind, Restricted,
-    SearchQuery, StatisticQuery, Values, ViewQuery, ViewRequest, ViewResponse,
+pub use files::settings::{limit_cache_memory, use_temporary_folder};
+pub use files::{VIEW_FOLDER, database_name, snapshot::Snapshot};
+pub use partition::report::{Phase, Progress, Report};
+pub use recovery::restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
+pub use request::{
+    Changed, Copied, Copying, FileQuery, Found, Placed, Problem, ProblemKind, Restricted,
+    SearchQuery, StatisticQuery, ViewQuery, ViewRequest, ViewResponse,
 };
-pub use report::{Phase, Progress, Report};
-pub use restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
-pub use retention::History;
-pub use snapshot::Snapshot;
-pub use statistic::Statistic;
-pub use steps::VariableHistory;
-pub use view::{FreeBytes, Keeping, Place, SpaceDemand, View};
+pub use retention::{History, clock::RetentionTime};
+pub use schema::coverage::{Coverage, Gap, Inventory};
+pub use statistic::{Group, Statistic};
+pub use view::completeness::{Completeness, MissingHistory};
+pub use view::config::{DatabaseLocation, FreeBytes, ViewConfig};
+pub use view::{SpaceDemand, View, peers::PeerViews};
+pub use write::steps::definitions::VariableHistory;
+pub use {DatabaseLocation as Place, PeerViews as Others, ViewConfig as Keeping};

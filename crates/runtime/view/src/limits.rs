@@ -37,7 +37,7 @@ pub(crate) const ROWS_WAITING_MAX: usize = 10_000;
 pub(crate) const ROWS_DEFERRED_MAX: usize = 50_000;
 
 /// Rows in one multi-row `INSERT`. More make the statement longer, and hardly faster.
-pub(crate) const ROWS_AT_ONCE: usize = 32;
+pub(crate) const ROWS_PER_STATEMENT: usize = 32;
 
 /// Bytes of values in a batch. With its other rows they fit into [`WAL_BYTES_KEPT`]: growing a WAL costs more than
 /// overwriting it.
@@ -51,7 +51,7 @@ pub(crate) const ACKNOWLEDGE_PAUSE: Duration = Duration::from_secs(5);
 
 /// Rows that a search scans in sort order before it falls back to collecting and sorting all matches: tens of milliseconds.
 /// Tests have few rows.
-pub(crate) const ROWS_NEAR: usize = if cfg!(test) { 10 } else { 10_000 };
+pub(crate) const ROWS_SCANNED_MAX: usize = if cfg!(test) { 10 } else { 10_000 };
 
 /// Values of a list that are bound one by one; a longer list is one JSON parameter, because SQLite takes 32 766 at most.
 pub(crate) const VALUES_BOUND_MAX: usize = 4;
@@ -81,13 +81,13 @@ pub(crate) const SELECTION_TIME_MAX: Duration = Duration::from_secs(12);
 pub const HISTORY_DEFAULT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// Interval between maintenance passes, which apply retention and check the disk.
-pub(crate) const CHORES_PAUSE: Duration = Duration::from_secs(1);
+pub(crate) const MAINTENANCE_PAUSE: Duration = Duration::from_secs(1);
 
 /// That interval for an idle view, per view of the node, if that is longer: it bounds their passes to 25 per second.
-pub(crate) const IDLE_CHORES_PAUSE_PER_VIEW: Duration = Duration::from_millis(40);
+pub(crate) const IDLE_MAINTENANCE_PAUSE_PER_VIEW: Duration = Duration::from_millis(40);
 
 /// That interval while there is more to remove: the log has priority.
-pub(crate) const MORE_CHORES_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const BUSY_MAINTENANCE_PAUSE: Duration = Duration::from_millis(100);
 
 /// Rows that one pass removes in addition to as many as were written since the last one: tens of milliseconds.
 pub(crate) const ROWS_REMOVED_MIN: usize = 2_000;
@@ -122,7 +122,7 @@ pub(crate) const BALLAST_BYTES: u64 = 16 * 1024 * 1024;
 pub(crate) const SPACE_TIGHT_BYTES: u64 = 256 * 1024 * 1024;
 
 /// Pages that one incremental vacuum returns to a full disk: 2 MiB. They pass through the WAL, which needs room for them.
-pub(crate) const PAGES_GIVEN_BACK: usize = 256;
+pub(crate) const VACUUM_PAGES: usize = 256;
 
 /// Delay before a view restarts after an unexpected error: each failed attempt logs an error.
 pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(60);
@@ -152,14 +152,14 @@ pub(crate) const SNAPSHOT_KEPT: Duration = Duration::from_secs(120);
 /// Interval at which a backup polls for its snapshot: small compared with the time to write it.
 pub(crate) const SNAPSHOT_POLL_PAUSE: Duration = Duration::from_millis(20);
 
-/// Size to which a WAL is cut back, and beyond which a follower drops its snapshot for a backup: twice [`LOG_PAGES`].
+/// Size to which a WAL is cut back, and beyond which a follower drops its snapshot for a backup: twice [`WAL_CHECKPOINT_PAGES`].
 pub(crate) const WAL_BYTES_KEPT: u64 = 8 * 1024 * 1024;
 
 /// How long the writer waits for a lock. Only another program that has opened the file can hold one.
 pub(crate) const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// SQLite virtual machine steps between two checks of the time limit: tens of microseconds.
-pub(crate) const STEPS_BETWEEN_LOOKS: i32 = 10_000;
+pub(crate) const PROGRESS_HANDLER_STEPS: i32 = 10_000;
 
 /// Searches that run at a time on a node, one for each partition that a request covers. Each takes a thread and a connection;
 /// more would only take CPU time from the engine.
@@ -172,14 +172,14 @@ pub(crate) const SEARCHES_QUEUED_MAX: usize = 2_048;
 pub(crate) const SEARCH_QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Bytes of rows in one response, which travels between nodes in one frame. The rest takes another request.
-pub(crate) const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
+pub(crate) const RESPONSE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// Page cache of the writer connection, in KiB: it holds the newest part of every index.
 pub(crate) const CACHE_KIB: i64 = 32 * 1024;
 
 /// WAL pages after which SQLite checkpoints: 4 MiB. That flushes both files, and the latency-critical journal writes queue
 /// behind it at the disk: for about 100 ms with 32 MiB.
-pub(crate) const LOG_PAGES: i64 = 500;
+pub(crate) const WAL_CHECKPOINT_PAGES: i64 = 500;
 
 /// Bytes of consecutive pages that are written with one system call. SQLite's default VFS takes less than 128 KiB at once.
 pub(crate) const WRITE_BYTES_MAX: usize = 120 * 1024;
@@ -210,7 +210,7 @@ pub(crate) const TERMS_CHECKED_PER_REMOVED: usize = 2;
 pub(crate) const TERM_SAMPLES: usize = 8;
 
 /// Rows of an earlier schema that one backfill step counts or rolls up: tens of milliseconds.
-pub(crate) const ROWS_COUNTED: usize = 5_000;
+pub(crate) const ROWS_BACKFILLED: usize = 5_000;
 
 /// Characters of a value in a search result. A request by key returns the whole value.
 pub(crate) const VALUE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHARS_MAX;
@@ -233,10 +233,10 @@ pub(crate) const COPY_PAUSE: Duration = Duration::from_millis(500);
 pub(crate) const COPY_PATIENCE: Duration = Duration::from_secs(30);
 
 /// Timeout of the request for one chunk.
-pub(crate) const COPY_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const COPY_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a replica may take to verify its snapshot before the first chunk: enough for about 100 GB.
-pub(crate) const COPY_MADE_MAX: Duration = Duration::from_secs(30 * 60);
+pub(crate) const COPY_VERIFY_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// Changed keys that are tracked and reported per partition: a console page shows at most half as many rows.
 pub(crate) const KEYS_CHANGED_MAX: usize = 10_000;
@@ -271,7 +271,7 @@ pub(crate) const CLOCK_JUMP_PROBATION: Duration = Duration::from_secs(24 * 60 * 
 pub(crate) const CLOCK_STORE_PAUSE: Duration = Duration::from_secs(5 * 60);
 
 /// Steps of [`VACUUM_PAGES`] between two reads of the log: 16 MiB.
-pub(crate) const GIVE_BACK_STEPS: usize = 8;
+pub(crate) const VACUUM_STEPS: usize = 8;
 
 /// Interval at which per-process retention scans again the instances that it skipped, milliseconds: the scan reads every
 /// instance between the shortest and the longest retention.

@@ -50,7 +50,7 @@ const WIDE_GROWTH_MAX_PERCENT: u64 = 30;
 const LAYERS: [(&str, &str); 3] = [
     ("network", "<hyper::proto::h1::role::Server"),
     ("partition", "skep_engine::apply"),
-    ("view", "skep_view::fold"),
+    ("view", "skep_view::write::fold"),
 ];
 
 /// The counts of a process by layer; the last is that of its other threads.

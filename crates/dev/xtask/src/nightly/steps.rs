@@ -312,7 +312,7 @@ fn memcheck() -> Task {
         .with(MEMCHECK)
         .with("checksum::")
         .requiring(Evidence::PassedTest)
-        .requiring(Evidence::Text("test checksum::vfs::".to_owned()))
+        .requiring(Evidence::Text("test files::checksum::vfs::".to_owned()))
         .requiring(Evidence::Text("ERROR SUMMARY: 0 errors".to_owned()))
 }
 
@@ -428,7 +428,7 @@ mod tests {
         }
         for (path, step, other) in [
             ("crates/pure/engine/src/lib.rs", Sim, Valgrind),
-            ("crates/runtime/view/src/checksum/vfs.rs", Valgrind, Fuzz),
+            ("crates/runtime/view/src/files/checksum/vfs.rs", Valgrind, Fuzz),
             ("crates/broker/raft/src/lib.rs", Long, Advisories),
             ("proto/gateway.proto", Sim, Valgrind),
             ("console/src/main.tsx", Size, Sim),

@@ -49,7 +49,7 @@ impl Histogram {
     }
 
     /// Adds a sample with a `count` of 1, and removes it with -1. A clock that was set back yields a duration of 0.
-    pub(super) fn record(&mut self, ms: i64, count: i64) {
+    pub(crate) fn record(&mut self, ms: i64, count: i64) {
         let ms = ms.max(0);
         self.sum = self.sum.wrapping_add(ms * count);
         let bin = bin(ms);
@@ -66,7 +66,7 @@ impl Histogram {
         }
     }
 
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.sum = self.sum.wrapping_add(other.sum);
         if other.bins.is_empty() {
             return;

@@ -4,18 +4,15 @@
 //! changes its rollups in the same transaction. This file has the query and its result, which travel between nodes.
 
 mod histogram;
-pub(crate) mod maintenance;
-pub(crate) mod query;
-pub(crate) mod rollup;
 
 use std::collections::BTreeMap;
 
 use prost::Message;
 
-pub use histogram::Histogram;
-
 use crate::limits::{ANALYTICS_BUCKETS_MAX, ANALYTICS_RANGE_MAX_MS};
-use crate::tally::MINUTE_MS;
+use crate::schema::MINUTE_MS;
+
+pub use histogram::Histogram;
 
 /// The analytics of one process definition. Times are epoch milliseconds, and whole minutes.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
@@ -50,7 +47,7 @@ impl AnalyticsQuery {
             .map(move |start| (start, next(start).min(to_ms)))
     }
 
-    fn is_valid(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         [self.from_ms, self.to_ms, self.step_ms].iter().all(|ms| *ms >= 0 && ms % MINUTE_MS == 0)
             && (1..=ANALYTICS_RANGE_MAX_MS).contains(&(self.to_ms - self.from_ms))
             && self.bucket_count() <= ANALYTICS_BUCKETS_MAX
@@ -106,12 +103,12 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.counts.add(other.counts);
         self.durations.add(&other.durations);
     }
 
-    fn is_zero(&self) -> bool {
+    pub(crate) fn is_zero(&self) -> bool {
         self.counts == Counts::default() && self.durations == Histogram::default()
     }
 }
@@ -134,7 +131,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         self.started += other.started;
         self.completed += other.completed;
         self.canceled += other.canceled;

@@ -5,11 +5,13 @@ use rand::{Rng, SeedableRng};
 use skep_protocol::{ElementType, Key};
 
 use super::*;
-use crate::batch::Batch;
-use crate::database::{Database, Written};
+use crate::aggregate::rollups;
+use crate::batch::{Batch, Watermark};
+use crate::database::Database;
 use crate::error::ViewError;
-use crate::row::Id;
-use crate::{erase, purge};
+use crate::retention::{deletion, purge};
+use crate::schema::row::Id;
+use crate::search;
 
 /// Histories span three days from here.
 const EPOCH_MS: i64 = 20_000 * 24 * 60 * MINUTE_MS;
@@ -67,7 +69,7 @@ fn deploy(batch: &mut Batch) {
 }
 
 fn analytics(database: &Database, query: &AnalyticsQuery) -> Result<Analytics, ViewError> {
-    database.read(|it| query::run(it, query, None)).map(|it| *it.analytics.unwrap())
+    database.read(|it| search::analytics::run(it, query, None)).map(|it| *it.analytics.unwrap())
 }
 
 /// The numbers that a query finds in the rows of a definition (`?1`) and a range (`?2`, `?3`).
@@ -155,34 +157,36 @@ fn analytics_equal_the_rows_through_migration_deletion_backfill_and_purge() {
             if random.random_bool(0.3) {
                 batch.deleted.insert(10 * random.random_range(1..=instances));
             }
-            database.write(&batch, Written::default()).unwrap();
+            database.write(&batch, Watermark::default()).unwrap();
             if random.random_bool(0.1) {
-                // A rebuild from the state tells rows that the view has.
-                database.write(&batch, Written { is_seeding: true, ..Written::default() }).unwrap();
+                // Seeding repeats rows that the view has.
+                database
+                    .write(&batch, Watermark { is_seeding: true, ..Watermark::default() })
+                    .unwrap();
             }
-            database.change(|it| erase::sweep(it, 2)).unwrap();
+            database.transact(|it| deletion::sweep(it, 2)).unwrap();
             if step == 15 && seed % 2 == 0 {
                 // The database as schema 5 finds it. Writes and deletions go on during the backfill.
                 let sql =
                     format!("DELETE FROM rollup; UPDATE place SET rolled_up_from = {instances}9");
-                database.change(|it| it.execute_batch(&sql)).unwrap();
+                database.transact(|it| it.execute_batch(&sql)).unwrap();
                 let all =
                     AnalyticsQuery { definition: 1, from_ms: 0, to_ms: 60_000, step_ms: 60_000 };
                 assert!(matches!(analytics(&database, &all), Err(ViewError::Backfilling)));
             }
-            if !database.change(|it| maintenance::backfill(it, 5)).unwrap() {
+            if !database.transact(|it| rollups::backfill(it, 5)).unwrap() {
                 assert_equals_rows(&database, &mut random, &format!("seed {seed}, step {step}"));
             }
         }
-        assert_eq!(database.change(|it| maintenance::rolled_up_from(it)).unwrap(), 0);
+        assert_eq!(database.transact(|it| rollups::rolled_up_from(it)).unwrap(), 0);
         assert!(rollup_rows(&database) > 0);
         if seed < 4 {
-            database.change(purge::clear).unwrap();
+            database.transact(purge::clear).unwrap();
         } else {
             database
-                .change(|it| (1..=instances).try_for_each(|n| erase::doom(it, 10 * n)))
+                .transact(|it| (1..=instances).try_for_each(|n| deletion::doom(it, 10 * n)))
                 .unwrap();
-            while database.change(|it| erase::sweep(it, 100)).unwrap() > 0 {}
+            while database.transact(|it| deletion::sweep(it, 100)).unwrap() > 0 {}
         }
         assert_eq!(rollup_rows(&database), 0, "seed {seed}: rollups outlive their rows");
     }
@@ -197,9 +201,9 @@ fn a_batch_writes_each_rollup_once() {
         (row.definition, row.state) = (Some(1), Some(1));
         (row.started, row.ended) = (Some(EPOCH_MS), Some(EPOCH_MS + key.cast_signed()));
     }
-    let written = database.change(|it| {
+    let written = database.transact(|it| {
         let before = it.total_changes();
-        maintenance::apply(it, &batch, false)?;
+        rollups::apply(it, &batch, false)?;
         Ok(it.total_changes() - before)
     });
     assert_eq!(written.unwrap(), 3, "a minute, an hour and a day");

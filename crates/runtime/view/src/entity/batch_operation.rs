@@ -1,8 +1,22 @@
 //! Batch operations and their items. Each partition stores its own part of an operation.
 
-use super::state::BatchState;
-use super::{Access, Entity, boolean, choice, integer, key, opaque_key, text, time};
-use crate::access::READ_BATCH;
+use skep_protocol::BatchOperationRecord;
+
+use super::*;
+
+row! {
+    BatchOperation in "batch_operation", from operation: BatchOperationRecord;
+    kind: i32 = operation.batch_operation_type,
+    state: u8,
+    items: u32 = u32::try_from(operation.item_keys.len()).ok(),
+    started: i64, ended: i64, actor_id: String, actor_is_client: bool,
+}
+
+row! {
+    BatchItem in "batch_item", from operation: BatchOperationRecord;
+    operation: u64 = operation.batch_operation_key,
+    item: u64, processed: i64, error_message: String,
+}
 
 /// One partition's part of each operation. The gateway sums the parts before clients see them.
 pub const BATCH_OPERATIONS: Entity = Entity {
@@ -40,23 +54,20 @@ pub const BATCH_ITEMS: Entity = Entity {
     name: "batch-operation-items",
     one: "an item of a batch operation",
     from: "batch_item t LEFT JOIN batch_operation b ON b.key = t.operation",
-    access: Access::Global(READ_BATCH, "coalesce(t.tenant, '<default>')"),
+    access: Access::Global(access::READ_BATCH, "coalesce(t.tenant, '<default>')"),
     columns: &[
         opaque_key("batchOperationKey", "t.operation").subset(),
         opaque_key("itemKey", "t.item").also_key().lookup(),
-        key("processInstanceKey", PROCESS_INSTANCE).led(
+        key("processInstanceKey", PROCESS_INSTANCE).via(
             "t.item IN ($ UNION ALL SELECT key FROM incident WHERE instance IN ($) \
              UNION ALL SELECT key FROM job WHERE instance IN ($))",
         ),
-        key(
-            "rootProcessInstanceKey",
+        root(
             "(SELECT root FROM process_instance WHERE key = coalesce((SELECT instance FROM incident \
              WHERE key = t.item), (SELECT instance FROM job WHERE key = t.item), t.item))",
-        )
-        .or_null()
-        .only_shown(),
+        ),
         choice("state", STATE, STATES),
-        choice("operationType", "b.kind", TYPES).only_filters(),
+        choice("operationType", "b.kind", BATCH_TYPE_NAMES).only_filters(),
         time("processedDate", "t.processed").or_null().only_sorts(),
         text("errorMessage", "nullif(t.error_message, '')").or_null().only_shown(),
     ],
@@ -78,7 +89,7 @@ const STATE: &str = "CASE WHEN t.error_message != '' THEN 4 WHEN t.processed IS 
 const _: () = assert!(BatchState::Canceled as u8 == 3, "the state of items has the number");
 
 /// Operation types by their number in records, including those of Camunda's API that Skep lacks.
-pub(crate) const TYPES: &[&str] = &[
+pub(super) const BATCH_TYPE_NAMES: &[&str] = &[
     "UNSPECIFIED",
     "CANCEL_PROCESS_INSTANCE",
     "DELETE_DECISION_DEFINITION",
@@ -96,7 +107,7 @@ pub(crate) const TYPES: &[&str] = &[
 ];
 
 /// The types that a batch operation can have.
-pub const BATCH_TYPES: &[&str] = TYPES.split_at(1).1;
+pub const BATCH_TYPES: &[&str] = BATCH_TYPE_NAMES.split_at(1).1;
 
 /// The states that a batch operation can have.
 pub const BATCH_STATES: &[&str] = BatchState::NAMES;
@@ -105,11 +116,11 @@ pub const BATCH_STATES: &[&str] = BatchState::NAMES;
 mod tests {
     use skep_protocol::BatchOperationType;
 
-    use super::TYPES;
+    use super::BATCH_TYPE_NAMES;
 
     #[test]
     fn types_have_the_numbers_of_records() {
-        for (name, number) in TYPES.iter().zip(0..) {
+        for (name, number) in BATCH_TYPE_NAMES.iter().zip(0..) {
             if let Ok(kind) = BatchOperationType::try_from(number) {
                 assert_eq!(kind.name(), *name);
             }

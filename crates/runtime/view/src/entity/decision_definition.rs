@@ -1,8 +1,17 @@
 //! Decision definitions. Deleted ones stay searchable, because decision instances refer to them.
 
-use skep_protocol::permission;
+use skep_protocol::{DecisionRecord, permission};
 
-use super::{Access, Column, Entity, boolean, integer, key, tenant, tenant_of, text};
+use super::*;
+
+row! {
+    DecisionDefinition in "decision_definition", from decision: DecisionRecord;
+    id: String = decision.decision_id.clone(),
+    name: String = decision.decision_name.clone(),
+    version: u32 = decision.version,
+    requirements: u64 = decision.decision_requirements_key,
+    is_deleted: bool,
+}
 
 /// The deployed versions of decisions.
 pub const DECISION_DEFINITIONS: Entity = Entity {
@@ -10,32 +19,25 @@ pub const DECISION_DEFINITIONS: Entity = Entity {
     one: "a decision definition",
     from: "kept_decision_definition d LEFT JOIN decision_requirements r ON r.key = d.requirements",
     access: Access::Definition(permission!(DecisionDefinition: ReadDecisionDefinition), "d.key"),
-    columns: COLUMNS,
+    columns: &[
+        key("decisionDefinitionKey", "d.key").lookup(),
+        text("decisionDefinitionId", "d.id"),
+        text("name", "d.name"),
+        integer("version", "d.version"),
+        text("decisionRequirementsId", "r.id"),
+        key("decisionRequirementsKey", "d.requirements"),
+        text("decisionRequirementsName", "r.name"),
+        integer("decisionRequirementsVersion", "r.version"),
+        tenant(tenant_of!("d.key")),
+        boolean("isLatestVersion", IS_LATEST).hidden().only_filters(),
+    ],
     of_its_partition: &[],
     is_everywhere: true,
     has_alternatives: false,
 };
 
-const COLUMNS: &[Column] = &[
-    key("decisionDefinitionKey", "d.key").lookup(),
-    text("decisionDefinitionId", "d.id"),
-    text("name", "d.name"),
-    integer("version", "d.version"),
-    text("decisionRequirementsId", "r.id"),
-    key("decisionRequirementsKey", "d.requirements"),
-    text("decisionRequirementsName", "r.name"),
-    integer("decisionRequirementsVersion", "r.version"),
-    tenant(tenant_of!("d.key")),
-    boolean(
-        "isLatestVersion",
-        concat!(
-            "coalesce(d.version = (SELECT max(l.version) FROM decision_definition l WHERE l.id = d.id AND NOT l.is_deleted AND ",
-            tenant_of!("l.key"),
-            " = ",
-            tenant_of!("d.key"),
-            "), 0)"
-        ),
-    )
-    .hidden()
-    .only_filters(),
-];
+const IS_LATEST: &str = concat!(
+    "coalesce(d.version = (SELECT max(l.version) FROM decision_definition l WHERE l.id = d.id AND NOT l.is_deleted AND ",
+    same_tenant!(),
+    "), 0)"
+);

@@ -1,10 +1,18 @@
 //! Element instances.
 
-use super::state::ElementState;
-use super::{
-    Access, Column, Entity, boolean, choice, element_id, instances_of_elements, key, tenant,
-    tenant_of, text, time,
-};
+use skep_protocol::ProcessInstanceRecord;
+
+use super::*;
+
+row! {
+    ElementInstance in "element_instance", from element: ProcessInstanceRecord;
+    instance: u64 = element.process_instance_key,
+    definition: u64 = element.process_definition_key,
+    element_id: Id = Id::new(&element.element_id),
+    kind: i32 = element.element_type,
+    scope: u64 = element.flow_scope_key,
+    state: u8, started: i64, ended: i64,
+}
 
 /// The instances of all elements except the process itself.
 pub const ELEMENT_INSTANCES: Entity = Entity {
@@ -13,7 +21,28 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
     from: "element_instance e LEFT JOIN process_definition d ON d.key = e.definition \
            LEFT JOIN element n ON n.definition = e.definition AND n.id = e.element_id",
     access: Access::of_process("e.definition"),
-    columns: COLUMNS,
+    columns: &[
+        key("elementInstanceKey", "e.key").ordered().lookup(),
+        key("processInstanceKey", "e.instance").lookup(),
+        root("(SELECT root FROM process_instance WHERE key = e.instance)"),
+        key("processDefinitionKey", "e.definition"),
+        text("processDefinitionId", "d.id"),
+        time("startDate", "e.started"),
+        time("endDate", "e.ended").end(),
+        element_id("e.element_id"),
+        text("elementName", "coalesce(n.name, e.element_id)"),
+        choice("type", "e.kind", ELEMENT_TYPES),
+        choice("state", "e.state", ElementState::NAMES).implies(&["ACTIVE"], "e.ended IS NULL"),
+        boolean("hasIncident", "(e.key IN (SELECT place FROM trouble))").subset(),
+        key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)")
+            .or_null()
+            .via("e.key IN (SELECT place FROM trouble WHERE incident IN ($))"),
+        tenant(tenant_of!("e.definition")),
+        key("elementInstanceScopeKey", "e.scope")
+            .or_null()
+            .only_filters()
+            .via(of_elements!("e.instance")),
+    ],
     of_its_partition: &[
         "elementInstanceKey",
         "processInstanceKey",
@@ -54,31 +83,6 @@ pub const ELEMENT_TYPES: &[&str] = &[
     "AD_HOC_SUB_PROCESS_INNER_INSTANCE",
     // Camunda's API defines it; no element has it.
     "UNKNOWN",
-];
-
-const COLUMNS: &[Column] = &[
-    key("elementInstanceKey", "e.key").walked().lookup(),
-    key("processInstanceKey", "e.instance").lookup(),
-    key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = e.instance)")
-        .or_null()
-        .only_shown(),
-    key("processDefinitionKey", "e.definition"),
-    text("processDefinitionId", "d.id"),
-    time("startDate", "e.started"),
-    time("endDate", "e.ended").end(),
-    element_id("e.element_id"),
-    text("elementName", "coalesce(n.name, e.element_id)"),
-    choice("type", "e.kind", ELEMENT_TYPES),
-    choice("state", "e.state", ElementState::NAMES).implies(&["ACTIVE"], "e.ended IS NULL"),
-    boolean("hasIncident", "(e.key IN (SELECT place FROM trouble))").subset(),
-    key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)")
-        .or_null()
-        .led("e.key IN (SELECT place FROM trouble WHERE incident IN ($))"),
-    tenant(tenant_of!("e.definition")),
-    key("elementInstanceScopeKey", "e.scope")
-        .or_null()
-        .only_filters()
-        .led(concat!("e.instance IN ", instances_of_elements!())),
 ];
 
 #[cfg(test)]

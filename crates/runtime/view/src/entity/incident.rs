@@ -1,13 +1,21 @@
 //! Incidents.
 
-use skep_search::FieldKind;
+use skep_protocol::IncidentRecord;
 
-use super::state::IncidentState;
-use super::{
-    Access, Column, Entity, choice, element_id, integer, key, relation, tenant, tenant_of, text,
-    time,
-};
-use crate::cause::cause_hash;
+use super::*;
+
+row! {
+    Incident in "incident", from incident: IncidentRecord;
+    instance: u64 = incident.process_instance_key,
+    definition: u64 = incident.process_definition_key,
+    element_id: String = incident.element_id.clone(),
+    element: u64 = incident.element_instance_key,
+    job: u64 = incident.job_key,
+    error_type: i32 = incident.error_type,
+    error_message: String = incident.error_message.clone(),
+    error_hash: i32 = cause::java_hash(&cause::without_values(&incident.error_message)),
+    state: u8, created: i64, ended: i64,
+}
 
 /// Open and resolved incidents.
 pub const INCIDENTS: Entity = Entity {
@@ -15,7 +23,35 @@ pub const INCIDENTS: Entity = Entity {
     one: "an incident",
     from: "incident i LEFT JOIN process_definition d ON d.key = i.definition",
     access: Access::of_process("i.definition"),
-    columns: COLUMNS,
+    columns: &[
+        key("incidentKey", "i.key").ordered().lookup(),
+        key("processDefinitionKey", "i.definition"),
+        text("processDefinitionId", "d.id"),
+        key("processInstanceKey", "i.instance").lookup(),
+        root("(SELECT root FROM process_instance WHERE key = i.instance)"),
+        choice("errorType", "i.error_type", ERROR_TYPES),
+        Column::new("errorMessage", FieldKind::Prose, "i.error_message"),
+        element_id("i.element_id"),
+        key("elementInstanceKey", "i.element").lookup(),
+        time("creationTime", "i.created"),
+        choice("state", "i.state", IncidentState::NAMES).implies(&["ACTIVE"], "i.ended IS NULL"),
+        key("jobKey", "nullif(i.job, 0)")
+            .or_null()
+            .via("i.instance IN (SELECT instance FROM job WHERE key IN ($))"),
+        tenant(tenant_of!("i.definition")),
+        relation(
+            OF_PROCESS_INSTANCE,
+            "i.instance IN (WITH RECURSIVE called (key) AS (SELECT $ UNION SELECT p.key FROM called JOIN \
+             process_instance p ON p.parent = called.key AND p.parent != 0) SELECT key FROM called)",
+        ),
+        relation(
+            OF_ELEMENT_INSTANCE,
+            "i.key IN (SELECT key FROM incident WHERE element = $ UNION ALL SELECT incident FROM trouble WHERE place = $)",
+        ),
+        integer("causeHashCode", cause_hash!()).hidden().only_filters(),
+        // Clients of Camunda 8.11 require the field.
+        integer("storageOrdinal", "NULL").or_null().only_shown(),
+    ],
     of_its_partition: &["incidentKey", "processInstanceKey", "elementInstanceKey", "jobKey"],
     is_everywhere: false,
     has_alternatives: false,
@@ -46,38 +82,6 @@ pub const ERROR_TYPES: &[&str] = &[
     "AD_HOC_SUB_PROCESS_NO_RETRIES",
     "UNSPECIFIED",
     "SECRET_RESOLUTION_ERROR",
-];
-
-const COLUMNS: &[Column] = &[
-    key("incidentKey", "i.key").walked().lookup(),
-    key("processDefinitionKey", "i.definition"),
-    text("processDefinitionId", "d.id"),
-    key("processInstanceKey", "i.instance").lookup(),
-    key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = i.instance)")
-        .or_null()
-        .only_shown(),
-    choice("errorType", "i.error_type", ERROR_TYPES),
-    Column::new("errorMessage", FieldKind::Prose, "i.error_message"),
-    element_id("i.element_id"),
-    key("elementInstanceKey", "i.element").lookup(),
-    time("creationTime", "i.created"),
-    choice("state", "i.state", IncidentState::NAMES).implies(&["ACTIVE"], "i.ended IS NULL"),
-    key("jobKey", "nullif(i.job, 0)")
-        .or_null()
-        .led("i.instance IN (SELECT instance FROM job WHERE key IN ($))"),
-    tenant(tenant_of!("i.definition")),
-    relation(
-        OF_PROCESS_INSTANCE,
-        "i.instance IN (WITH RECURSIVE called (key) AS (SELECT $ UNION SELECT p.key FROM called JOIN \
-         process_instance p ON p.parent = called.key AND p.parent != 0) SELECT key FROM called)",
-    ),
-    relation(
-        OF_ELEMENT_INSTANCE,
-        "i.key IN (SELECT key FROM incident WHERE element = $ UNION ALL SELECT incident FROM trouble WHERE place = $)",
-    ),
-    integer("causeHashCode", cause_hash!()).hidden().only_filters(),
-    // Clients of Camunda 8.11 require the field.
-    integer("storageOrdinal", "NULL").or_null().only_shown(),
 ];
 
 #[cfg(test)]

@@ -1,10 +1,6 @@
 //! The recorded steps of a process instance, and whether any are missing.
 
-use super::{
-    Access, Column, ELEMENT_TYPES, Entity, Selectivity, Shown, boolean, choice, integer, key,
-    relation, text, time,
-};
-use crate::steps::{Cause, Kind};
+use super::*;
 
 /// The relation of a step to its process instance.
 pub const STEP_OF_INSTANCE: &str = "the process instance that took it";
@@ -19,7 +15,7 @@ pub const INSTANCE_STEPS: Entity = Entity {
     columns: &[
         integer("position", "s.position"),
         integer("ordinal", "s.ordinal").also_key(),
-        choice("type", "s.kind", Kind::NAMES),
+        choice("type", "s.kind", StepKind::NAMES),
         time("timestamp", "c.time").only_filters(),
         key("processInstanceKey", "s.instance").only_shown(),
         key("processDefinitionKey", "c.definition").only_shown(),
@@ -29,7 +25,7 @@ pub const INSTANCE_STEPS: Entity = Entity {
         key("scopeKey", "(s.instance + s.scope)").or_null().only_filters(),
         text("name", "(CASE WHEN s.kind != 0 THEN s.name END)").or_null().only_filters(),
         Column { shown: Shown::Value, ..text("value", "coalesce(s.value, '')").only_filters() },
-        choice("cause", "c.cause", Cause::NAMES).or_null().only_filters(),
+        choice("cause", "c.cause", StepCause::NAMES).or_null().only_filters(),
         key("causeKey", "c.cause_key").or_null().only_filters(),
         text("causeName", "c.name").or_null().only_filters(),
         text("worker", "c.worker").or_null().only_filters(),
@@ -42,6 +38,14 @@ pub const INSTANCE_STEPS: Entity = Entity {
     is_everywhere: false,
     has_alternatives: false,
 };
+
+const _: () = assert!(
+    StepKind::Command as u8 == 0
+        && StepKind::Gap as u8 == 1
+        && StepKind::ElementCompleted as u8 == 2
+        && StepKind::ElementTerminated as u8 == 3,
+    "queries have the numbers"
+);
 
 /// The end of the instance `p` is recorded, or everything after its last command has been.
 macro_rules! is_current {

@@ -1,10 +1,27 @@
 //! Jobs.
 
-use super::state::JobState;
-use super::{
-    Access, Column, Entity, boolean, business_id_of, choice, element_id, instances_of_elements,
-    integer, key, tenant, tenant_of, text, time,
-};
+use skep_protocol::JobRecord;
+
+use super::*;
+
+row! {
+    Job in "job", from job: JobRecord;
+    instance: u64 = job.process_instance_key,
+    definition: u64 = job.process_definition_key,
+    element_id: Id = Id::new(&job.element_id),
+    element: u64 = job.element_instance_key,
+    job_type: Id = Id::new(&job.job_type),
+    worker: Id,
+    kind: i32 = job.kind,
+    listener_event: i32 = job.listener_event,
+    state: u8,
+    retries: i32 = job.retries,
+    priority: i32 = job.priority,
+    deadline: i64,
+    headers: String = (!job.headers.is_empty()).then(|| json_headers(&job.headers)),
+    error_code: String, error_message: String, is_denied: bool, denied_reason: String,
+    created: i64, updated: i64, ended: i64, failed: i64,
+}
 
 /// Open and ended jobs.
 pub const JOBS: Entity = Entity {
@@ -12,7 +29,34 @@ pub const JOBS: Entity = Entity {
     one: "a job",
     from: "job j LEFT JOIN process_definition d ON d.key = j.definition",
     access: Access::of_process("j.definition"),
-    columns: COLUMNS,
+    columns: &[
+        key("jobKey", "j.key").ordered().lookup(),
+        text("type", "j.job_type"),
+        text("worker", "coalesce(j.worker, '')"),
+        choice("state", "j.state", JobState::NAMES).implies(OPEN, "j.ended IS NULL"),
+        choice("kind", "j.kind", KINDS),
+        choice("listenerEventType", "j.listener_event", LISTENER_EVENTS),
+        integer("retries", "j.retries"),
+        integer("priority", "coalesce(j.priority, 0)"),
+        boolean("hasFailedWithRetriesLeft", "(j.state = 2 AND j.retries > 0)"),
+        time("deadline", "nullif(j.deadline, 0)").or_null(),
+        text("errorCode", "nullif(j.error_code, '')").or_null(),
+        text("errorMessage", "nullif(j.error_message, '')").or_null(),
+        boolean("isDenied", "j.is_denied").or_null(),
+        text("deniedReason", "nullif(j.denied_reason, '')").or_null(),
+        element_id("j.element_id").or_null(),
+        key("elementInstanceKey", "j.element").via(of_elements!("j.instance")),
+        text("processDefinitionId", "d.id"),
+        key("processDefinitionKey", "j.definition"),
+        key("processInstanceKey", "j.instance").lookup(),
+        root("(SELECT root FROM process_instance WHERE key = j.instance)"),
+        text("businessId", BUSINESS_ID).or_null().only_shown(),
+        time("creationTime", "j.created").or_null(),
+        time("lastUpdateTime", "j.updated").or_null().only_filters(),
+        time("endTime", "j.ended").end(),
+        tenant(tenant_of!("j.definition")),
+        text("customHeaders", "j.headers").only_shown().json("{}"),
+    ],
     of_its_partition: &["jobKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
     has_alternatives: false,
@@ -47,45 +91,11 @@ const OPEN: &[&str] = &[
     "MIGRATED",
 ];
 
-const COLUMNS: &[Column] = &[
-    key("jobKey", "j.key").walked().lookup(),
-    text("type", "j.job_type"),
-    text("worker", "coalesce(j.worker, '')"),
-    choice("state", "j.state", JobState::NAMES).implies(OPEN, "j.ended IS NULL"),
-    choice("kind", "j.kind", KINDS),
-    choice("listenerEventType", "j.listener_event", LISTENER_EVENTS),
-    integer("retries", "j.retries"),
-    integer("priority", "coalesce(j.priority, 0)"),
-    boolean("hasFailedWithRetriesLeft", "(j.state = 2 AND j.retries > 0)"),
-    time("deadline", "nullif(j.deadline, 0)").or_null(),
-    text("errorCode", "nullif(j.error_code, '')").or_null(),
-    text("errorMessage", "nullif(j.error_message, '')").or_null(),
-    boolean("isDenied", "j.is_denied").or_null(),
-    text("deniedReason", "nullif(j.denied_reason, '')").or_null(),
-    element_id("j.element_id").or_null(),
-    key("elementInstanceKey", "j.element").led(concat!("j.instance IN ", instances_of_elements!())),
-    text("processDefinitionId", "d.id"),
-    key("processDefinitionKey", "j.definition"),
-    key("processInstanceKey", "j.instance").lookup(),
-    key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = j.instance)")
-        .or_null()
-        .only_shown(),
-    text(
-        "businessId",
-        concat!(
-            "(SELECT ",
-            business_id_of!("j.key"),
-            " FROM process_instance p WHERE p.key = j.instance)"
-        ),
-    )
-    .or_null()
-    .only_shown(),
-    time("creationTime", "j.created").or_null(),
-    time("lastUpdateTime", "j.updated").or_null().only_filters(),
-    time("endTime", "j.ended").end(),
-    tenant(tenant_of!("j.definition")),
-    text("customHeaders", "j.headers").only_shown().json("{}"),
-];
+const BUSINESS_ID: &str = concat!(
+    "(SELECT ",
+    business_id_of!("j.key"),
+    " FROM process_instance p WHERE p.key = j.instance)"
+);
 
 #[cfg(test)]
 mod tests {

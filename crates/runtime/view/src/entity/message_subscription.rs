@@ -1,10 +1,21 @@
 //! Message subscriptions of catch elements and start events.
 
-use super::state::{SubscriptionKind, SubscriptionState};
-use super::{
-    Access, Column, Entity, business_id_of, choice, element_id, instances_of_business_ids,
-    instances_of_elements, integer, key, tenant, tenant_of, text, time,
-};
+use skep_protocol::ProcessMessageSubscriptionRecord;
+
+use super::*;
+
+row! {
+    MessageSubscription in "message_subscription", from subscription: ProcessMessageSubscriptionRecord;
+    instance: u64 = subscription.process_instance_key,
+    definition: u64 = subscription.process_definition_key,
+    element_id: String = subscription.element_id.clone(),
+    element: u64 = subscription.element_instance_key,
+    kind: u8 = SubscriptionKind::Process.number(),
+    state: u8,
+    message_name: String = subscription.message_name.clone(),
+    correlation_key: String = subscription.correlation_key.clone(),
+    updated: i64,
+}
 
 /// Open and closed message subscriptions.
 pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
@@ -16,42 +27,38 @@ pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
            LEFT JOIN process_instance p ON p.key = s.instance \
            LEFT JOIN element n ON n.definition = s.definition AND n.id = s.element_id",
     access: Access::of_process("s.definition"),
-    columns: COLUMNS,
+    columns: &[
+        key("messageSubscriptionKey", "s.key").lookup(),
+        choice("messageSubscriptionState", "s.state", SubscriptionState::NAMES)
+            .implies(&["CREATED"], "s.state = 0"),
+        choice("messageSubscriptionType", "s.kind", SubscriptionKind::NAMES),
+        text("messageName", "s.message_name"),
+        text("correlationKey", "nullif(s.correlation_key, '')").or_null(),
+        time("lastUpdatedDate", "s.updated"),
+        element_id("s.element_id"),
+        key("elementInstanceKey", "nullif(s.element, 0)")
+            .or_null()
+            .via(of_elements!("s.instance != 0 AND s.instance")),
+        key("processInstanceKey", "nullif(s.instance, 0)")
+            .or_null()
+            .via("s.instance != 0 AND s.instance IN ($)"),
+        root("p.root"),
+        key("processDefinitionKey", "s.definition").or_null().only_filters(),
+        text("processDefinitionId", "d.id"),
+        text("processDefinitionName", "d.name").or_null(),
+        integer("processDefinitionVersion", "d.version").or_null(),
+        business_id!("s.key", "s.instance != 0 AND s.instance"),
+        tenant(tenant_of!("s.definition")),
+        text("toolName", "n.properties ->> '$.\"io.camunda.tool:name\"'").or_null(),
+        text("inboundConnectorType", "n.properties ->> '$.\"inbound.type\"'").or_null(),
+        text("toolProperties", "json_remove(n.properties, '$.\"inbound.type\"')")
+            .only_shown()
+            .json("{}"),
+    ],
     of_its_partition: &["messageSubscriptionKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
     has_alternatives: false,
 };
-
-const COLUMNS: &[Column] = &[
-    key("messageSubscriptionKey", "s.key").lookup(),
-    choice("messageSubscriptionState", "s.state", SubscriptionState::NAMES)
-        .implies(&["CREATED"], "s.state = 0"),
-    choice("messageSubscriptionType", "s.kind", SubscriptionKind::NAMES),
-    text("messageName", "s.message_name"),
-    text("correlationKey", "nullif(s.correlation_key, '')").or_null(),
-    time("lastUpdatedDate", "s.updated"),
-    element_id("s.element_id"),
-    key("elementInstanceKey", "nullif(s.element, 0)")
-        .or_null()
-        .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_elements!())),
-    key("processInstanceKey", "nullif(s.instance, 0)")
-        .or_null()
-        .led("s.instance != 0 AND s.instance IN ($)"),
-    key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    key("processDefinitionKey", "s.definition").or_null().only_filters(),
-    text("processDefinitionId", "d.id"),
-    text("processDefinitionName", "d.name").or_null(),
-    integer("processDefinitionVersion", "d.version").or_null(),
-    text("businessId", business_id_of!("s.key"))
-        .or_null()
-        .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_business_ids!())),
-    tenant(tenant_of!("s.definition")),
-    text("toolName", "n.properties ->> '$.\"io.camunda.tool:name\"'").or_null(),
-    text("inboundConnectorType", "n.properties ->> '$.\"inbound.type\"'").or_null(),
-    text("toolProperties", "json_remove(n.properties, '$.\"inbound.type\"')")
-        .only_shown()
-        .json("{}"),
-];
 
 #[cfg(test)]
 mod tests {

@@ -1,11 +1,18 @@
-//! What can be searched for: every entity with its fields, declared once.
+//! The searchable entities. Each is declared in one file:
 //!
-//! A field is the name in requests and answers, what it holds, and the SQL that says it. Cursors name fields by
-//! their number: a new field goes to the end of its list.
+//! - `row!` lists the columns of its table, and the record field that each is copied from.
+//! - The [`Entity`] lists its fields: the name in requests and responses, the type and the SQL. Filters, sort orders,
+//!   results and the OpenAPI document follow from it.
+//!
+//! To make a record field searchable, add it to both, and add its column to `EXTENSIONS` in `schema/mod.rs`. Cursors
+//! identify fields by number, so a new field goes to the end of its list.
 
+pub(crate) mod access;
 mod agent;
-pub(crate) mod audit_log;
-pub(crate) mod batch_operation;
+mod audit_log;
+mod batch_operation;
+pub(crate) mod cause;
+pub(crate) mod column;
 mod decision_definition;
 mod decision_instance;
 mod decision_requirements;
@@ -20,39 +27,25 @@ mod message_subscription;
 mod process_definition;
 mod process_instance;
 mod resource;
-mod sql;
+pub(crate) mod sql;
 pub(crate) mod state;
+pub mod trace;
 mod user_task;
 mod variable;
 
+use skep_protocol::Header;
 use skep_search::{Field, FieldKind};
 
-use self::sql::{
-    business_id_of, completed_by, instances_of_business_ids, instances_of_elements, keywords,
-};
-use crate::access::Access;
-use crate::question::Values;
-use crate::tenant::tenant_of;
+use self::{cause::cause_hash, column::*, sql::*, state::*};
+use crate::schema::row::{Id, row};
 
-pub use agent::{AGENT_DEFINITIONS, AGENT_HISTORY, AGENT_INSTANCES, HISTORY_OF_AGENT};
-pub use audit_log::{AUDIT_LOG, AUDIT_OF_TASK};
-pub use batch_operation::{BATCH_ITEMS, BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
-pub use decision_definition::DECISION_DEFINITIONS;
-pub use decision_instance::DECISION_INSTANCES;
-pub use decision_requirements::DECISION_REQUIREMENTS;
-pub use element_instance::{ELEMENT_INSTANCES, ELEMENT_TYPES};
-pub use imported_key::IMPORTED_KEYS;
-pub use incident::{ERROR_TYPES, INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
-pub use instance_step::{INSTANCE_STEPS, STEP_COVERAGE, STEP_OF_INSTANCE};
-pub use job::JOBS;
-pub use job_user_task::JOB_USER_TASKS;
-pub use message_correlation::MESSAGE_CORRELATIONS;
-pub use message_subscription::MESSAGE_SUBSCRIPTIONS;
-pub use process_definition::PROCESS_DEFINITIONS;
-pub use process_instance::PROCESS_INSTANCES;
-pub use resource::RESOURCES;
-pub use user_task::USER_TASKS;
-pub use variable::{EFFECTIVE_FOR_TASK, TASK_SNAPSHOT, TASK_VARIABLES, VARIABLES, VISIBLE_TO_TASK};
+pub use self::{
+    access::Access, agent::*, audit_log::*, batch_operation::*, decision_definition::*,
+    decision_instance::*, decision_requirements::*, element_instance::*, imported_key::*,
+    incident::*, instance_step::*, job::*, job_user_task::*, message_correlation::*,
+    message_subscription::*, process_definition::*, process_instance::*, resource::*, user_task::*,
+    variable::*,
+};
 
 /// Every entity that clients can search by name.
 pub const ALL: &[&Entity] = &[
@@ -201,241 +194,27 @@ pub enum Format {
     Objects,
 }
 
-/// A field of an entity: its name in requests and responses, its SQL, and hints for the query planner.
-#[derive(Debug)]
-pub(crate) struct Column {
-    pub(crate) name: &'static str,
-    pub(crate) kind: FieldKind,
-    pub(crate) sql: &'static str,
-    /// Replaces `sql` in a restricted query; `$` is the condition that a batch item is in the caller's tenants.
-    pub(crate) restricted: Option<&'static str>,
-    pub(crate) sorts: bool,
-    pub(crate) filters: bool,
-    pub(crate) shown: Shown,
-    /// The value is a JSON array. A condition matches if it matches any of its strings.
-    pub(crate) is_list: bool,
-    /// `sql` is a whole condition, in which `$` stands for the operand.
-    pub(crate) is_relation: bool,
-    /// It is part of the entity's unique key.
-    pub(crate) is_also_key: bool,
-    /// Only the response for a single row includes it.
-    pub(crate) is_detail: bool,
-    /// It belongs to rows of another table. All conditions on that table must match the same row.
-    pub(crate) beside: Option<&'static Related>,
-    /// Some values, and an indexed condition that holds for all rows that have one of them.
-    pub(crate) implies: Option<(&'static [&'static str], &'static str)>,
-    /// An index returns the rows in the order of this field.
-    pub(crate) is_walked: bool,
-    /// An indexed condition that holds for all rows with one of some values; `$` is a query for those values.
-    pub(crate) led: Option<&'static str>,
-    /// Like `via`, but it holds only for open rows.
-    pub(crate) open_index: Option<&'static str>,
-    /// How many rows match one value.
-    pub(crate) selectivity: Selectivity,
-    /// It is NULL exactly for open rows, which have an index.
-    pub(crate) is_end: bool,
+/// How long values are returned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
+#[repr(i32)]
+pub enum Values {
+    /// Truncated, with the field `isTruncated`.
+    Cut = 0,
+    /// Complete, with the field `isTruncated`.
+    Whole = 1,
+    /// Complete, without that field: the response for a single row.
+    Alone = 2,
 }
 
-/// How many rows match a condition, the most selective first. SQLite has no statistics and rates all indexes alike, so this
-/// decides which ones it may use.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Selectivity {
-    /// The rows of one key or instance, independent of the size of the history.
-    Lookup,
-    /// The rows that are open, have a variable with some value, or are in a batch operation.
-    Subset,
-    /// The rows of one model element: a fraction of the history.
-    Element,
-    /// Unknown.
-    Any,
+/// Strings as a JSON array.
+fn json_list(texts: &[String]) -> String {
+    serde_json::to_string(texts).unwrap_or_else(|_| "[]".to_owned())
 }
 
-/// Semi-joins with another table. `$` stands for the conditions on its rows.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Related {
-    /// Selects the related rows first, and from them the rows of the entity.
-    pub(crate) collect: &'static str,
-    /// Tests one row of the entity.
-    pub(crate) probe: &'static str,
-    /// For tables that grow with the history: the rows that `collect` would read.
-    pub(crate) estimate: Option<&'static str>,
-}
-
-/// How a field appears in responses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shown {
-    /// It is omitted.
-    No,
-    /// It is never null; a missing key is -1.
-    Always,
-    /// A missing value is null.
-    OrNull,
-    /// The stored JSON, or this default.
-    Json(&'static str),
-    /// A string that may be truncated, followed by the field `isTruncated`.
-    Value,
-}
-
-impl Column {
-    pub(crate) fn is_shown(&self, values: Values) -> bool {
-        self.shown != Shown::No && (!self.is_detail || values == Values::Alone)
-    }
-
-    const fn new(name: &'static str, kind: FieldKind, sql: &'static str) -> Self {
-        let sorts = !matches!(kind, FieldKind::Prose);
-        Self {
-            name,
-            kind,
-            sql,
-            restricted: None,
-            sorts,
-            filters: true,
-            shown: Shown::Always,
-            is_list: false,
-            is_relation: false,
-            is_also_key: false,
-            is_detail: false,
-            beside: None,
-            implies: None,
-            is_walked: false,
-            led: None,
-            open_index: None,
-            selectivity: Selectivity::Any,
-            is_end: false,
-        }
-    }
-
-    const fn or_null(self) -> Self {
-        Self { shown: Shown::OrNull, ..self }
-    }
-
-    const fn json(self, missing: &'static str) -> Self {
-        Self { shown: Shown::Json(missing), ..self }
-    }
-
-    const fn list(self) -> Self {
-        Self { is_list: true, ..self }
-    }
-
-    const fn hidden(self) -> Self {
-        Self { shown: Shown::No, ..self }
-    }
-
-    const fn only_filters(self) -> Self {
-        Self { sorts: false, ..self }
-    }
-
-    const fn only_sorts(self) -> Self {
-        Self { filters: false, ..self }
-    }
-
-    const fn also_key(self) -> Self {
-        Self { is_also_key: true, ..self }
-    }
-
-    const fn detail(self) -> Self {
-        Self { is_detail: true, ..self }
-    }
-
-    const fn beside(self, related: &'static Related) -> Self {
-        Self { beside: Some(related), sorts: false, shown: Shown::No, ..self }
-    }
-
-    const fn implies(self, choices: &'static [&'static str], sql: &'static str) -> Self {
-        Self { implies: Some((choices, sql)), ..self }
-    }
-
-    const fn restricted(self, sql: &'static str) -> Self {
-        Self { restricted: Some(sql), ..self }
-    }
-
-    const fn walked(self) -> Self {
-        Self { is_walked: true, ..self }
-    }
-
-    const fn led(self, sql: &'static str) -> Self {
-        Self { led: Some(sql), ..self.lookup() }
-    }
-
-    const fn open_index(self, sql: &'static str) -> Self {
-        Self { open_index: Some(sql), ..self }
-    }
-
-    const fn lookup(self) -> Self {
-        Self { selectivity: Selectivity::Lookup, ..self }
-    }
-
-    const fn subset(self) -> Self {
-        Self { selectivity: Selectivity::Subset, ..self }
-    }
-
-    const fn end(self) -> Self {
-        Self { is_end: true, ..self.or_null() }
-    }
-
-    const fn only_shown(self) -> Self {
-        Self { sorts: false, filters: false, ..self }
-    }
-}
-
-pub(crate) const fn key(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Key, sql)
-}
-
-/// The key of a batch operation or of its item.
-const fn opaque_key(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::OpaqueKey, sql)
-}
-
-/// An element id, in a table that has an index on it.
-const fn element_id(sql: &'static str) -> Column {
-    Column { selectivity: Selectivity::Element, ..text("elementId", sql) }
-}
-
-pub(crate) const fn text(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Text, sql)
-}
-
-const fn time(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Time, sql)
-}
-
-pub(crate) const fn integer(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Integer, sql)
-}
-
-const fn boolean(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Boolean, sql)
-}
-
-/// An enumeration, stored as the index of its name.
-const fn choice(name: &'static str, sql: &'static str, names: &'static [&'static str]) -> Column {
-    Column::new(name, FieldKind::Choice(names), sql)
-}
-
-/// A list of strings, stored as a JSON array.
-const fn texts(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::All, sql).only_filters().list().json("[]")
-}
-
-/// A filter on the variables of the process instance or scope whose key the SQL yields.
-const fn variables(name: &'static str, sql: &'static str) -> Column {
-    Column::new(name, FieldKind::Variables, sql).only_filters().hidden()
-}
-
-/// One bound of a time range; `$` is the time in the request.
-pub(crate) const fn bound(name: &'static str, sql: &'static str) -> Column {
-    Column { is_relation: true, ..time(name, sql).only_filters().hidden() }
-}
-
-/// A condition that comes from the request path instead of the filter; `$` is the key in the path.
-pub(crate) const fn relation(name: &'static str, sql: &'static str) -> Column {
-    Column { is_relation: true, ..key(name, sql).only_shown().hidden().lookup() }
-}
-
-/// The tenant of a row; see [`tenant_of`].
-pub(crate) const fn tenant(sql: &'static str) -> Column {
-    text("tenantId", sql)
+/// Headers as a JSON object. Of two with the same name the later one wins.
+fn json_headers(headers: &[Header]) -> String {
+    let pairs = headers.iter().map(|header| (header.key.clone(), header.value.clone().into()));
+    serde_json::Value::Object(pairs.collect()).to_string()
 }
 
 #[cfg(test)]

@@ -1,13 +1,24 @@
 //! Process instances.
 
-use skep_search::FieldKind;
+use skep_protocol::{ProcessInstanceBusinessIdRecord, ProcessInstanceRecord};
 
-use super::state::{ElementState, InstanceState};
-use super::{
-    Access, Column, Entity, Related, boolean, choice, element_id, instances_of_elements, integer,
-    key, opaque_key, tenant, tenant_of, text, texts, time, variables,
-};
-use crate::cause::cause_hash;
+use super::*;
+
+row! {
+    ProcessInstance in "process_instance", from instance: ProcessInstanceRecord;
+    definition: u64 = instance.process_definition_key,
+    parent: u64 = instance.parent_process_instance_key,
+    parent_element: u64 = instance.parent_element_instance_key,
+    root: u64,
+    business_id: String = instance.business_id.clone(),
+    tags: String = (!instance.tags.is_empty()).then(|| json_list(&instance.tags)),
+    state: u8, started: i64, ended: i64, suspended: i64, flows: String,
+}
+
+row! {
+    LateBusinessId in "late_business_id", from assignment: ProcessInstanceBusinessIdRecord;
+    first: u64 = assignment.first_key,
+}
 
 /// Running and ended process instances.
 pub const PROCESS_INSTANCES: Entity = Entity {
@@ -15,7 +26,53 @@ pub const PROCESS_INSTANCES: Entity = Entity {
     one: "a process instance",
     from: "process_instance p LEFT JOIN process_definition d ON d.key = p.definition",
     access: Access::ProcessInstance,
-    columns: COLUMNS,
+    columns: &[
+        key("processInstanceKey", "p.key").ordered().lookup(),
+        text("processDefinitionId", "d.id"),
+        text("processDefinitionName", "d.name").or_null(),
+        integer("processDefinitionVersion", "d.version"),
+        text("processDefinitionVersionTag", "nullif(d.version_tag, '')").or_null(),
+        key("processDefinitionKey", "p.definition"),
+        key("parentProcessInstanceKey", "nullif(p.parent, 0)")
+            .or_null()
+            .via("p.parent != 0 AND p.parent IN ($)"),
+        key("parentElementInstanceKey", "nullif(p.parent_element, 0)")
+            .or_null()
+            .via(of_elements!("p.parent != 0 AND p.parent")),
+        root("p.root"),
+        time("startDate", "p.started").ordered(),
+        time("endDate", "p.ended").end(),
+        time("suspendedDate", "nullif(p.suspended, 0)").or_null(),
+        choice("state", "p.state", InstanceState::NAMES)
+            .implies(&["ACTIVE", "SUSPENDED"], "p.ended IS NULL"),
+        boolean("hasIncident", "(p.key IN (SELECT place FROM trouble))").subset(),
+        tenant(tenant_of!("p.definition")),
+        text("businessId", "nullif(p.business_id, '')")
+            .or_null()
+            .via("p.business_id != '' AND p.business_id IN ($)"),
+        texts("tags", "p.tags"),
+        variables("variables", "p.key"),
+        Column::new("errorMessage", FieldKind::Prose, "i.error_message")
+            .subset()
+            .related(OF_INCIDENT),
+        integer("incidentErrorHashCode", "i.error_hash").subset().related(OF_INCIDENT),
+        boolean("hasRetriesLeft", HAS_RETRIES_LEFT)
+            .hidden()
+            .only_filters()
+            .implies(&["true"], WITH_RETRIES_LEFT),
+        element_id("e.element_id").related(OF_ELEMENT),
+        choice("elementInstanceState", "e.state", ElementState::NAMES)
+            .implies(&["ACTIVE"], "p.ended IS NULL")
+            .related(OF_ELEMENT),
+        // The plus keeps SQLite from looking up every row of `trouble` for each instance.
+        boolean("hasElementInstanceIncident", "(+e.key IN (SELECT place FROM trouble))")
+            .implies(&["true"], "p.key IN (SELECT place FROM trouble)")
+            .related(OF_ELEMENT),
+        opaque_key("batchOperationKey", "b.operation").subset().related(OF_BATCH),
+        // The name that clients before Camunda 8.8 send.
+        opaque_key("batchOperationId", "b.operation").subset().related(OF_BATCH),
+        integer("incidentCauseHashCode", cause_hash!()).subset().related(OF_INCIDENT),
+    ],
     of_its_partition: &[
         "processInstanceKey",
         "parentProcessInstanceKey",
@@ -24,52 +81,6 @@ pub const PROCESS_INSTANCES: Entity = Entity {
     is_everywhere: false,
     has_alternatives: true,
 };
-
-const COLUMNS: &[Column] = &[
-    key("processInstanceKey", "p.key").walked().lookup(),
-    text("processDefinitionId", "d.id"),
-    text("processDefinitionName", "d.name").or_null(),
-    integer("processDefinitionVersion", "d.version"),
-    text("processDefinitionVersionTag", "nullif(d.version_tag, '')").or_null(),
-    key("processDefinitionKey", "p.definition"),
-    key("parentProcessInstanceKey", "nullif(p.parent, 0)")
-        .or_null()
-        .led("p.parent != 0 AND p.parent IN ($)"),
-    key("parentElementInstanceKey", "nullif(p.parent_element, 0)")
-        .or_null()
-        .led(concat!("p.parent != 0 AND p.parent IN ", instances_of_elements!())),
-    key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    time("startDate", "p.started").walked(),
-    time("endDate", "p.ended").end(),
-    time("suspendedDate", "nullif(p.suspended, 0)").or_null(),
-    choice("state", "p.state", InstanceState::NAMES)
-        .implies(&["ACTIVE", "SUSPENDED"], "p.ended IS NULL"),
-    boolean("hasIncident", "(p.key IN (SELECT place FROM trouble))").subset(),
-    tenant(tenant_of!("p.definition")),
-    text("businessId", "nullif(p.business_id, '')")
-        .or_null()
-        .led("p.business_id != '' AND p.business_id IN ($)"),
-    texts("tags", "p.tags"),
-    variables("variables", "p.key"),
-    Column::new("errorMessage", FieldKind::Prose, "i.error_message").subset().beside(OF_INCIDENT),
-    integer("incidentErrorHashCode", "i.error_hash").subset().beside(OF_INCIDENT),
-    boolean("hasRetriesLeft", HAS_RETRIES_LEFT)
-        .hidden()
-        .only_filters()
-        .implies(&["true"], WITH_RETRIES_LEFT),
-    element_id("e.element_id").beside(OF_ELEMENT),
-    choice("elementInstanceState", "e.state", ElementState::NAMES)
-        .implies(&["ACTIVE"], "p.ended IS NULL")
-        .beside(OF_ELEMENT),
-    // The plus keeps SQLite from looking up every row of `trouble` for each instance.
-    boolean("hasElementInstanceIncident", "(+e.key IN (SELECT place FROM trouble))")
-        .implies(&["true"], "p.key IN (SELECT place FROM trouble)")
-        .beside(OF_ELEMENT),
-    opaque_key("batchOperationKey", "b.operation").subset().beside(OF_BATCH),
-    // The name that clients before Camunda 8.8 send.
-    opaque_key("batchOperationId", "b.operation").subset().beside(OF_BATCH),
-    integer("incidentCauseHashCode", cause_hash!()).subset().beside(OF_INCIDENT),
-];
 
 /// Open incidents.
 const OF_INCIDENT: &Related = &Related {
@@ -100,3 +111,29 @@ const HAS_RETRIES_LEFT: &str =
 /// A job that has failed is open.
 const WITH_RETRIES_LEFT: &str =
     "p.key IN (SELECT instance FROM job WHERE ended IS NULL AND state = 2)";
+
+/// Adds a word to a space-separated list, unless the list has it.
+pub(crate) fn add_word(words: &mut String, word: &str) {
+    // Most words are new, and the substring search is much quicker than splitting.
+    if words.contains(word) && words.split(' ').any(|known| known == word) {
+        return;
+    }
+    if !words.is_empty() {
+        words.push(' ');
+    }
+    words.push_str(word);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::add_word;
+
+    #[test]
+    fn a_word_that_is_part_of_another_one_is_added() {
+        let mut words = String::new();
+        for word in ["flow_12", "flow_1", "flow_12", "12", "flow_1"] {
+            add_word(&mut words, word);
+        }
+        assert_eq!(words, "flow_12 flow_1 12");
+    }
+}

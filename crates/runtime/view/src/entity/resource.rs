@@ -1,8 +1,18 @@
 //! Deployed files other than processes, decisions and forms.
 
-use skep_protocol::permission;
+use skep_protocol::{DeployedResourceRecord, permission};
 
-use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
+use super::*;
+
+row! {
+    Resource in "resource", from resource: DeployedResourceRecord;
+    id: String = resource.resource_id.clone(),
+    name: String = resource.resource_name.clone(),
+    version: u32 = resource.version,
+    version_tag: String = resource.version_tag.clone(),
+    deployment: u64 = resource.deployment_key,
+    is_deleted: bool,
+}
 
 /// The resources that are not deleted.
 pub const RESOURCES: Entity = Entity {
@@ -10,18 +20,16 @@ pub const RESOURCES: Entity = Entity {
     one: "a resource",
     from: "(SELECT * FROM resource WHERE NOT is_deleted) r",
     access: Access::Definition(permission!(Resource: Read), "r.key"),
-    columns: COLUMNS,
+    columns: &[
+        key("resourceKey", "r.key").lookup(),
+        text("resourceName", "r.name"),
+        text("resourceId", "r.id"),
+        integer("version", "r.version"),
+        text("versionTag", "nullif(r.version_tag, '')").or_null(),
+        key("deploymentKey", "r.deployment").hidden(),
+        tenant(tenant_of!("r.key")),
+    ],
     of_its_partition: &[],
     is_everywhere: true,
     has_alternatives: false,
 };
-
-const COLUMNS: &[Column] = &[
-    key("resourceKey", "r.key").lookup(),
-    text("resourceName", "r.name"),
-    text("resourceId", "r.id"),
-    integer("version", "r.version"),
-    text("versionTag", "nullif(r.version_tag, '')").or_null(),
-    key("deploymentKey", "r.deployment").hidden(),
-    tenant(tenant_of!("r.key")),
-];

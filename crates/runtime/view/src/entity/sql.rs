@@ -1,20 +1,47 @@
 //! SQL fragments that several entities share. They are macros, so that `concat!` can join them.
 
-/// For `Column::led`: the process instances of the element instances `$`. A process is its own element.
-macro_rules! instances_of_elements {
-    () => {
-        "(SELECT coalesce((SELECT instance FROM element_instance WHERE key = k.value), k.value) FROM ($) k)"
+/// SQL for the tenant of the definition whose key the given SQL yields. Other rows have the tenant of their definition.
+macro_rules! tenant_of {
+    ($key:literal) => {
+        concat!(
+            "coalesce((SELECT tenant_id FROM definition_tenant WHERE definition_key = ",
+            $key,
+            "), '<default>')"
+        )
     };
 }
-pub(super) use instances_of_elements;
+pub(crate) use tenant_of;
 
-/// For `Column::led`: the process instances with the business ids `$`.
-macro_rules! instances_of_business_ids {
+/// The condition that the definitions `l` and `d` belong to the same tenant.
+macro_rules! same_tenant {
     () => {
-        "(SELECT key FROM process_instance WHERE business_id IN ($) AND business_id != '')"
+        concat!(tenant_of!("l.key"), " = ", tenant_of!("d.key"))
     };
 }
-pub(super) use instances_of_business_ids;
+pub(crate) use same_tenant;
+
+/// For `Column::via`: the condition that `$instance` is the process instance of one of the element instances `$`. A process
+/// is its own element.
+macro_rules! of_elements {
+    ($instance:literal) => {
+        concat!(
+            $instance,
+            " IN (SELECT coalesce((SELECT instance FROM element_instance WHERE key = k.value), k.value) FROM ($) k)"
+        )
+    };
+}
+pub(super) use of_elements;
+
+/// The field `businessId` of an entity with this key, which belongs to the process instance `$instance`.
+macro_rules! business_id {
+    ($key:literal, $instance:literal) => {
+        text("businessId", business_id_of!($key)).or_null().via(concat!(
+            $instance,
+            " IN (SELECT key FROM process_instance WHERE business_id IN ($) AND business_id != '')"
+        ))
+    };
+}
+pub(super) use business_id;
 
 /// SQL for the business id of an entity with this key, in the process instance `p`. A late id is only on later entities.
 macro_rules! business_id_of {
@@ -63,26 +90,22 @@ macro_rules! keywords {
         )
     };
     ($task:literal, $name:literal, $alternative:expr) => {
-        Column {
-            is_relation: true,
-            ..texts(
-                $name,
-                concat!(
-                    "(has_keyword($, coalesce(n.name, ",
-                    $task,
-                    ".element_id), d.name, d.id, p.business_id, ",
-                    $task,
-                    ".assignee) OR $ IN (CAST(",
-                    $task,
-                    ".key AS TEXT), CAST(",
-                    $task,
-                    ".instance AS TEXT))",
-                    $alternative,
-                    ")"
-                ),
-            )
-            .hidden()
-        }
+        all_match(
+            $name,
+            concat!(
+                "(has_keyword($, coalesce(n.name, ",
+                $task,
+                ".element_id), d.name, d.id, p.business_id, ",
+                $task,
+                ".assignee) OR $ IN (CAST(",
+                $task,
+                ".key AS TEXT), CAST(",
+                $task,
+                ".instance AS TEXT))",
+                $alternative,
+                ")"
+            ),
+        )
     };
 }
 pub(super) use keywords;

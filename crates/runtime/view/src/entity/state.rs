@@ -1,15 +1,15 @@
 //! Enumerations with their names in the API. Databases store the numbers, so a new variant goes to the end.
 
 macro_rules! states {
-    ($($(#[$doc:meta])* $name:ident { $($variant:ident $text:literal,)* })*) => {$(
+    ($($(#[$doc:meta])* $name:ident { $first:ident $first_text:literal, $($variant:ident $text:literal,)* })*) => {$(
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        #[allow(dead_code, reason = "some are of the contract only")]
-        pub(crate) enum $name { $($variant,)* }
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+        #[allow(dead_code, reason = "some variants exist only in Camunda's API")]
+        pub(crate) enum $name { #[default] $first, $($variant,)* }
 
         impl $name {
             /// The names, by number.
-            pub(crate) const NAMES: &'static [&'static str] = &[$($text,)*];
+            pub(crate) const NAMES: &'static [&'static str] = &[$first_text, $($text,)*];
 
             pub(crate) fn number(self) -> u8 {
                 self as u8
@@ -52,5 +52,41 @@ states! {
     BatchState {
         Active "ACTIVE", Suspended "SUSPENDED", Completed "COMPLETED", Canceled "CANCELED", Created "CREATED",
         Failed "FAILED", PartiallyCompleted "PARTIALLY_COMPLETED",
+    }
+    /// The type of a step in the variable history.
+    StepKind {
+        Command "COMMAND",
+        Gap "GAP",
+        ElementCompleted "ELEMENT_COMPLETED",
+        ElementTerminated "ELEMENT_TERMINATED",
+        ElementActivated "ELEMENT_ACTIVATED",
+        ElementMigrated "ELEMENT_MIGRATED",
+        ElementSnapshot "ELEMENT_SNAPSHOT",
+        FlowTaken "SEQUENCE_FLOW_TAKEN",
+        VariableCreated "VARIABLE_CREATED",
+        VariableUpdated "VARIABLE_UPDATED",
+        VariableSnapshot "VARIABLE_SNAPSHOT",
+        IncidentCreated "INCIDENT_CREATED",
+        IncidentResolved "INCIDENT_RESOLVED",
+    }
+    /// The kind of command that caused a step.
+    StepCause {
+        Engine "ENGINE",
+        Creation "CREATION",
+        JobCompletion "JOB_COMPLETION",
+        JobFailure "JOB_FAILURE",
+        JobError "JOB_ERROR",
+        UserTaskCompletion "USER_TASK_COMPLETION",
+        Message "MESSAGE",
+        Signal "SIGNAL",
+        Timer "TIMER",
+        Condition "CONDITION",
+        VariableUpdate "VARIABLE_UPDATE",
+        IncidentResolution "INCIDENT_RESOLUTION",
+        Modification "MODIFICATION",
+        Migration "MIGRATION",
+        Cancellation "CANCELLATION",
+        Resumption "RESUMPTION",
+        BatchOperation "BATCH_OPERATION",
     }
 }

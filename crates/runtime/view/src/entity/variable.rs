@@ -1,9 +1,6 @@
 //! Variables.
 
-use super::{
-    Access, Column, Entity, Shown, boolean, instances_of_elements, key, relation, tenant,
-    tenant_of, text,
-};
+use super::*;
 use crate::limits::VALUE_CHARS_MAX;
 
 /// The current values of variables.
@@ -12,7 +9,26 @@ pub const VARIABLES: Entity = Entity {
     one: "a variable",
     from: "variable v",
     access: Access::of_process(DEFINITION),
-    columns: COLUMNS,
+    columns: &[
+        key("variableKey", "v.key").ordered().lookup(),
+        text("name", "v.name"),
+        Column { shown: Shown::Value, ..text("value", "v.value") },
+        key("scopeKey", "v.scope").via(concat!(
+            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+             AND s.first + s.more WHERE s.owner IN ($) AND s.is_inner = 0 \
+             UNION ALL SELECT key FROM old_variable WHERE ",
+            of_elements!("instance"),
+            ")"
+        )),
+        key("processInstanceKey", "v.instance").via(
+            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+             AND s.first + s.more WHERE s.owner IN ($) UNION ALL SELECT key FROM old_variable WHERE instance IN ($))",
+        ),
+        root("(SELECT root FROM process_instance WHERE key = v.instance)"),
+        tenant(TENANT),
+        boolean("isTruncated", "(length(v.value) > 8191)").hidden().only_filters(),
+        METADATA,
+    ],
     of_its_partition: &["variableKey", "scopeKey", "processInstanceKey"],
     is_everywhere: false,
     has_alternatives: false,
@@ -24,31 +40,6 @@ const TENANT: &str = tenant_of!("(SELECT definition FROM process_instance WHERE 
 
 /// Clients of Camunda 8.11 require the field. Skep redacts no variable.
 const METADATA: Column = text("metadata", "NULL").only_shown().json(r#"{"protectionModes":[]}"#);
-
-const COLUMNS: &[Column] = &[
-    key("variableKey", "v.key").walked().lookup(),
-    text("name", "v.name"),
-    Column { shown: Shown::Value, ..text("value", "v.value") },
-    key("scopeKey", "v.scope")
-        .led(concat!(
-            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
-             AND s.first + s.more WHERE s.owner IN ($) AND s.is_inner = 0 \
-             UNION ALL SELECT key FROM old_variable WHERE instance IN ",
-            instances_of_elements!(),
-            ")"
-        )),
-    key("processInstanceKey", "v.instance")
-        .led(
-        "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
-         AND s.first + s.more WHERE s.owner IN ($) UNION ALL SELECT key FROM old_variable WHERE instance IN ($))",
-    ),
-    key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
-        .or_null()
-        .only_shown(),
-    tenant(TENANT),
-    boolean("isTruncated", "(length(v.value) > 8191)").hidden().only_filters(),
-    METADATA,
-];
 
 /// The variables in the scopes around the user task `$`, each with its distance from the task. It joins the tables, because
 /// SQLite would materialize the SQL views over them.
@@ -75,9 +66,7 @@ pub const TASK_VARIABLES: Entity = Entity {
         Column { shown: Shown::Value, ..text("value", "v.value").only_sorts() },
         key("scopeKey", "v.scope").only_sorts(),
         key("processInstanceKey", "v.instance").only_sorts(),
-        key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
-            .or_null()
-            .only_shown(),
+        root("(SELECT root FROM process_instance WHERE key = v.instance)"),
         tenant(TENANT).only_sorts(),
         relation(VISIBLE_TO_TASK, concat!("v.key IN (SELECT key FROM ", seen_by_task!(), ")")),
         // The innermost variable of each name: SQLite takes a bare column from the row that has the minimum.
@@ -109,9 +98,7 @@ pub const TASK_SNAPSHOT: Entity = Entity {
         Column { shown: Shown::Value, ..text("value", "v.value").only_sorts() },
         key("scopeKey", "v.scope").only_sorts(),
         key("processInstanceKey", "v.instance").only_sorts(),
-        key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
-            .or_null()
-            .only_shown(),
+        root("(SELECT root FROM process_instance WHERE key = v.instance)"),
         tenant(tenant_of!("u.definition")).only_sorts(),
         relation(VISIBLE_TO_TASK, "u.key = $"),
         relation(EFFECTIVE_FOR_TASK, "u.key = $ AND j.value > 0"),

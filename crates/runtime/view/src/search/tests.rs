@@ -1,4 +1,4 @@
-//! Random searches give what a look at each row gives.
+//! Random searches return the same rows as a scan in Rust.
 
 use std::collections::BTreeMap;
 
@@ -8,15 +8,15 @@ use rand::{Rng, SeedableRng};
 use skep_search::{Alternative, Cell, Condition, Row, Test, Value, compare};
 
 use super::*;
-use crate::batch::{Batch, Element};
-use crate::database::{Database, Written};
-use crate::entity::{ALL, Column, PROCESS_INSTANCES, USER_TASKS};
-use crate::question::Values;
-use crate::row::Id;
+use crate::batch::{Batch, Element, Watermark};
+use crate::database::Database;
+use crate::entity::column::Column;
+use crate::entity::{ALL, PROCESS_INSTANCES, USER_TASKS, Values};
+use crate::schema::row::Id;
 
 const TEXTS: [&str; 6] = ["", "order", "Order", "pay me", "ordér", "a_b%c"];
 
-/// Some variables are as schema 1 had them.
+/// Moves some variables to the tables of schema 1.
 const AS_SCHEMA_1: &str = "
     INSERT INTO old_variable SELECT * FROM variable WHERE key % 3 != 0;
     INSERT INTO old_term SELECT term(name, value), key FROM old_variable;
@@ -54,8 +54,12 @@ fn database(random: &mut SmallRng) -> Database {
         row.ended = has_ended.then(|| random.random_range(5..9));
         let instance = random.random_range(10..40);
         let scope = if random.random_bool(0.5) { 2_000 + key } else { instance };
-        let identity =
-            crate::variables::Identity { key: 1_000 + key, instance, scope, is_update: false };
+        let identity = crate::batch::variables::Identity {
+            key: 1_000 + key,
+            instance,
+            scope,
+            is_update: false,
+        };
         let name = ["a", "b"].choose(random).expect("some");
         let value = ["1", "\"order\"", "null"].choose(random).expect("some");
         batch.variables.add(identity, name, |json| json.push_str(value));
@@ -92,14 +96,14 @@ fn database(random: &mut SmallRng) -> Database {
         (row.message_name, row.correlation_key) = (Some(text(random)), Some(text(random)));
     }
     let database = Database::in_memory().expect("a database");
-    database.write(&batch, Written::default()).expect("written");
+    database.write(&batch, Watermark::default()).expect("written");
     if random.random_bool(0.5) {
-        database.change(|it| it.execute_batch(AS_SCHEMA_1)).expect("changed");
+        database.transact(|it| it.execute_batch(AS_SCHEMA_1)).expect("changed");
     }
     database
 }
 
-/// What a row has in its fields: several values where the database has a list.
+/// The values of a row's fields: several values where the database has a list.
 struct Whole(Vec<Vec<Value>>);
 
 impl Row for Whole {
@@ -132,9 +136,9 @@ impl Whole {
 
 /// All rows of an entity with all fields, without a condition.
 fn all(connection: &Connection, entity: &Entity) -> Vec<Whole> {
-    // What other tables have is not looked at.
+    // Fields of related tables are skipped.
     let sql_of = |column: &Column| {
-        if column.beside.is_some() || column.is_relation { "NULL" } else { column.sql }
+        if column.related.is_some() || column.is_relation { "NULL" } else { column.sql }
     };
     let columns = entity.columns.iter().map(sql_of);
     let sql = format!("SELECT {} FROM {}", columns.collect::<Vec<_>>().join(", "), entity.from);
@@ -167,7 +171,7 @@ fn condition(random: &mut SmallRng, entity: &Entity, rows: &[Whole]) -> Option<C
     let field = fields.choose(random)?;
     let is_compared = !matches!(field.kind, FieldKind::Variables | FieldKind::Or);
     let column = entity.column(field.number)?;
-    if !is_compared || !field.filters || column.beside.is_some() || column.is_relation {
+    if !is_compared || !field.filters || column.related.is_some() || column.is_relation {
         return None;
     }
     let value = |random: &mut SmallRng| {
@@ -229,7 +233,7 @@ fn random_searches_give_what_a_look_at_each_row_gives() {
                 order,
                 after: Vec::new(),
                 limit: 7,
-                // Few rows are found in another way than many.
+                // Few matches use another plan than many.
                 count_max: if random.random_bool(0.5) { 1_000 } else { 2 },
                 any: Vec::new(),
             };
@@ -297,7 +301,7 @@ fn variables_lead_to_whose_they_are() {
                 variable: "a".to_owned(),
                 ..Condition::default()
             };
-            // The variables of each row that fulfil what the condition says or denies.
+            // The variables of each row that match the condition, ignoring its negation.
             let says = Condition { test: test.positive().into(), ..condition.clone() };
             let mut expected: BTreeMap<i64, bool> = BTreeMap::new();
             let read = database.read(|connection| {

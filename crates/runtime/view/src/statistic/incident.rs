@@ -1,10 +1,6 @@
 //! Open incidents. An error is a message without its variable values; a cause also has a definition and an element.
 
-use super::{Merge, Statistic};
-use crate::access::Access;
-use crate::cause::cause_hash;
-use crate::entity::{Entity, integer, key, tenant, text};
-use crate::tenant::tenant_of;
+use super::*;
 
 /// Process instances by error: number, message, instances.
 pub const INCIDENTS_BY_ERROR: Statistic = Statistic {
@@ -13,7 +9,7 @@ pub const INCIDENTS_BY_ERROR: Statistic = Statistic {
     sql: "SELECT i.error_hash, common_message(min(i.error_message), max(i.error_message)), \
           count(DISTINCT i.instance) $found AND i.ended IS NULL AND p.state = 0 GROUP BY i.error_hash",
     counted: None,
-    columns: &[Merge::Name, Merge::Message, Merge::Sum],
+    columns: &[Name, CommonText, Sum],
 };
 
 /// Process instances with one error by process definition: key, id, name, version, instances, tenant.
@@ -26,7 +22,7 @@ pub const INCIDENTS_BY_DEFINITION: Statistic = Statistic {
         " $found AND i.ended IS NULL AND p.state = 0 GROUP BY i.definition"
     ),
     counted: None,
-    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same, Merge::Sum, Merge::Tenant],
+    columns: &[Name, Same, Same, Same, Sum, Tenant],
 };
 
 const ERRORS: Entity = Entity::counted(
@@ -54,19 +50,7 @@ pub const INCIDENTS_BY_CAUSE: Statistic = Statistic {
     ),
     counted: None,
     columns: &[
-        Merge::Name,
-        Merge::Message,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Sum,
-        Merge::Sum,
-        Merge::Earliest,
-        Merge::Tenant,
+        Name, CommonText, Same, Same, Same, Same, Same, Same, Same, Sum, Sum, Earliest, Tenant,
     ],
 };
 

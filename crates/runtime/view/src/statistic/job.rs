@@ -2,9 +2,8 @@
 
 use skep_protocol::permission;
 
-use super::{Merge, Statistic};
-use crate::access::Access;
-use crate::entity::{Column, Entity, bound, text};
+use super::*;
+use crate::entity::state::JobState;
 
 /// By type: type, workers, then count and last time of created, completed and failed jobs.
 pub const JOB_TYPES: Statistic = Statistic {
@@ -14,16 +13,7 @@ pub const JOB_TYPES: Statistic = Statistic {
           max(c.last_created), sum(c.completed), max(c.last_completed), sum(c.failed), max(c.last_failed) \
           $found GROUP BY c.job_type",
     counted: None,
-    columns: &[
-        Merge::Name,
-        Merge::Members,
-        Merge::Sum,
-        Merge::Latest,
-        Merge::Sum,
-        Merge::Latest,
-        Merge::Sum,
-        Merge::Latest,
-    ],
+    columns: &[Name, Members, Sum, Latest, Sum, Latest, Sum, Latest],
 };
 
 /// By worker: worker, then count and last time of the jobs that it activated, completed and failed.
@@ -63,30 +53,47 @@ pub const JOB_ERRORS: Statistic = Statistic {
     sql: "SELECT coalesce(j.error_code, ''), coalesce(j.error_message, ''), json_group_array(DISTINCT j.worker) \
           FILTER (WHERE j.worker != '') $found GROUP BY 1, 2",
     counted: None,
-    columns: &[Merge::Name, Merge::Name, Merge::Members],
+    columns: &[Name, Name, Members],
 };
 
-const NAMED: &[Merge] =
-    &[Merge::Name, Merge::Sum, Merge::Latest, Merge::Sum, Merge::Latest, Merge::Sum, Merge::Latest];
+/// Open jobs by type: type, activatable jobs, activated jobs, and jobs with an incident.
+pub const OPEN_JOBS: Statistic = Statistic {
+    name: "open jobs",
+    over: &OPEN,
+    sql: "SELECT j.job_type, \
+          sum(coalesce(j.deadline, 0) = 0 AND j.retries > 0 AND j.state != 8), \
+          sum(coalesce(j.deadline, 0) > 0), \
+          sum(coalesce(j.deadline, 0) = 0 AND (j.retries <= 0 OR j.state = 8)) \
+          $found AND j.ended IS NULL GROUP BY j.job_type",
+    counted: None,
+    columns: &[Name, Sum, Sum, Sum],
+};
+
+const OPEN: Entity =
+    Entity::counted("job j", Access::of_process("j.definition"), &[text("jobType", "j.job_type")]);
+
+const _: () = assert!(JobState::ErrorThrown as u8 == 8, "the SQL has the number");
+
+const NAMED: &[Merge] = &[Name, Sum, Latest, Sum, Latest, Sum, Latest];
 
 const COUNTS: Entity = Entity::counted(
     "all_job_count c",
     Access::Global(permission!(System: ReadJobMetric), "c.tenant"),
-    COUNTS_COLUMNS,
+    &[
+        bound("from", "c.minute >= $ / 60000"),
+        bound("to", "c.minute < ($ + 59999) / 60000"),
+        text("jobType", "c.job_type"),
+    ],
 );
 
-const COUNTS_COLUMNS: &[Column] = &[
-    bound("from", "c.minute >= $ / 60000"),
-    bound("to", "c.minute < ($ + 59999) / 60000"),
-    text("jobType", "c.job_type"),
-];
-
-const FAILED: Entity = Entity::counted("job j", Access::of_process("j.definition"), FAILED_COLUMNS);
-
-const FAILED_COLUMNS: &[Column] = &[
-    bound("from", "j.failed >= $"),
-    bound("to", "j.failed < $"),
-    text("jobType", "j.job_type"),
-    text("errorCode", "coalesce(j.error_code, '')"),
-    text("errorMessage", "coalesce(j.error_message, '')"),
-];
+const FAILED: Entity = Entity::counted(
+    "job j",
+    Access::of_process("j.definition"),
+    &[
+        bound("from", "j.failed >= $"),
+        bound("to", "j.failed < $"),
+        text("jobType", "j.job_type"),
+        text("errorCode", "coalesce(j.error_code, '')"),
+        text("errorMessage", "coalesce(j.error_message, '')"),
+    ],
+);

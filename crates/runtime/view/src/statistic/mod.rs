@@ -3,8 +3,6 @@
 
 mod incident;
 mod job;
-mod message;
-mod open_job;
 mod process;
 mod process_instance;
 mod usage;
@@ -13,17 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
 use skep_protocol::DEFAULT_TENANT;
-use skep_search::{Cell, Kind, Value};
+use skep_search::{Cell, Kind, Row, Value};
 
-use crate::cause::common_message;
-use crate::entity::Entity;
-use crate::question::Group;
+use self::Merge::*;
+use crate::entity::cause::{cause_hash, common_message};
+use crate::entity::column::{bound, integer, key, relation, tenant, text};
+use crate::entity::sql::{same_tenant, tenant_of};
+use crate::entity::{Access, Entity, MESSAGE_SUBSCRIPTIONS, PROCESS_INSTANCES};
 
 pub use incident::{INCIDENTS_BY_CAUSE, INCIDENTS_BY_DEFINITION, INCIDENTS_BY_ERROR};
-pub use job::{JOB_ERRORS, JOB_SERIES, JOB_TYPES, JOB_WORKERS, JOBS_TOGETHER};
-pub use message::SUBSCRIPTIONS;
-pub use open_job::OPEN_JOBS;
-pub use process::{INSTANCES_BY_PROCESS, INSTANCES_BY_VERSION, OF_DEFINITION, VARIABLE_NAMES};
+pub use job::{JOB_ERRORS, JOB_SERIES, JOB_TYPES, JOB_WORKERS, JOBS_TOGETHER, OPEN_JOBS};
+pub use process::{
+    INSTANCES_BY_PROCESS, INSTANCES_BY_VERSION, OF_DEFINITION, SUBSCRIPTIONS, VARIABLE_NAMES,
+};
 pub use process_instance::{CALLERS, ELEMENTS, FLOWS};
 pub use usage::{RATES, USAGE};
 
@@ -82,7 +82,7 @@ pub(crate) enum Merge {
     /// The earlier time.
     Earliest,
     /// An error message: the text that both have in common.
-    Message,
+    CommonText,
     /// The union of two JSON arrays of names.
     Members,
 }
@@ -98,11 +98,11 @@ impl Statistic {
     pub fn merge(&self, parts: impl IntoIterator<Item = Group>) -> Vec<Group> {
         let mut groups: BTreeMap<Vec<u8>, Group> = BTreeMap::new();
         for mut part in parts {
-            if self.columns.get(part.values.len()) == Some(&Merge::Tenant) {
+            if self.columns.get(part.values.len()) == Some(&Tenant) {
                 part.values.push(DEFAULT_TENANT.into());
             }
             let columns = self.columns.iter().zip(&part.values);
-            let names = columns.filter(|(merge, _)| matches!(merge, Merge::Name | Merge::Tenant));
+            let names = columns.filter(|(merge, _)| matches!(merge, Name | Tenant));
             let name =
                 names.flat_map(|(_, value)| value.encode_length_delimited_to_vec()).collect();
             match groups.get_mut(&name) {
@@ -118,17 +118,17 @@ impl Statistic {
     fn add(&self, group: &mut Group, part: Group) {
         for ((merge, value), more) in self.columns.iter().zip(&mut group.values).zip(part.values) {
             match merge {
-                Merge::Name | Merge::Tenant => {}
-                Merge::Same if value.kind.is_some() => {}
-                Merge::Same => *value = more,
-                Merge::Sum => *value = Value::from(number(value) + number(&more)),
-                Merge::Latest if value.cell() >= more.cell() => {}
-                Merge::Earliest if value.cell() <= more.cell() => {}
-                Merge::Latest | Merge::Earliest => *value = more,
-                Merge::Message => {
-                    *value = Value::from(common_message(text(value), text(&more)).as_str());
+                Name | Tenant => {}
+                Same if value.kind.is_some() => {}
+                Same => *value = more,
+                Sum => *value = Value::from(number(value) + number(&more)),
+                Latest if value.cell() >= more.cell() => {}
+                Earliest if value.cell() <= more.cell() => {}
+                Latest | Earliest => *value = more,
+                CommonText => {
+                    *value = Value::from(common_message(string(value), string(&more)).as_str());
                 }
-                Merge::Members => {
+                Members => {
                     let both: BTreeSet<String> =
                         members(value).into_iter().chain(members(&more)).collect();
                     *value = Value::from(serde_json::Value::from_iter(both).to_string().as_str());
@@ -145,7 +145,7 @@ fn number(value: &Value) -> i64 {
     }
 }
 
-fn text(value: &Value) -> &str {
+fn string(value: &Value) -> &str {
     match &value.kind {
         Some(Kind::Text(text)) => text,
         Some(Kind::Number(_)) | None => "",
@@ -154,9 +154,21 @@ fn text(value: &Value) -> &str {
 
 /// Parses a JSON array of names.
 fn members(value: &Value) -> Vec<String> {
-    match &value.kind {
-        Some(Kind::Text(names)) => serde_json::from_str(names).unwrap_or_default(),
-        Some(Kind::Number(_)) | None => Vec::new(),
+    serde_json::from_str(string(value)).unwrap_or_default()
+}
+
+/// A group of a statistic.
+#[derive(Clone, PartialEq, Message)]
+pub struct Group {
+    /// The value of each column.
+    #[prost(message, repeated, tag = "1")]
+    pub values: Vec<Value>,
+}
+
+impl Row for Group {
+    fn cell(&self, field: i32) -> Cell<'_> {
+        let value = usize::try_from(field).ok().and_then(|field| self.values.get(field));
+        value.map_or(Cell::Missing, Value::cell)
     }
 }
 
@@ -174,7 +186,7 @@ impl Group {
     /// The text in a column; empty when it has none.
     #[must_use]
     pub fn text(&self, column: usize) -> &str {
-        self.values.get(column).map_or("", text)
+        self.values.get(column).map_or("", string)
     }
 
     /// The time in a column, if there is one.
@@ -202,10 +214,7 @@ mod tests {
 
     #[test]
     fn parts_of_the_same_group_are_added() {
-        const PAIRS: Statistic = Statistic {
-            columns: &[Merge::Name, Merge::Members, Merge::Sum, Merge::Latest],
-            ..JOB_TYPES
-        };
+        const PAIRS: Statistic = Statistic { columns: &[Name, Members, Sum, Latest], ..JOB_TYPES };
         let parts = [
             group("a", r#"["x","y"]"#, 2, Some(7)),
             group("b", "[]", 1, None),

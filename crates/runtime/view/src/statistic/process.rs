@@ -1,9 +1,6 @@
 //! Statistics by process definition.
 
-use super::{Merge, Statistic};
-use crate::access::Access;
-use crate::entity::{Column, Entity, relation, tenant, text};
-use crate::tenant::tenant_of;
+use super::*;
 
 /// The query of [`INSTANCES_BY_PROCESS`], over counts by definition and for the definitions `d` that match a condition.
 macro_rules! by_process {
@@ -27,12 +24,7 @@ macro_rules! by_process {
 /// The versions `l` of the process `d` in its tenant that are not deleted.
 macro_rules! versions {
     () => {
-        concat!(
-            "FROM process_definition l WHERE l.id = d.id AND l.state != 2 AND ",
-            tenant_of!("l.key"),
-            " = ",
-            tenant_of!("d.key")
-        )
+        concat!("FROM process_definition l WHERE l.id = d.id AND l.state != 2 AND ", same_tenant!())
     };
 }
 
@@ -52,7 +44,7 @@ pub const INSTANCES_BY_PROCESS: Statistic = Statistic {
         AND ended IS NULL AND state = 0",
         "$readable(d.key)"
     )),
-    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Sum, Merge::Sum, Merge::Tenant],
+    columns: &[Name, Same, Same, Sum, Sum, Tenant],
 };
 
 /// Active process instances by version of a process: key, id, name, version, instances with and without an incident, tenant.
@@ -67,15 +59,20 @@ pub const INSTANCES_BY_VERSION: Statistic = Statistic {
         ON p.definition = d.key AND p.ended IS NULL AND p.state = 0 WHERE d.key IN (SELECT d.key $found) GROUP BY d.key"
     ),
     counted: None,
-    columns: &[
-        Merge::Name,
-        Merge::Same,
-        Merge::Same,
-        Merge::Same,
-        Merge::Sum,
-        Merge::Sum,
-        Merge::Tenant,
-    ],
+    columns: &[Name, Same, Same, Same, Sum, Sum, Tenant],
+};
+
+/// Open message subscriptions by process definition: key, id, process instances with one, subscriptions, tenant.
+pub const SUBSCRIPTIONS: Statistic = Statistic {
+    name: "message subscriptions",
+    over: &MESSAGE_SUBSCRIPTIONS,
+    sql: concat!(
+        "SELECT s.definition, max(d.id), count(DISTINCT nullif(s.instance, 0)), count(*), ",
+        tenant_of!("s.definition"),
+        " $found AND s.state = 0 GROUP BY s.definition"
+    ),
+    counted: None,
+    columns: &[Name, Same, Sum, Sum, Tenant],
 };
 
 /// Names that variables have, or had, in instances of a definition.
@@ -84,7 +81,7 @@ pub const VARIABLE_NAMES: Statistic = Statistic {
     over: &NAMES,
     sql: "SELECT n.name $found",
     counted: None,
-    columns: &[Merge::Name],
+    columns: &[Name],
 };
 
 /// The relation of a name to the process definition.
@@ -96,8 +93,8 @@ const DEFINITIONS: Entity = Entity::counted(
     &[text("processDefinitionId", "d.id"), tenant(tenant_of!("d.key"))],
 );
 
-const NAMES: Entity =
-    Entity::counted("variable_name n", Access::of_process("n.definition"), NAMES_COLUMNS);
-
-const NAMES_COLUMNS: &[Column] =
-    &[text("name", "n.name"), relation(OF_DEFINITION, "n.definition = $")];
+const NAMES: Entity = Entity::counted(
+    "variable_name n",
+    Access::of_process("n.definition"),
+    &[text("name", "n.name"), relation(OF_DEFINITION, "n.definition = $")],
+);

@@ -1,8 +1,6 @@
 //! Statistics of the elements, flows and callers of process instances.
 
-use super::{Merge, Statistic};
-use crate::entity::PROCESS_INSTANCES;
-use crate::tenant::tenant_of;
+use super::*;
 
 /// Whether the element instance `e` has an incident of its own, rather than one inside it.
 macro_rules! has_own_incident {
@@ -37,7 +35,7 @@ pub const ELEMENTS: Statistic = Statistic {
         has_own_incident!(),
         ")) GROUP BY element_id HAVING sum(count) > 0"
     )),
-    columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Sum, Merge::Sum],
+    columns: &[Name, Sum, Sum, Sum, Sum],
 };
 
 /// The flows that each instance took: key, space-separated ids, root, key and id of the definition, tenant.
@@ -50,7 +48,7 @@ pub const FLOWS: Statistic = Statistic {
         " $found"
     ),
     counted: None,
-    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same, Merge::Same, Merge::Tenant],
+    columns: &[Name, Same, Same, Same, Same, Tenant],
 };
 
 /// An instance and its callers, the root first: negated depth, key, definition and its name.
@@ -62,5 +60,5 @@ pub const CALLERS: Statistic = Statistic {
           ON c.key = above.parent) SELECT -a.depth, a.key, a.definition, d.name FROM above a \
           LEFT JOIN process_definition d ON d.key = a.definition WHERE $readable(a.definition)",
     counted: None,
-    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same],
+    columns: &[Name, Same, Same, Same],
 };

@@ -2,9 +2,7 @@
 
 use skep_protocol::permission;
 
-use super::{Merge, Statistic};
-use crate::access::Access;
-use crate::entity::{Entity, bound};
+use super::*;
 
 /// By tenant: 0, root process instances, evaluated decisions, assignees of user tasks, tenant.
 pub const USAGE: Statistic = Statistic {
@@ -13,7 +11,7 @@ pub const USAGE: Statistic = Statistic {
     sql: "SELECT 0, sum(u.count) FILTER (WHERE u.kind = 0), sum(u.count) FILTER (WHERE u.kind = 1), \
           json_group_array(DISTINCT u.name) FILTER (WHERE u.kind = 2), u.tenant $found GROUP BY u.tenant",
     counted: None,
-    columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Members, Merge::Tenant],
+    columns: &[Name, Sum, Sum, Members, Tenant],
 };
 
 /// By minute: its start, root process instances that started, and those that ended.
@@ -23,7 +21,7 @@ pub const RATES: Statistic = Statistic {
     sql: "SELECT u.minute * 60000, sum(u.count) FILTER (WHERE u.kind = 0), \
           sum(u.count) FILTER (WHERE u.kind = 3) $found GROUP BY 1",
     counted: None,
-    columns: &[Merge::Name, Merge::Sum, Merge::Sum],
+    columns: &[Name, Sum, Sum],
 };
 
 const USED: Entity = Entity::counted(

@@ -33,7 +33,7 @@ pub(super) fn write(terms: &[Term], bytes: &mut Vec<u8>) {
     }
 }
 
-/// The terms of a page.
+/// Decodes a page.
 pub(super) fn read(mut page: &[u8]) -> impl Iterator<Item = Term> {
     let least = read_number(&mut page).unwrap_or_default();
     let mut sum: u32 = 0;

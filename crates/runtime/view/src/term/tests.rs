@@ -31,11 +31,11 @@ fn terms_are_found_in_whatever_run_they_are() {
     };
     for commit in 0..40 {
         let terms = (commit * 3_000..(commit + 1) * 3_000).map(|it| (sum(it), key(it)));
-        database.change(|it| add(it, &terms.collect::<Vec<_>>())).unwrap();
+        database.transact(|it| add(it, &terms.collect::<Vec<_>>())).unwrap();
     }
     // Not as a search, which has to end in time.
     database
-        .change(|connection| {
+        .transact(|connection| {
             let (runs, terms) = size(connection);
             assert_eq!(terms, 120_000);
             assert!(runs < 2 * RUNS_MERGED, "{runs}");
@@ -58,7 +58,7 @@ fn spread(key: Key) -> u32 {
 
 fn keep_variables(database: &Database, keys: impl Iterator<Item = Key>) {
     database
-        .change(|it| {
+        .transact(|it| {
             it.execute_batch("DELETE FROM variable_row")?;
             let mut insert = it.prepare("INSERT INTO variable_row (key) VALUES (?)")?;
             keys.into_iter().try_for_each(|key| insert.execute([key]).map(drop))
@@ -74,17 +74,17 @@ fn terms_of_variables_that_are_gone_are_forgotten() {
         keep_variables(&database, keys.into_iter());
         // Two passes, in steps.
         for _ in 0..20 {
-            database.change(|it| cleaner.run(it, 1_200)).unwrap();
+            database.transact(|it| cleaner.run(it, 1_200)).unwrap();
         }
-        database.change(|it| Ok(size(it))).unwrap()
+        database.transact(|it| Ok(size(it))).unwrap()
     };
     let sum = |key: Key| if key.is_multiple_of(4) { 7 } else { spread(key) };
     let terms: Vec<Term> = (0..20_000).map(|key| (sum(key), key)).collect();
-    database.change(|it| add(it, &terms)).unwrap();
+    database.transact(|it| add(it, &terms)).unwrap();
     assert_eq!(size_with((0..20_000).collect()), (1, 20_000));
     let (runs, terms) = size_with((18_000..20_000).collect());
     assert!(runs == 1 && (2_000..4_000).contains(&terms), "{runs} {terms}");
-    assert_eq!(database.change(|it| Ok(found(it, 7, false).len())).unwrap(), 500);
+    assert_eq!(database.transact(|it| Ok(found(it, 7, false).len())).unwrap(), 500);
     assert_eq!(size_with(vec![18_017, 19_999]), (1, 2));
     assert_eq!(size_with(vec![]), (0, 0));
 }
@@ -98,7 +98,7 @@ fn add_full_runs(database: &Database, runs: std::ops::Range<u64>, each: u64) -> 
         let full = |it: &Transaction<'_>| {
             write_pages(it, new_run(it, level_of(RUN_TERMS_MIN))?, &sorted(&terms))
         };
-        database.change(full).unwrap();
+        database.transact(full).unwrap();
         all.extend(terms);
     }
     all
@@ -113,7 +113,7 @@ fn assert_found(database: &Database, terms: &[Term]) {
         }
         Ok(())
     };
-    database.change(check).unwrap();
+    database.transact(check).unwrap();
 }
 
 #[test]
@@ -121,10 +121,10 @@ fn every_term_is_found_after_each_step_of_a_compaction_and_across_restarts() {
     let database = Database::in_memory().unwrap();
     let mut terms = add_full_runs(&database, 0..15, 4_001);
     let mut compactor = Compactor::default();
-    assert!(!database.change(|it| compactor.run(it, 1)).unwrap(), "too few runs");
+    assert!(!database.transact(|it| compactor.run(it, 1)).unwrap(), "too few runs");
     terms.extend(add_full_runs(&database, 15..17, 4_001));
     let mut steps = 0;
-    while database.change(|it| compactor.run(it, 1)).unwrap() {
+    while database.transact(|it| compactor.run(it, 1)).unwrap() {
         assert_found(&database, &terms);
         steps += 1;
         if steps == 2 {
@@ -133,7 +133,7 @@ fn every_term_is_found_after_each_step_of_a_compaction_and_across_restarts() {
     }
     assert!(steps > 3, "{steps}");
     // What was merged before the restart, what was merged after it, and the newest run.
-    assert_eq!(database.change(|it| Ok(size(it).0)).unwrap(), 3);
+    assert_eq!(database.transact(|it| Ok(size(it).0)).unwrap(), 3);
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn a_compaction_survives_the_replacement_of_its_database() {
         let database = Database::in_memory().unwrap();
         let terms = add_full_runs(&database, 0..17, 4_001);
         for _ in 0..3 {
-            assert!(database.change(|it| compactor.run(it, 1)).unwrap());
+            assert!(database.transact(|it| compactor.run(it, 1)).unwrap());
             assert_found(&database, &terms);
         }
     }
@@ -154,10 +154,11 @@ fn a_compaction_does_not_grow_the_page_of_a_frequent_value_beyond_the_limit() {
     let database = Database::in_memory().unwrap();
     let terms = add_full_runs(&database, 0..16, 12_001);
     let mut compactor = Compactor::default();
-    while database.change(|it| compactor.run(it, 1)).unwrap() {}
+    while database.transact(|it| compactor.run(it, 1)).unwrap() {}
     assert_found(&database, &terms);
     let largest = "SELECT max(length(terms)) FROM term_page";
-    let largest: usize = database.change(|it| it.query_row(largest, [], |row| row.get(0))).unwrap();
+    let largest: usize =
+        database.transact(|it| it.query_row(largest, [], |row| row.get(0))).unwrap();
     // Keys further apart take a byte more each.
     let limit = crate::limits::TERM_PAGE_BYTES_MERGED_MAX;
     assert!((limit / 2..limit * 3 / 2).contains(&largest), "{largest}");

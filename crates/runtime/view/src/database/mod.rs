@@ -1,0 +1,445 @@
+//! One SQLite database: a writer connection and a pool of reader connections.
+
+pub(crate) mod functions;
+pub(crate) mod upgrade;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
+
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard, RwLock};
+use rusqlite::backup::Backup;
+use rusqlite::{Connection, OpenFlags, Transaction};
+use skep_protocol::FeatureLevel;
+use tokio::time::Instant;
+
+use crate::aggregate::{bodies, job_assignments, rollups};
+use crate::batch::{Batch, Watermark};
+use crate::error::ViewError;
+use crate::files::snapshot::Snapshot;
+use crate::files::{self, StagedFile, checksum};
+use crate::limits::{
+    BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, PROGRESS_HANDLER_STEPS, ROWS_BACKFILLED,
+    VACUUM_PAGES, WAL_BYTES_KEPT, WAL_CHECKPOINT_PAGES,
+};
+use crate::schema::coverage::Coverage;
+use crate::schema::{self, indexes, rollback};
+use crate::search::caller::CatalogCache;
+use crate::write::store;
+
+/// The database of one partition, in a file or in memory.
+#[derive(Debug, Default)]
+pub(crate) struct Database {
+    /// Dropped first: the writer checkpoints the WAL on close only if it is the last connection.
+    readers: Mutex<Vec<Connection>>,
+    /// `None` after [`Self::close`].
+    writer: Mutex<Option<Connection>>,
+    /// Shared by the searches that have a connection, so that [`Self::close`] can wait for them.
+    searching: RwLock<()>,
+    /// Interrupts the running searches.
+    is_closed: Arc<AtomicBool>,
+    /// `None` in memory, where the writer is the only connection.
+    path: Option<PathBuf>,
+    pub(crate) has_checksums: bool,
+    /// See [`rollback`]. Changed only while `writer` is locked.
+    allows_rollback: AtomicBool,
+    /// A search or a snapshot has read a damaged or unreadable page.
+    is_damaged: Arc<AtomicBool>,
+    /// See [`Self::take_swept`].
+    swept: AtomicUsize,
+    pub(crate) catalog: CatalogCache,
+}
+
+/// A verified database that is to replace the current one.
+#[derive(Debug)]
+pub(crate) enum Replacement {
+    File(StagedFile),
+    Memory(Box<Database>),
+}
+
+impl Database {
+    /// Opens or creates the database in this file.
+    pub(crate) fn open(path: &Path) -> Result<Self, ViewError> {
+        Self::open_at(path, FeatureLevel::LATEST)
+    }
+
+    /// Like [`Self::open`], at a feature level. At level 1 a database that earlier releases can use stays usable.
+    pub(crate) fn open_at(path: &Path, level: FeatureLevel) -> Result<Self, ViewError> {
+        Self::open_verified(path, level).map_err(|error| {
+            // A newer release may have other checksums.
+            let flags = OpenFlags::SQLITE_OPEN_READ_ONLY;
+            if matches!(error, ViewError::Checksum)
+                && let Ok(plain) = Connection::open_with_flags(path, flags)
+                && let Err(newer @ ViewError::Newer { .. }) =
+                    schema::version(&plain, &path.display().to_string())
+            {
+                return newer;
+            }
+            error
+        })
+    }
+
+    fn open_verified(path: &Path, level: FeatureLevel) -> Result<Self, ViewError> {
+        if level == FeatureLevel::V1 && files::size(path) == 0 {
+            // The checksum VFS gives every empty file checksums, so the header is written without it.
+            write_header(&Connection::open(path)?, false)?;
+        }
+        let mut connection = checksum::open(path, OpenFlags::default())?;
+        let version = schema::version(&connection, &path.display().to_string())?;
+        if version == 0 {
+            write_header(&connection, level > FeatureLevel::V1)?;
+        }
+        connection.pragma_update(None, "journal_mode", "WAL")?;
+        connection.pragma_update(None, "synchronous", "NORMAL")?;
+        connection.pragma_update(None, "wal_autocheckpoint", WAL_CHECKPOINT_PAGES)?;
+        connection.pragma_update(None, "journal_size_limit", WAL_BYTES_KEPT)?;
+        connection.pragma_update(None, "cache_size", -CACHE_KIB)?;
+        let allows_rollback = prepare(&mut connection, version, level)?.into();
+        check_length(&connection, path)?;
+        let mut header = [0; 100];
+        checksum::read_page(&connection, 0, &mut header)?;
+        let has_checksums = checksum::is_enabled(&header);
+        let (writer, path) = (Mutex::new(Some(connection)), Some(path.to_owned()));
+        Ok(Self { writer, path, has_checksums, allows_rollback, ..Self::default() })
+    }
+
+    fn of(writer: Connection) -> Self {
+        Self { writer: Mutex::new(Some(writer)), ..Self::default() }
+    }
+
+    /// Creates an empty database in memory.
+    pub(crate) fn in_memory() -> Result<Self, ViewError> {
+        let mut connection = open_in_memory()?;
+        prepare(&mut connection, 0, FeatureLevel::LATEST)?;
+        Ok(Self::of(connection))
+    }
+
+    /// Creates a database in memory from the bytes of a database file.
+    pub(crate) fn from_image(mut image: Vec<u8>) -> Result<Self, ViewError> {
+        // These bytes of the header announce a WAL, which cannot be in memory.
+        image.iter_mut().skip(18).take(2).for_each(|byte| *byte = 1);
+        let mut source = Connection::open_in_memory()?;
+        source.deserialize_read_exact("main", &*image, image.len(), true)?;
+        drop(image);
+        // A deserialized database could not grow beyond 1 GiB.
+        let mut connection = open_in_memory()?;
+        Backup::new(&source, &mut connection)?.step(-1)?;
+        let version = schema::version(&connection, "the copy")?;
+        prepare(&mut connection, version, FeatureLevel::LATEST)?;
+        Ok(Self::of(connection))
+    }
+
+    fn writer(&self) -> Result<MappedMutexGuard<'_, Connection>, ViewError> {
+        MutexGuard::try_map(self.writer.lock(), Option::as_mut).map_err(|_| ViewError::Closed)
+    }
+
+    /// Ends the searches and closes the file, so that it can be replaced. SQLite deletes the WAL by its name when the
+    /// writer closes, so a later close could delete that of the next database.
+    pub(crate) fn close(&self) {
+        if self.path.is_some() {
+            self.is_closed.store(true, Ordering::SeqCst);
+            let _exclusive = self.searching.write();
+            self.readers.lock().clear();
+            *self.writer.lock() = None;
+        }
+    }
+
+    /// Whether releases of feature level 1 can open it.
+    pub(crate) fn allows_rollback(&self) -> bool {
+        self.allows_rollback.load(Ordering::Relaxed)
+    }
+
+    /// Ends the rollback window: releases of feature level 1 refuse the database afterwards.
+    pub(crate) fn end_rollback(&self) -> Result<(), ViewError> {
+        let mut connection = self.writer()?;
+        rollback::close(&mut connection)?;
+        self.allows_rollback.store(false, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Whether a search or a snapshot found damage.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
+    }
+
+    /// The history that it lacks.
+    pub(crate) fn coverage(&self) -> Result<Coverage, ViewError> {
+        Ok(Coverage::load(&*self.writer()?)?)
+    }
+
+    /// The log position that it has reached.
+    pub(crate) fn written(&self) -> Result<Watermark, ViewError> {
+        let connection = self.writer()?;
+        let written = "SELECT next_entry, position, is_seeding FROM place";
+        let written = connection.query_row(written, [], |row| {
+            Ok(Watermark {
+                next_entry: row.get(0)?,
+                position: row.get(1)?,
+                is_seeding: row.get(2)?,
+            })
+        });
+        Ok(written?)
+    }
+
+    /// The position before the entry that is written only in part.
+    pub(crate) fn entry_after(&self) -> Result<Option<u64>, ViewError> {
+        Ok(self.writer()?.query_row("SELECT entry_after FROM place", [], |row| row.get(0))?)
+    }
+
+    /// Instances that ended before this time may be missing; epoch milliseconds.
+    pub(crate) fn since(&self) -> Result<Option<i64>, ViewError> {
+        Ok(self.writer()?.query_row("SELECT since FROM place", [], |row| row.get(0))?)
+    }
+
+    /// Bytes of its files; 0 in memory.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.path.as_deref().map_or(0, files::size) + self.wal_bytes()
+    }
+
+    pub(crate) fn wal_bytes(&self) -> u64 {
+        self.path.as_ref().map_or(0, |path| files::size(&files::with_suffix(path, "-wal")))
+    }
+
+    /// Writes a batch and its log position in one transaction.
+    pub(crate) fn write(&self, batch: &Batch, written: Watermark) -> Result<(), ViewError> {
+        let swept = self.transact(|it| store::write(it, batch, written, self.allows_rollback()))?;
+        self.swept.fetch_add(swept, Ordering::Relaxed);
+        if batch.changes_definitions() {
+            self.catalog.invalidate();
+        }
+        Ok(())
+    }
+
+    /// The rows that deletion commands have removed since the last call.
+    pub(crate) fn take_swept(&self) -> usize {
+        self.swept.swap(0, Ordering::Relaxed)
+    }
+
+    /// Runs a write transaction.
+    pub(crate) fn transact<T>(
+        &self,
+        change: impl FnOnce(&Transaction<'_>) -> rusqlite::Result<T>,
+    ) -> Result<T, ViewError> {
+        let mut connection = self.writer()?;
+        let transaction = connection.transaction()?;
+        let done = change(&transaction)?;
+        rollups::subtract_deleted(&transaction)?;
+        transaction.commit()?;
+        Ok(done)
+    }
+
+    /// Returns some free pages to the file system; false if there were none.
+    pub(crate) fn vacuum(&self) -> Result<bool, ViewError> {
+        let connection = self.writer()?;
+        let free =
+            || connection.pragma_query_value(None, "freelist_count", |row| row.get::<_, u64>(0));
+        let before = free()?;
+        if before == 0 {
+            return Ok(false);
+        }
+        // The file shrinks only with a checkpoint. While a reader blocks that, moving pages would just grow the WAL.
+        if !truncate_wal(&connection)? {
+            return Ok(true);
+        }
+        let mut vacuum =
+            connection.prepare(&format!("PRAGMA incremental_vacuum({VACUUM_PAGES})"))?;
+        vacuum.query_map([], |_| Ok(()))?.try_for_each(|page| page)?;
+        truncate_wal(&connection)?;
+        Ok(free()? < before)
+    }
+
+    /// A consistent snapshot, which later writes do not affect.
+    pub(crate) fn snapshot(&self) -> Result<Snapshot, ViewError> {
+        let writer = self.writer()?;
+        let Some(path) = &self.path else { return Snapshot::of_memory(&writer) };
+        let reader = open_reader(path)?;
+        reader.execute_batch("BEGIN")?;
+        reader.query_row("SELECT position FROM place", [], |_| Ok(()))?;
+        // Both are -1, which is an error here, while another program checkpoints.
+        let (frames, moved): (u64, u64) =
+            writer.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |row| {
+                Ok((row.get(1)?, row.get(2)?))
+            })?;
+        drop(writer);
+        let overlaid = if frames == moved { 0 } else { frames };
+        Snapshot::of_file(reader, path, overlaid, self.has_checksums, self.is_damaged.clone())
+    }
+
+    /// Checkpoints the WAL, which makes all writes durable; false if readers block a part of it.
+    pub(crate) fn flush_wal(&self) -> Result<bool, ViewError> {
+        Ok(self.path.is_none() || truncate_wal(&*self.writer()?)?)
+    }
+
+    #[cfg(test)]
+    pub(crate) fn read<T>(
+        &self,
+        search: impl FnOnce(&Connection) -> Result<T, ViewError>,
+    ) -> Result<T, ViewError> {
+        self.read_counting(crate::limits::SEARCH_TIME_MAX, None, search)
+    }
+
+    /// Runs a query under a time limit. With `steps`, it counts SQLite's virtual machine steps instead.
+    pub(crate) fn read_counting<T>(
+        &self,
+        time_limit: Duration,
+        steps: Option<Arc<AtomicU64>>,
+        search: impl FnOnce(&Connection) -> Result<T, ViewError>,
+    ) -> Result<T, ViewError> {
+        let Some(path) = &self.path else {
+            return in_time(&*self.writer()?, time_limit, &self.is_closed, steps, search);
+        };
+        let _searching = self.searching.read();
+        if self.is_closed.load(Ordering::SeqCst) {
+            return Err(ViewError::Closed);
+        }
+        let kept = self.readers.lock().pop();
+        let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
+            let found = in_time(&connection, time_limit, &self.is_closed, steps, search);
+            self.readers.lock().push(connection);
+            found
+        });
+        if found.as_ref().is_err_and(ViewError::is_suspect) {
+            self.is_damaged.store(true, Ordering::Relaxed);
+        }
+        found
+    }
+}
+
+/// Applies the settings that can only be changed in an empty database.
+fn write_header(connection: &Connection, has_checksums: bool) -> rusqlite::Result<()> {
+    connection.pragma_update(None, "page_size", 8_192)?;
+    if has_checksums {
+        checksum::request_checksums(connection)?;
+    }
+    // Free pages can then be returned to a full disk.
+    connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
+    connection.pragma_update(None, "journal_mode", "WAL")
+}
+
+/// A server that keeps its data in memory may have no writable folder for temporary files.
+fn open_in_memory() -> Result<Connection, ViewError> {
+    let connection = Connection::open_in_memory()?;
+    connection.pragma_update(None, "temp_store", "MEMORY")?;
+    Ok(connection)
+}
+
+/// Checkpoints and empties the WAL, as far as readers allow. True when the database file has everything.
+fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
+    connection.busy_timeout(Duration::ZERO)?;
+    let done = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| {
+        let (frames, moved): (i64, i64) = (row.get(1)?, row.get(2)?);
+        Ok(frames >= 0 && frames == moved)
+    });
+    connection.busy_timeout(BUSY_TIMEOUT)?;
+    Ok(done?)
+}
+
+/// Migrates the database; returns whether it allows a rollback.
+fn prepare(
+    connection: &mut Connection,
+    version: i64,
+    level: FeatureLevel,
+) -> Result<bool, ViewError> {
+    functions::add(connection)?;
+    connection.set_prepared_statement_cache_capacity(200);
+    let had_window = version > rollback::USER_VERSION && rollback::schema(connection)?.is_some();
+    let allows_rollback =
+        level == FeatureLevel::V1 && (had_window || version <= rollback::USER_VERSION);
+    schema::migrate(connection, version, allows_rollback || had_window)?;
+    if had_window {
+        rollback::catch_up(connection)?;
+        if !allows_rollback {
+            rollback::close(connection)?;
+        }
+    }
+    bodies::catch_up(connection)?;
+    job_assignments::catch_up(connection)?;
+    let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
+    if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
+        // Maintenance tries again, and reports a failure.
+        while indexes::add_next(connection).unwrap_or(false) {}
+        while backfill(connection).unwrap_or(false) {}
+    }
+    Ok(allows_rollback)
+}
+
+/// One step of the backfill of the rollups; false when it was done before.
+fn backfill(connection: &mut Connection) -> rusqlite::Result<bool> {
+    let transaction = connection.transaction()?;
+    let is_more = rollups::backfill(&transaction, ROWS_BACKFILLED)?;
+    transaction.commit().map(|()| is_more)
+}
+
+/// Detects a truncated file, which SQLite would notice only when it reads the missing pages.
+fn check_length(connection: &Connection, path: &Path) -> Result<(), ViewError> {
+    match truncate_wal(connection) {
+        Ok(true) => {}
+        // Its end may be in the WAL.
+        Ok(false) | Err(ViewError::NoSpace) => return Ok(()),
+        Err(error) => return Err(error),
+    }
+    let pages: u64 = connection.pragma_query_value(None, "page_count", |row| row.get(0))?;
+    let page_bytes: u64 = connection.pragma_query_value(None, "page_size", |row| row.get(0))?;
+    let file = std::fs::metadata(path);
+    let bytes =
+        file.map_err(|source| ViewError::Disk { path: path.display().to_string(), source })?.len();
+    if bytes < pages * page_bytes {
+        return Err(ViewError::Torn { bytes, expected: pages * page_bytes });
+    }
+    Ok(())
+}
+
+pub(crate) fn open_reader(path: &Path) -> Result<Connection, ViewError> {
+    let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
+    let connection = checksum::open(path, flags)?;
+    functions::add(&connection)?;
+    Ok(connection)
+}
+
+fn in_time<T>(
+    connection: &Connection,
+    time_limit: Duration,
+    is_closed: &Arc<AtomicBool>,
+    steps: Option<Arc<AtomicU64>>,
+    search: impl FnOnce(&Connection) -> Result<T, ViewError>,
+) -> Result<T, ViewError> {
+    let (started, is_closed) = (Instant::now(), is_closed.clone());
+    let is_late = move || started.elapsed() > time_limit || is_closed.load(Ordering::Relaxed);
+    match steps {
+        None => connection.progress_handler(PROGRESS_HANDLER_STEPS, Some(is_late)),
+        // Without a time limit, so that the count does not depend on the machine.
+        Some(steps) => connection.progress_handler(
+            1,
+            Some(move || {
+                steps.fetch_add(1, Ordering::Relaxed);
+                false
+            }),
+        ),
+    }
+    let found = search(connection);
+    connection.progress_handler(0, None::<fn() -> bool>);
+    found.map_err(|error| match error {
+        ViewError::Database(rusqlite::Error::SqliteFailure(cause, _))
+            if cause.code == rusqlite::ErrorCode::OperationInterrupted =>
+        {
+            ViewError::TooWide { seconds: time_limit.as_secs() }
+        }
+        ViewError::Database(rusqlite::Error::SqliteFailure(_, Some(message)))
+            if SQLITE_LIMITS.iter().any(|words| message.contains(words)) =>
+        {
+            ViewError::TooComplex
+        }
+        error => error,
+    })
+}
+
+/// Parts of SQLite's messages for a statement that exceeds one of its limits. They have no error code of their own.
+const SQLITE_LIMITS: &[&str] = &[
+    "too many",
+    "too large",
+    "too big",
+    "too complex",
+    "Recursion limit",
+    "variable number must be",
+];

@@ -1,0 +1,274 @@
+//! Background maintenance, in small steps between writes: retention, eviction, compaction, backfills and indexes.
+
+use std::sync::Arc;
+
+use metrics::{Gauge, gauge};
+use tokio::time::Instant;
+
+use crate::aggregate::{rollups, states};
+use crate::batch::Batch;
+use crate::error::ViewError;
+use crate::files::has_room;
+use crate::limits::{
+    BUSY_MAINTENANCE_PAUSE, IDLE_MAINTENANCE_PAUSE_PER_VIEW, INSTANCES_EXPIRED_MIN,
+    MAINTENANCE_PAUSE, ROWS_BACKFILLED, ROWS_REMOVED_MIN, ROWS_WAITING_MAX, SPACE_LOW_BYTES,
+    TERMS_COMPACTED_MIN, VACUUM_STEPS, WAL_BYTES_KEPT,
+};
+use crate::partition::Partition;
+use crate::retention::clock::RetentionClock;
+use crate::retention::{History, Retention, deleted_definitions, deletion};
+use crate::schema::indexes;
+use crate::term::clean::Cleaner;
+use crate::term::compaction::Compactor;
+use crate::view::View;
+
+/// The maintenance schedule and progress of one partition.
+pub(crate) struct Maintenance {
+    partition: Arc<Partition>,
+    retention: Retention,
+    view: View,
+    clock: RetentionClock,
+    due: Instant,
+    /// Rows that were written since the last pass.
+    rows_written: usize,
+    /// The process instances among them.
+    instances_written: usize,
+    /// The last pass removed rows.
+    has_removed: bool,
+    cleaner: Cleaner,
+    compactor: Compactor,
+    /// All optional indexes exist.
+    is_indexed: bool,
+    /// The warning about eviction has been logged.
+    is_warned: bool,
+    incomplete: Gauge,
+    bytes: Gauge,
+}
+
+impl Maintenance {
+    pub(crate) fn new(partition: Arc<Partition>, view: &View) -> Result<Self, ViewError> {
+        let (config, number) = (view.config(), partition.number);
+        Ok(Self {
+            clock: partition
+                .database
+                .transact(|it| RetentionClock::load(it, config.time.clone()))?,
+            partition,
+            retention: Retention::new(config.history.clone()),
+            view: view.clone(),
+            due: Instant::now(),
+            rows_written: 0,
+            instances_written: 0,
+            has_removed: false,
+            cleaner: Cleaner::default(),
+            compactor: Compactor::default(),
+            is_indexed: false,
+            is_warned: false,
+            incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
+            bytes: gauge!("skep_view_bytes", "partition" => number.to_string()),
+        })
+    }
+
+    /// When the next pass is due.
+    pub(crate) fn due(&self) -> Instant {
+        self.due
+    }
+
+    /// Whether all optional indexes exist.
+    pub(crate) fn is_indexed(&self) -> bool {
+        self.is_indexed
+    }
+
+    /// Accounts for a written batch.
+    pub(crate) fn written(&mut self, batch: &Batch) {
+        self.due = self.due.min(Instant::now() + MAINTENANCE_PAUSE);
+        self.rows_written += batch.len();
+        self.instances_written += batch.process_instances.len();
+        // Searches wait for a pass, so it removes about one large batch at a time.
+        if self.has_removed && self.rows_written >= ROWS_WAITING_MAX {
+            self.due = Instant::now();
+        }
+        if let Some((_, last)) = batch.times {
+            self.clock.observe(last);
+        }
+    }
+
+    /// Runs one pass.
+    pub(crate) fn run(&mut self) -> Result<(), ViewError> {
+        if self.partition.database.is_damaged() {
+            return Err(ViewError::Found);
+        }
+        self.view.replenish_ballast();
+        self.view.release_snapshots(&self.partition);
+        let has_written = self.rows_written > 0;
+        let is_more = match self.maintain() {
+            // Maintenance that finds no room must not keep the log from being read.
+            Err(error) if error.is_no_space() => {
+                self.retention = Retention::new(self.view.config().history.clone());
+                self.view.release_ballast()
+            }
+            done => done?,
+        };
+        self.report()?;
+        let pause = if is_more {
+            BUSY_MAINTENANCE_PAUSE
+        } else if has_written || self.has_removed || self.is_warned || !self.is_indexed {
+            MAINTENANCE_PAUSE
+        } else {
+            MAINTENANCE_PAUSE.max(IDLE_MAINTENANCE_PAUSE_PER_VIEW * self.view.partition_count())
+        };
+        self.due = Instant::now() + pause;
+        Ok(())
+    }
+
+    /// True when there is more to do.
+    fn maintain(&mut self) -> Result<bool, ViewError> {
+        // A pass removes a little more than was written since the last one, so retention never falls behind.
+        let rows_max = ROWS_REMOVED_MIN + std::mem::take(&mut self.rows_written);
+        let instances_max = INSTANCES_EXPIRED_MIN + std::mem::take(&mut self.instances_written);
+        let partition = self.partition.clone();
+        let database = &partition.database;
+        let is_deleting = database.transact(|it| deleted_definitions::resume(it, instances_max))?;
+        let (is_expiring, removed) = database.transact(|transaction| {
+            let Some(now) = self.clock.now(transaction)? else {
+                return Ok((false, deletion::sweep(transaction, rows_max)?));
+            };
+            let is_more = self.retention.expire(transaction, now, instances_max)?;
+            let old = History::cutoff(self.retention.usual(), now);
+            let removed = deletion::expire_standalone(transaction, old, rows_max)?;
+            let old = History::cutoff(self.view.config().audit_retention, now);
+            let removed = removed + deletion::expire_audit_log(transaction, old, rows_max)?;
+            let is_more = self.retention.expire_decisions(transaction, now, rows_max)? || is_more;
+            Ok((is_more, removed + deletion::sweep(transaction, rows_max)?))
+        })?;
+        self.has_removed = removed > 0;
+        database.transact(|it| self.cleaner.run(it, removed + database.take_swept()))?;
+        let is_removing = is_deleting || is_expiring || removed >= rows_max;
+        let is_freeing = self.free_space(is_removing)?;
+        let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES
+            && database.transact(|it| self.compactor.run(it, TERMS_COMPACTED_MIN + rows_max))?;
+        if database.wal_bytes() > WAL_BYTES_KEPT {
+            database.flush_wal()?;
+        }
+        let is_counting = database.transact(states::count_older)?
+            || database.transact(|it| rollups::backfill(it, ROWS_BACKFILLED))?;
+        if !is_counting {
+            self.add_index()?;
+        }
+        Ok(is_counting || is_removing || is_freeing || is_compacting)
+    }
+
+    /// Adds one missing index, when the disk has room for it, its WAL and its sorting.
+    fn add_index(&mut self) -> Result<(), ViewError> {
+        let database = &self.partition.database;
+        if self.is_indexed || !has_room(self.view.free_bytes(), database.bytes() / 2) {
+            return Ok(());
+        }
+        self.is_indexed = match database.transact(|it| indexes::add_next(it)) {
+            Ok(is_added) => !is_added,
+            Err(error) if error.is_suspect() => return Err(error),
+            Err(error) => {
+                tracing::warn!(
+                    %error,
+                    "the view could not add an index, so some searches stay slow until the next start; sorting needs a \
+                     writable folder with free space in SQLITE_TMPDIR"
+                );
+                true
+            }
+        };
+        Ok(())
+    }
+
+    /// On a nearly full disk returns free pages to it. Evicts only when that is done and was not enough.
+    fn free_space(&mut self, is_removing: bool) -> Result<bool, ViewError> {
+        if self.view.free_bytes() >= SPACE_LOW_BYTES {
+            self.is_warned = false;
+            return Ok(false);
+        }
+        let database = &self.partition.database;
+        let mut has_free_pages = true;
+        for _ in 0..VACUUM_STEPS {
+            has_free_pages = has_free_pages && database.vacuum()?;
+        }
+        if is_removing || has_free_pages || !self.view.must_evict() {
+            return Ok(has_free_pages);
+        }
+        let has_evicted = database.transact(|it| deletion::evict(it, INSTANCES_EXPIRED_MIN))? > 0;
+        if has_evicted && !std::mem::replace(&mut self.is_warned, true) {
+            tracing::warn!(
+                least_mb = SPACE_LOW_BYTES / 1_000_000,
+                "the disk is nearly full: ended instances are evicted before their retention \
+                 period is over, oldest first; --history-when-full keep rejects new work instead"
+            );
+        }
+        Ok(has_evicted)
+    }
+
+    fn report(&self) -> Result<(), ViewError> {
+        let database = &self.partition.database;
+        let (since_ms, bytes) = (database.since()?, database.bytes());
+        let was_complete = self.partition.coverage().is_complete();
+        self.partition.reload_coverage()?;
+        let is_complete = self.partition.coverage().is_complete();
+        if was_complete && !is_complete {
+            self.view.suspend_if_incomplete(&self.partition);
+        }
+        self.incomplete.set(u8::from(!is_complete || self.partition.is_outdone()));
+        #[allow(clippy::cast_precision_loss, reason = "a gauge")]
+        self.bytes.set(bytes as f64);
+        self.partition.note(|progress| {
+            progress.since_ms = since_ms;
+            progress.bytes = bytes;
+        });
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::Key;
+
+    use super::*;
+    use crate::batch::Watermark;
+    use crate::batch::variables::Identity;
+    use crate::database::Database;
+    use crate::entity::{ElementInstance, ProcessInstance};
+    use crate::limits::HISTORY_DEFAULT;
+    use crate::view::config::DatabaseLocation;
+
+    fn ended_instances(keys: impl Iterator<Item = Key>, time: i64) -> Batch {
+        let (mut batch, at) = (Batch::default(), Some(time));
+        batch.note_time(time);
+        for key in keys {
+            let row = ProcessInstance { started: at, ended: at, ..Default::default() };
+            *batch.process_instances.row(key) = row;
+            let row = ElementInstance { instance: Some(key), started: at, ..Default::default() };
+            *batch.element_instances.row(key + 1) = row;
+            let identity = Identity { key: key + 2, instance: key, scope: key, is_update: false };
+            batch.variables.add(identity, "amount", |text| text.push('1'));
+        }
+        batch
+    }
+
+    #[tokio::test]
+    async fn one_pass_removes_as_much_as_was_written_since_the_last() {
+        let count = 8 * INSTANCES_EXPIRED_MIN as u64;
+        let partition = Arc::new(Partition::new(1, Database::in_memory().unwrap()).unwrap());
+        let mut maintenance =
+            Maintenance::new(partition.clone(), &View::new(DatabaseLocation::Memory)).unwrap();
+        let period_ms = 2 * i64::try_from(HISTORY_DEFAULT.as_millis()).unwrap();
+        for pass in 1..=3 {
+            let keys = (pass * count..(pass + 1) * count).map(|number| 3 * number);
+            let batch = ended_instances(keys, pass.cast_signed() * period_ms);
+            let written = Watermark { next_entry: pass, position: pass, is_seeding: false };
+            partition.write(&batch, written).unwrap();
+            maintenance.written(&batch);
+            maintenance.run().unwrap();
+            for table in ["process_instance", "element_instance", "variable_row", "variable_span"] {
+                let sql = format!("SELECT count(*) FROM {table}");
+                let rows =
+                    partition.database.transact(|it| it.query_row(&sql, [], |row| row.get(0)));
+                assert_eq!(rows.ok(), Some(count), "{table} after pass {pass}");
+            }
+        }
+    }
+}

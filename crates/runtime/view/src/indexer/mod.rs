@@ -1,0 +1,485 @@
+//! The indexer: reads the committed log of one partition, folds it into batches, writes them, and acknowledges the log.
+
+mod lag;
+mod maintenance;
+mod reader;
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use skep_env::knob;
+use skep_feed::{Entry, Feed, News, Place};
+use skep_protocol::codec::{Slot, Unread};
+use skep_protocol::{CheckpointIntent, FeatureLevel, Payload};
+use tokio::time::{Instant, sleep_until};
+
+use self::lag::Lag;
+use self::maintenance::Maintenance;
+use crate::batch::changes::Touched;
+use crate::batch::{Batch, Watermark};
+use crate::blocking;
+use crate::database::{Replacement, upgrade};
+use crate::error::ViewError;
+use crate::files::{StagedFile, UPGRADED, has_room};
+use crate::limits::{
+    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, LINGER_DEFERRED,
+    RECORD_BYTES_MIN, ROWS_DEFERRED_MAX, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES,
+    STALL_TIMEOUT, WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
+};
+use crate::partition::Partition;
+use crate::partition::sources::Sources;
+use crate::recovery::fetcher::{FetchError, Fetcher};
+use crate::recovery::repair::{Donor, Repair};
+use crate::recovery::{audit, seeding};
+use crate::schema::coverage::Gap;
+use crate::view::View;
+use crate::write::fold::{fold, fold_siblings, is_relevant};
+use crate::write::steps::recorder::Recorder;
+
+/// Work that runs concurrently with the reading of the log.
+type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+
+/// The event loop that writes to one database.
+pub(crate) struct Indexer<'a> {
+    partition: Arc<Partition>,
+    feed: &'a mut dyn Feed,
+    batch: Batch,
+    recorder: Recorder,
+    place: Place,
+    /// `place` is in the middle of the entry that follows this position. The feed only knows whole entries.
+    entry_after: Option<u64>,
+    /// The database has to be seeded from the state before it can apply the log.
+    is_seeding: bool,
+    /// When the oldest unwritten entry was read.
+    since: Option<Instant>,
+    /// The batch is old or large enough to be written, and waits because nobody searches.
+    is_deferred: bool,
+    /// The time and the log position of the last acknowledgement.
+    acknowledged: (Instant, Place),
+    /// While the log is retained on a nearly full disk: the position to acknowledge once a donor has passed it.
+    awaits_donor: Option<Place>,
+    maintenance: Maintenance,
+    lag: Lag,
+    /// As of the last maintenance; see [`SPACE_TIGHT_BYTES`].
+    is_space_tight: bool,
+    /// The log is not read before this time, unless a search waits.
+    linger_until: Option<Instant>,
+    /// Recently read bytes and records; their ratio estimates the size of the backlog.
+    sample: (u64, u64),
+    /// When the last entries were read and applied.
+    read_at: Instant,
+    repair: Task<(Repair, Donor)>,
+    /// The database has no checksums, and no attempt to add them was made yet.
+    needs_upgrade: bool,
+    /// While it runs nothing is acknowledged: the rewritten database continues at an earlier position.
+    upgrade: Option<Task<Result<StagedFile, ViewError>>>,
+    view: &'a View,
+}
+
+/// Why the indexer has stopped.
+pub(crate) enum End {
+    /// The feed has ended.
+    Feed,
+    /// Another database is to replace this one.
+    Replaced(Replacement),
+}
+
+impl<'a> Indexer<'a> {
+    pub(crate) fn new(
+        partition: Arc<Partition>,
+        view: &'a View,
+        feed: &'a mut dyn Feed,
+    ) -> Result<Self, ViewError> {
+        let Watermark { next_entry, position, is_seeding } = partition.database.written()?;
+        let place = Place { next: next_entry, position };
+        let lag = Lag::new(partition.clone());
+        let maintenance = Maintenance::new(partition.clone(), view)?;
+        Ok(Self {
+            repair: start_repair(view, &partition)?,
+            needs_upgrade: !view.is_in_memory() && !partition.database.has_checksums,
+            upgrade: None,
+            entry_after: partition.database.entry_after()?,
+            recorder: partition
+                .database
+                .transact(|it| Recorder::load(it, &view.config().variable_history))?,
+            partition,
+            feed,
+            batch: Batch::default(),
+            place,
+            is_seeding,
+            since: None,
+            is_deferred: false,
+            acknowledged: (Instant::now(), Place::default()),
+            awaits_donor: None,
+            maintenance,
+            lag,
+            is_space_tight: false,
+            linger_until: None,
+            sample: (0, 0),
+            read_at: Instant::now(),
+            view,
+        })
+    }
+
+    /// Runs until the feed ends or the database is to be replaced.
+    pub(crate) async fn run(mut self) -> Result<End, ViewError> {
+        let mut wanted = self.partition.wanted();
+        loop {
+            wanted.borrow_and_update();
+            if self.partition.is_closed() {
+                return Err(ViewError::Closed);
+            }
+            if self.is_due() {
+                self.write()?;
+            }
+            let pause = if self.is_deferred { WRITE_PAUSE_DEFERRED } else { knob!(WRITE_PAUSE) };
+            let write_at = self.since.map_or_else(never, |since| since + pause);
+            let acknowledge_at = match self.acknowledged {
+                (_, place) if place == self.place => never(),
+                (last, _) if self.is_space_tight => last + knob!(WRITE_PAUSE),
+                (last, _) => last + knob!(ACKNOWLEDGE_PAUSE),
+            };
+            let position = self.entry_after.unwrap_or(self.place.position);
+            let lingers = self.linger_until.filter(|_| !self.partition.is_awaited());
+            let upgraded = async {
+                match &mut self.upgrade {
+                    Some(upgrade) => upgrade.await,
+                    None => std::future::pending().await,
+                }
+            };
+            let end = tokio::select! {
+                biased;
+                () = sleep_until(write_at) => None,
+                () = sleep_until(acknowledge_at) => self.acknowledge().map(|()| None)?,
+                () = sleep_until(self.maintenance.due()) => self.maintain().map(|()| None)?,
+                (repair, donor) = &mut self.repair => self.repair_from(repair, donor).await?,
+                staged = upgraded => self.upgraded(staged),
+                news = self.feed.next(Place { position, ..self.place }), if lingers.is_none() => match news {
+                    Some(news) => self.handle_news(news).await?,
+                    None => break,
+                },
+                () = sleep_until(lingers.unwrap_or(write_at)), if lingers.is_some() => {
+                    self.linger_until = None;
+                    None
+                }
+                _ = wanted.changed() => None,
+            };
+            if let Some(end) = end {
+                return Ok(end);
+            }
+            self.measure_backlog();
+        }
+        self.acknowledge()?;
+        Ok(End::Feed)
+    }
+
+    fn measure_backlog(&mut self) {
+        let committed = self.feed.committed().position;
+        self.lag.update(committed, self.place.position);
+        let (bytes, records) = self.sample;
+        let unwritten = committed.saturating_sub(self.partition.position());
+        let record_bytes = (bytes / records.max(1)).max(RECORD_BYTES_MIN);
+        self.partition
+            .backlog_bytes
+            .store(unwritten.saturating_mul(record_bytes), Ordering::Relaxed);
+        let is_stalled = committed > self.place.position && self.read_at.elapsed() > STALL_TIMEOUT;
+        *self.partition.reading.lock() =
+            (!is_stalled).then_some((self.place.position, record_bytes, Instant::now()));
+        if records > ROWS_WAITING_MAX as u64 {
+            self.sample = (bytes / 2, records / 2);
+        }
+    }
+
+    fn maintain(&mut self) -> Result<(), ViewError> {
+        self.maintenance.run()?;
+        if self.since.is_none() && self.acknowledged.1 == self.place {
+            // An idle partition keeps no buffers.
+            self.batch = Batch::default();
+        }
+        let free = self.view.free_bytes();
+        self.is_space_tight = free < SPACE_TIGHT_BYTES;
+        let database = &self.partition.database;
+        if database.allows_rollback() && self.view.feature_level() > FeatureLevel::V1 {
+            match database.end_rollback() {
+                // It must not keep the log from being read; the next maintenance tries again.
+                Err(error) if error.is_no_space() => {}
+                ended => ended?,
+            }
+        }
+        if self.needs_upgrade
+            && !database.allows_rollback()
+            && has_room(free, self.partition.database.bytes())
+            && let Some(path) = self.view.path(self.partition.number)
+        {
+            tracing::info!(partition = self.partition.number, "adding checksums to the view");
+            self.needs_upgrade = false;
+            let rewrite = blocking::run_cancellable(move |wanted| upgrade::rewrite(&path, wanted));
+            self.upgrade = Some(Box::pin(rewrite));
+        }
+        Ok(())
+    }
+
+    fn upgraded(&mut self, staged: Result<StagedFile, ViewError>) -> Option<End> {
+        self.upgrade = None;
+        let partition = self.partition.number;
+        let staged = staged.inspect_err(|reason| {
+            tracing::warn!(partition, %reason, "the view stays without checksums until the next start");
+        });
+        Some(End::Replaced(Replacement::File(staged.ok()?)))
+    }
+
+    async fn handle_news(&mut self, news: News) -> Result<Option<End>, ViewError> {
+        // A broker with a new disk may create its database before it learns that the cluster is at level 1.
+        if self.place.position == 0
+            && !self.is_seeding
+            && self.view.feature_level() == FeatureLevel::V1
+            && !self.partition.database.allows_rollback()
+            && self.partition.database.since()?.is_none()
+            && let Some(path) = self.view.path(self.partition.number)
+        {
+            let empty = StagedFile::create(&path, UPGRADED)?;
+            return Ok(Some(End::Replaced(Replacement::File(empty))));
+        }
+        match news {
+            // A salvaged database lacks rows, although the log may have no gap.
+            News::Entries(_) if self.is_seeding => {
+                return self.handle_gap(self.feed.acknowledged()).await;
+            }
+            News::Entries(entries) => {
+                let mut slot = Slot::default();
+                for entry in &entries {
+                    self.take(entry, &mut slot)?;
+                    // Records may share a value, so a short read can be a large batch.
+                    if self.batch.bytes > BYTES_WAITING_MAX {
+                        self.write()?;
+                    }
+                }
+                self.read_at = Instant::now();
+                let bytes: usize = entries.iter().map(|entry| entry.batch.len()).sum();
+                let is_current = bytes < LINGER_BYTES_MAX && self.feed.committed() <= self.place;
+                let linger = if self.is_deferred { LINGER_DEFERRED } else { LINGER };
+                self.linger_until = is_current.then(|| Instant::now() + linger);
+            }
+            // The compacted entries had no records, so nothing is missing.
+            News::Gap(place) if place.position <= self.place.position && !self.is_seeding => {
+                (self.place.next, self.entry_after) = (place.next, None);
+                self.since.get_or_insert_with(Instant::now);
+            }
+            News::Gap(place) => return self.handle_gap(place).await,
+        }
+        Ok(None)
+    }
+
+    fn is_due(&mut self) -> bool {
+        let age = self.since.map(|since| since.elapsed());
+        let is_late = age.is_some_and(|age| age >= knob!(WRITE_PAUSE));
+        let is_large = self.batch.len() > knob!(ROWS_WAITING_MAX);
+        self.is_deferred = (is_late || is_large)
+            && age.is_some_and(|age| age < WRITE_PAUSE_DEFERRED)
+            && (knob!(ROWS_DEFERRED_MIN)..=ROWS_DEFERRED_MAX).contains(&self.batch.len())
+            // The reserve of a full disk has room only for the WAL of a small batch.
+            && !(is_large && self.is_space_tight)
+            // A search waits for deferred rows, and none is written while an index is built.
+            && self.maintenance.is_indexed()
+            && self.partition.defer(self.place.position);
+        ((is_late || is_large) && !self.is_deferred)
+            || self.batch.bytes > BYTES_WAITING_MAX
+            || self.partition.is_awaited()
+    }
+
+    fn take(&mut self, entry: &Entry, slot: &mut Slot) -> Result<(), ViewError> {
+        if self.since.is_none() && self.partition.changes.is_polled() {
+            self.batch.touched = Some(Touched::default());
+        }
+        let bytes_before = self.batch.bytes;
+        self.sample.1 += entry.position.saturating_sub(self.place.position);
+        let entry_after = self.entry_after.take().unwrap_or(self.place.position);
+        let mut unread = Unread::of(entry.batch.clone());
+        loop {
+            let (batch, place, recorder) = (&mut self.batch, self.place, &self.recorder);
+            let record = unread.lend(slot, |outline| {
+                // The feed may repeat an entry. The database has all records up to `place`.
+                let is_new = outline.position > place.position;
+                if is_new {
+                    batch.note_time(outline.timestamp_ms);
+                }
+                is_new && (is_relevant(outline) || recorder.wants(outline))
+            })?;
+            let Some(record) = record else { break };
+            self.recorder.record(&mut self.batch, record);
+            fold(&mut self.batch, record);
+            if let Payload::Variable(_, first) = &record.payload
+                && !self.recorder.records_definition(first.process_definition_key)
+            {
+                fold_siblings(&mut self.batch, first, &mut unread);
+            }
+            if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload
+                && !self.view.is_marker(value.checkpoint_id)
+            {
+                // A backup includes the records up to here, and none that follow in the same entry.
+                self.place = Place { next: entry.index, position: record.position };
+                self.batch.entry_after = Some(entry_after);
+                let (batch, written) = self.take_batch();
+                self.partition.write_and_hold(&batch, written)?;
+            }
+        }
+        self.sample.0 +=
+            entry.batch.len().max(self.batch.bytes.saturating_sub(bytes_before)) as u64;
+        self.place = entry.end();
+        self.since.get_or_insert_with(Instant::now);
+        Ok(())
+    }
+
+    /// Handles a log that starts after the database's position: fetches the database of another replica, or else seeds from
+    /// the partition's state.
+    async fn handle_gap(&mut self, place: Place) -> Result<Option<End>, ViewError> {
+        self.write()?;
+        let nodes = self.view.peers().map(|peers| peers.nodes(self.partition.number));
+        let at_gap = Some(nodes.unwrap_or_default());
+        let is_first_view = self.feed.acknowledged().position == 0;
+        *self.partition.sources.lock() = Sources { at_gap, is_first_view, ..Sources::default() };
+        self.partition.note_gap(true);
+        self.upgrade = None;
+        if let Some(peers) = self.view.peers() {
+            let mut coverage = self.partition.coverage_with_gap(place.position)?;
+            if self.partition.database.since()?.is_none() {
+                // An empty database has nothing to lose.
+                coverage.evicted_ms = Some(i64::MAX);
+            }
+            let (view, partition, position) = (self.view, self.partition.number, place.position);
+            let sources = &self.partition.sources;
+            let fetcher =
+                Fetcher { view, peers, partition, sources, position, coverage, audited: None };
+            let end = tokio::select! {
+                biased;
+                () = self.feed.ended() => Some(End::Feed),
+                fetched = fetcher.run() => fetched.map(End::Replaced),
+            };
+            if end.is_some() {
+                return Ok(end);
+            }
+        }
+        let setting = &self.view.config().variable_history;
+        match seeding::run(&self.partition, self.feed, setting).await? {
+            Some((place, recorder)) => {
+                (self.place, self.entry_after, self.is_seeding) = (place, None, false);
+                self.recorder = recorder;
+                self.view.suspend_if_incomplete(&self.partition);
+                self.repair = start_repair(self.view, &self.partition)?;
+                self.partition.note_gap(false);
+            }
+            // The replica is installing the state snapshot of another one.
+            None => tokio::time::sleep(knob!(WRITE_PAUSE)).await,
+        }
+        Ok(None)
+    }
+
+    /// Fetches the database of a replica that has more history. The log waits meanwhile.
+    async fn repair_from(
+        &mut self,
+        mut repair: Repair,
+        donor: Donor,
+    ) -> Result<Option<End>, ViewError> {
+        self.write()?;
+        let partition = self.partition.number;
+        let fetcher = Fetcher {
+            view: self.view,
+            peers: self.view.peers().ok_or(ViewError::NoHistory)?,
+            partition,
+            sources: &self.partition.sources,
+            position: self.place.position,
+            coverage: self.partition.coverage(),
+            audited: donor.by_audit.then_some(&self.partition.database),
+        };
+        let reason = tokio::select! {
+            biased;
+            () = self.feed.ended() => return Ok(Some(End::Feed)),
+            fetched = fetcher.fetch_when_ready(donor.node) => match fetched {
+                Ok(replacement) => return Ok(Some(End::Replaced(replacement))),
+                Err(reason) => reason,
+            },
+        };
+        tracing::warn!(partition, node = donor.node, %reason, "cannot fetch missing history from this peer");
+        repair.failed(donor, donor.by_audit && matches!(reason, FetchError::Lacking));
+        self.repair = Box::pin(repair.find_donor());
+        Ok(None)
+    }
+
+    fn take_batch(&mut self) -> (Batch, Watermark) {
+        (self.since, self.is_deferred) = (None, false);
+        self.recorder.finish(&mut self.batch);
+        let batch = std::mem::take(&mut self.batch);
+        self.maintenance.written(&batch);
+        let Place { next: next_entry, position } = self.place;
+        (batch, Watermark { next_entry, position, is_seeding: false })
+    }
+
+    fn write(&mut self) -> Result<(), ViewError> {
+        if self.since.is_none() {
+            return Ok(());
+        }
+        self.view.release_snapshots(&self.partition);
+        let (batch, written) = self.take_batch();
+        self.partition.write(&batch, written)?;
+        self.batch = batch.recycled();
+        Ok(())
+    }
+
+    /// Whether an unreachable replica may be the only one with the history of a new gap. It has to catch up from the log:
+    /// a snapshot would give it a gap too, and then no view would be complete.
+    fn retains_log_for_peer(&self) -> bool {
+        let is_new =
+            |gap: &Gap| self.awaits_donor.is_some() || self.feed.acknowledged().position < gap.last;
+        self.partition.coverage().gaps.last().is_some_and(is_new)
+            && !self.partition.are_gaps_confirmed()
+            && self.view.has_peers(self.partition.number)
+    }
+
+    /// The position up to which the log can be released, if there is a new one.
+    fn releasable(&mut self) -> Option<Place> {
+        if !self.retains_log_for_peer() {
+            self.awaits_donor = None;
+            return Some(self.place);
+        }
+        if self.view.free_bytes() >= SPACE_TIGHT_BYTES {
+            return None;
+        }
+        // The donor's database needs room. It may still go down, so only the log that it has read is released.
+        let donor_position = self.partition.sources.lock().donor_position;
+        let awaited = *self.awaits_donor.get_or_insert(self.place);
+        let read = [self.place, awaited].into_iter().find(|it| it.position <= donor_position)?;
+        self.awaits_donor = Some(self.place);
+        Some(read)
+    }
+
+    /// Makes the database durable, and lets the log be compacted up to its position.
+    fn acknowledge(&mut self) -> Result<(), ViewError> {
+        self.write()?;
+        if self.upgrade.is_none()
+            && let Some(place) = self.releasable()
+            && self.partition.database.flush_wal()?
+        {
+            self.feed.acknowledge(place);
+            self.acknowledged = (Instant::now(), place);
+        } else {
+            self.acknowledged.0 = Instant::now();
+        }
+        Ok(())
+    }
+}
+
+fn start_repair(
+    view: &View,
+    partition: &Arc<Partition>,
+) -> Result<Task<(Repair, Donor)>, ViewError> {
+    let unaudited = audit::pending(&partition.database)?;
+    Ok(Box::pin(Repair::new(view.clone(), partition.clone(), unaudited).find_donor()))
+}
+
+/// A deadline for a timer that is not armed.
+fn never() -> Instant {
+    const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+    Instant::now() + DAY
+}

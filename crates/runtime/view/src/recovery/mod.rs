@@ -1,0 +1,9 @@
+//! Restores history that is missing or damaged: from another replica, the partition's state, the damaged file or a backup.
+
+pub(crate) mod audit;
+pub(crate) mod damage;
+pub(crate) mod fetcher;
+pub(crate) mod repair;
+pub(crate) mod restored;
+mod salvage;
+pub(crate) mod seeding;

@@ -1,0 +1,165 @@
+//! Anti-entropy: a view that lacks history keeps looking for a replica that has more.
+//!
+//! While it knows one it serves no searches, so that they go to a replica with the complete result.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use skep_env::knob;
+use tokio::time::{Instant, sleep};
+
+use super::audit;
+use crate::files::has_room;
+use crate::limits::{REPAIR_PAUSE, REPAIR_QUERY_TIMEOUT, REPAIR_RETRY_PAUSE};
+use crate::partition::Partition;
+use crate::request::{ProblemKind, ViewQuery, ViewRequest, ViewResponse};
+use crate::schema::coverage::{Gap, Inventory};
+use crate::view::View;
+use crate::view::peers::PeerViews;
+
+/// The search of one view for a better replica.
+pub(crate) struct Repair {
+    view: View,
+    partition: Arc<Partition>,
+    /// See [`audit::pending`].
+    unaudited: Option<i64>,
+    /// Replicas that have counted no more than this one.
+    audited: BTreeSet<u32>,
+    /// Replicas whose copy lacked something of this one.
+    rejected: BTreeSet<u32>,
+    /// The view's gaps at the last query.
+    gaps: Vec<Gap>,
+    /// Replicas that have responded and cannot fill those gaps.
+    without_more: BTreeSet<u32>,
+    /// The last donor that failed, and when.
+    failed: Option<(u32, Instant)>,
+}
+
+/// A replica to copy from.
+#[derive(Clone, Copy)]
+pub(crate) struct Donor {
+    pub(crate) node: u32,
+    /// Only its counts say that it has more, so its copy has to be compared.
+    pub(crate) by_audit: bool,
+}
+
+impl Repair {
+    pub(crate) fn new(view: View, partition: Arc<Partition>, unaudited: Option<i64>) -> Self {
+        let (audited, rejected, gaps, without_more) = Default::default();
+        Self { view, partition, unaudited, audited, rejected, gaps, without_more, failed: None }
+    }
+
+    /// A copy did not arrive, or was rejected by the audit.
+    pub(crate) fn failed(&mut self, donor: Donor, is_rejected: bool) {
+        self.failed = Some((donor.node, Instant::now()));
+        if is_rejected {
+            self.rejected.insert(donor.node);
+        }
+    }
+
+    /// Resolves when a replica has more history, and the disk has room for its database.
+    pub(crate) async fn find_donor(mut self) -> (Self, Donor) {
+        let Some(peers) = self.view.peers() else { return std::future::pending().await };
+        loop {
+            let mut donors = self.donors(&*peers).await;
+            self.partition.set_outdone(!donors.is_empty());
+            let (free, has_donors) = (self.view.free_bytes(), !donors.is_empty());
+            donors.retain(|(_, bytes)| has_room(free, *bytes));
+            self.partition.sources.lock().needs_space = has_donors && donors.is_empty();
+            donors.sort_by_key(|(it, _)| self.failed.is_some_and(|(node, _)| node == it.node));
+            let is_due =
+                self.failed.is_none_or(|(_, at)| at.elapsed() >= knob!(REPAIR_RETRY_PAUSE));
+            if let Some((donor, _)) = donors.first().filter(|_| is_due) {
+                return (self, *donor);
+            }
+            sleep(knob!(REPAIR_PAUSE)).await;
+        }
+    }
+
+    /// The replicas that have more, each with the size of its database.
+    async fn donors(&mut self, peers: &dyn PeerViews) -> Vec<(Donor, u64)> {
+        let mut donors = Vec::new();
+        if self.partition.coverage().is_complete() && self.unaudited.is_none() {
+            return donors;
+        }
+        let nodes = peers.nodes(self.partition.number);
+        let gaps = self.partition.coverage().gaps;
+        if self.gaps != gaps {
+            self.gaps = gaps;
+            self.without_more.clear();
+        }
+        for &node in &nodes {
+            let inventory = self.query(peers, node, 0, ViewQuery::Inventory(()));
+            let Some(response) = inventory.await else { continue };
+            if let Some(problem) = response.problem {
+                // It has no view, or runs a release that cannot send one.
+                if problem.kind() != ProblemKind::Unavailable {
+                    self.without_more.insert(node);
+                    self.partition.sources.lock().responded(node, false);
+                }
+                continue;
+            }
+            // One that has only evicted less is a donor, but fills no gap.
+            let own = self.partition.coverage();
+            let may_fill = response.inventory.as_ref().is_some_and(|it| {
+                !it.is_rebuilding && it.coverage.includes(&own) && it.coverage.gaps != own.gaps
+            });
+            self.partition.sources.lock().responded(node, may_fill);
+            let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) = response.inventory
+            else {
+                continue;
+            };
+            let by_audit = coverage == own;
+            if coverage.includes(&own)
+                && (!by_audit || self.has_counted_more(peers, node).await == Some(true))
+            {
+                donors.push((Donor { node, by_audit }, bytes));
+                self.without_more.remove(&node);
+                let mut sources = self.partition.sources.lock();
+                sources.donor_position = sources.donor_position.max(response.position);
+            } else {
+                self.without_more.insert(node);
+            }
+        }
+        let is_confirmed = nodes.iter().all(|it| self.without_more.contains(it));
+        self.partition.confirm_gaps(if is_confirmed { self.gaps.clone() } else { Vec::new() });
+        let is_audited = !nodes.is_empty() && nodes.iter().all(|it| self.audited.contains(it));
+        if is_audited && self.unaudited.is_some() && audit::finish(&self.partition.database).is_ok()
+        {
+            self.unaudited = None;
+        }
+        donors
+    }
+
+    /// Compares a replica's usage total with the local ones before and after its position. `None` if that is inconclusive.
+    async fn has_counted_more(&mut self, peers: &dyn PeerViews, node: u32) -> Option<bool> {
+        let query = ViewQuery::Usage(self.unaudited?);
+        if self.audited.contains(&node) || self.rejected.contains(&node) {
+            return None;
+        }
+        let (view, number) = (self.view.clone(), self.partition.number);
+        let local = |position| {
+            let request = ViewRequest { position, question: Some(query.clone()) };
+            view.execute(number, request, 0, REPAIR_QUERY_TIMEOUT)
+        };
+        let before = local(0).await.ok()?;
+        let theirs = self.query(peers, node, before.position, query.clone()).await;
+        let theirs = theirs.filter(|it| it.problem.is_none())?;
+        if theirs.total <= before.total {
+            self.audited.insert(node);
+            return Some(false);
+        }
+        Some(theirs.total > local(theirs.position).await.ok()?.total)
+    }
+
+    async fn query(
+        &self,
+        peers: &dyn PeerViews,
+        node: u32,
+        position: u64,
+        query: ViewQuery,
+    ) -> Option<ViewResponse> {
+        let request = ViewRequest { position, question: Some(query) };
+        peers.ask(node, self.partition.number, request, REPAIR_QUERY_TIMEOUT).await
+    }
+}

@@ -1,0 +1,354 @@
+//! Requests to a view and their responses. They travel between nodes as protobuf, so changes must be additive.
+
+use std::time::Duration;
+
+use prost::Message;
+use skep_protocol::access::Rights;
+use skep_search::{Cell, Order, Row, Search, Value};
+
+use crate::analytics::{Analytics, AnalyticsQuery};
+use crate::entity::{Access, Entity, Values};
+use crate::error::ViewError;
+use crate::limits::{SEARCH_TIME_MAX, SELECTION_TIME_MAX};
+use crate::schema::coverage::Inventory;
+use crate::statistic::{Group, Statistic};
+
+/// A request to the view of one partition.
+#[derive(Clone, PartialEq, Message)]
+pub struct ViewRequest {
+    /// The response reflects at least this position of the partition's log.
+    #[prost(uint64, tag = "1")]
+    pub position: u64,
+    /// The query.
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    pub question: Option<ViewQuery>,
+}
+
+/// The kinds of queries.
+#[derive(Clone, PartialEq, prost::Oneof)]
+pub enum ViewQuery {
+    /// A page of an entity's rows.
+    #[prost(message, tag = "2")]
+    Search(SearchQuery),
+    /// The file of a definition.
+    #[prost(message, tag = "3")]
+    File(FileQuery),
+    /// A statistic.
+    #[prost(message, tag = "10")]
+    Count(StatisticQuery),
+    /// Only the keys of a search's matches.
+    #[prost(message, tag = "11")]
+    Keys(SearchQuery),
+    /// A chunk of the whole database, for a replica that lacks history.
+    #[prost(message, tag = "20")]
+    Copy(Copying),
+    /// The changes after this position; 0 in a first poll.
+    #[prost(uint64, tag = "12")]
+    Changes(u64),
+    /// The database's coverage. The response does not wait for a position.
+    #[prost(message, tag = "21")]
+    Inventory(()),
+    /// The sum of all usage up to this minute, in `total`.
+    #[prost(int64, tag = "22")]
+    Usage(i64),
+    /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
+    #[prost(message, tag = "13")]
+    Restricted(Box<Restricted>),
+    /// Counts and durations of a process definition over a time range.
+    #[prost(message, tag = "14")]
+    Analytics(AnalyticsQuery),
+}
+
+/// A query that returns only the rows that its caller may read.
+#[derive(Clone, PartialEq, Message)]
+pub struct Restricted {
+    /// The caller's rights.
+    #[prost(message, required, tag = "1")]
+    pub rights: Rights,
+    /// A query that has an [`Access`] rule; any other is rejected.
+    #[prost(oneof = "ViewQuery", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
+    pub question: Option<ViewQuery>,
+    /// The username or client id.
+    #[prost(string, tag = "4")]
+    pub caller_id: String,
+    /// Whether it is a client id.
+    #[prost(bool, tag = "5")]
+    pub is_client: bool,
+}
+
+impl ViewQuery {
+    /// Whether the response must reflect everything that was committed before the request.
+    #[must_use]
+    pub fn is_search(&self) -> bool {
+        match self {
+            Self::Search(_)
+            | Self::File(_)
+            | Self::Count(_)
+            | Self::Keys(_)
+            | Self::Analytics(_)
+            | Self::Restricted(_) => true,
+            Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
+        }
+    }
+
+    /// The time after which the query is interrupted.
+    pub(crate) fn time_limit(&self) -> Duration {
+        match self {
+            Self::Keys(_) => SELECTION_TIME_MAX,
+            Self::Restricted(it) => it.question.as_ref().map_or(SEARCH_TIME_MAX, Self::time_limit),
+            _ => SEARCH_TIME_MAX,
+        }
+    }
+
+    /// The access rule of its rows; `None` if only Skep itself may send the query.
+    #[must_use]
+    pub fn access(&self) -> Option<Access> {
+        match self {
+            Self::Search(SearchQuery { entity, .. })
+            | Self::Keys(SearchQuery { entity, .. })
+            | Self::File(FileQuery { entity, .. }) => Entity::named(entity).map(|it| it.access),
+            Self::Count(counted) => Statistic::named(&counted.statistic).map(|it| it.over.access),
+            Self::Analytics(_) => Some(Access::of_process("definition")),
+            Self::Copy(_)
+            | Self::Changes(_)
+            | Self::Inventory(())
+            | Self::Usage(_)
+            | Self::Restricted(_) => None,
+        }
+    }
+}
+
+/// The receiver's progress in a snapshot transfer.
+#[derive(Clone, Copy, PartialEq, Message)]
+pub struct Copying {
+    /// The snapshot that the earlier chunks belong to; 0 at the start.
+    #[prost(uint64, tag = "1")]
+    pub copy: u64,
+    /// The bytes received so far.
+    #[prost(uint64, tag = "2")]
+    pub offset: u64,
+    /// [`Copied::digest`] of those chunks.
+    #[prost(fixed64, optional, tag = "3")]
+    pub digest: Option<u64>,
+}
+
+/// A chunk of a snapshot. It is empty while the snapshot is being prepared: repeat the request.
+#[derive(Clone, PartialEq, Message)]
+pub struct Copied {
+    /// Identifies the snapshot. If it differs from the requested one, the transfer restarts.
+    #[prost(uint64, tag = "1")]
+    pub copy: u64,
+    /// The size of the snapshot.
+    #[prost(uint64, tag = "2")]
+    pub bytes: u64,
+    /// The offset of the chunk.
+    #[prost(uint64, tag = "3")]
+    pub offset: u64,
+    /// The chunk.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub piece: bytes::Bytes,
+    /// The hash of the snapshot. Earlier releases send none, and their `copy` is equal for all snapshots of one size.
+    #[prost(fixed64, optional, tag = "5")]
+    pub digest: Option<u64>,
+}
+
+/// A query for the deployed file of a definition.
+#[derive(Clone, PartialEq, Message)]
+pub struct FileQuery {
+    /// The name of its entity.
+    #[prost(string, tag = "1")]
+    pub entity: String,
+    /// Its key.
+    #[prost(uint64, tag = "2")]
+    pub key: u64,
+}
+
+/// A search in one entity.
+#[derive(Clone, PartialEq, Message)]
+pub struct SearchQuery {
+    /// The name of the entity.
+    #[prost(string, tag = "1")]
+    pub entity: String,
+    /// Conditions, order and page.
+    #[prost(message, required, tag = "2")]
+    pub search: Search,
+    /// How long values are returned.
+    #[prost(enumeration = "Values", tag = "3")]
+    pub values: i32,
+}
+
+/// A query for a statistic.
+#[derive(Clone, PartialEq, Message)]
+pub struct StatisticQuery {
+    /// The name of the statistic.
+    #[prost(string, tag = "1")]
+    pub statistic: String,
+    /// The filter; only its conditions count.
+    #[prost(message, required, tag = "2")]
+    pub search: Search,
+    /// The width of a time bucket, for statistics that have them.
+    #[prost(int64, tag = "3")]
+    pub step_ms: i64,
+}
+
+/// The response to a [`ViewRequest`].
+#[derive(Clone, PartialEq, Message)]
+pub struct ViewResponse {
+    /// For a search: the first rows.
+    #[prost(message, repeated, tag = "1")]
+    pub rows: Vec<Found>,
+    /// For a search: the number of matches, up to its `count_max`.
+    #[prost(uint64, tag = "2")]
+    pub total: u64,
+    /// For a search: the size limit has cut the page short.
+    #[prost(bool, tag = "3")]
+    pub is_cut: bool,
+    /// For a file: its bytes; `None` if there is no such definition.
+    #[prost(bytes = "bytes", optional, tag = "4")]
+    pub file: Option<bytes::Bytes>,
+    /// Why the query failed.
+    #[prost(message, optional, tag = "5")]
+    pub problem: Option<Problem>,
+    /// For a statistic: its groups.
+    #[prost(message, repeated, tag = "10")]
+    pub groups: Vec<Group>,
+    /// For keys: the keys, unordered.
+    #[prost(uint64, repeated, tag = "11")]
+    pub keys: Vec<u64>,
+    /// For a snapshot transfer: the next chunk.
+    #[prost(message, optional, tag = "20")]
+    pub copied: Option<Copied>,
+    /// The response reflects at least this position of the partition's log. Earlier releases send 0.
+    #[prost(uint64, tag = "12")]
+    pub position: u64,
+    /// For a poll of changes.
+    #[prost(message, optional, tag = "13")]
+    pub changed: Option<Changed>,
+    /// For an inventory.
+    #[prost(message, optional, tag = "21")]
+    pub inventory: Option<Inventory>,
+    /// The problem is overload: repeating the search at once makes it worse.
+    #[prost(bool, tag = "22")]
+    pub is_overloaded: bool,
+    /// For a search: the database has a gap or has evicted instances, so ended instances may be missing.
+    #[prost(bool, tag = "23")]
+    pub is_incomplete: bool,
+    /// For a search: no leader has confirmed the commit position, so acknowledged commands may be missing.
+    #[prost(bool, tag = "24")]
+    pub is_stale: bool,
+    /// For analytics; `None` if the definition is unknown, or not readable for the caller.
+    #[prost(message, optional, boxed, tag = "14")]
+    pub analytics: Option<Box<Analytics>>,
+}
+
+/// The changes after a position.
+#[derive(Clone, PartialEq, Message)]
+pub struct Changed {
+    /// The process instances that changed.
+    #[prost(uint64, repeated, tag = "1")]
+    pub instances: Vec<u64>,
+    /// The process definitions that changed, or whose instances did.
+    #[prost(uint64, repeated, tag = "2")]
+    pub definitions: Vec<u64>,
+    /// Anything may have changed: there were too many keys, or they were not tracked.
+    #[prost(bool, tag = "3")]
+    pub is_much: bool,
+}
+
+/// Why a query failed.
+#[derive(Clone, PartialEq, Message)]
+pub struct Problem {
+    /// The class of the failure.
+    #[prost(enumeration = "ProblemKind", tag = "1")]
+    pub kind: i32,
+    /// The error message.
+    #[prost(string, tag = "2")]
+    pub reason: String,
+}
+
+/// The classes of failures, by their remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
+#[repr(i32)]
+pub enum ProblemKind {
+    /// An operator has to inspect the node.
+    Broken = 0,
+    /// Retry, here or on another replica.
+    Unavailable = 1,
+    /// Narrow the query.
+    TooWide = 2,
+    /// The view is turned off.
+    Off = 3,
+    /// The request has to be changed.
+    Invalid = 4,
+}
+
+impl ViewResponse {
+    /// The response for an error.
+    pub(crate) fn failed(error: &ViewError) -> Self {
+        let kind = match error {
+            ViewError::NoPartition(_)
+            | ViewError::Behind { .. }
+            | ViewError::Seeding(_)
+            | ViewError::NoSnapshot { .. }
+            | ViewError::Closed
+            | ViewError::Incomplete(_)
+            | ViewError::Unconfirmed(_)
+            | ViewError::Overloaded
+            | ViewError::Backfilling
+            | ViewError::NoSpace
+            | ViewError::Unreadable
+            | ViewError::Unrecoverable { .. }
+            | ViewError::Stopped { .. } => ProblemKind::Unavailable,
+            ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,
+            ViewError::TooComplex | ViewError::Restricted(_) => ProblemKind::Invalid,
+            ViewError::Database(_)
+            | ViewError::Newer { .. }
+            | ViewError::Torn { .. }
+            | ViewError::Found
+            | ViewError::Checksum
+            | ViewError::Corrupt(_)
+            | ViewError::State(_)
+            | ViewError::Disk { .. }
+            | ViewError::Entry(_)
+            | ViewError::NoHistory
+            | ViewError::Unknown => ProblemKind::Broken,
+        };
+        // SQLite's messages quote parts of the statement, which are for the log only.
+        let reason = if let ViewError::Database(_) = error {
+            tracing::error!(%error, "a query of the view failed");
+            let code = error.sqlite_code().map(|code| format!(" ({code:?})")).unwrap_or_default();
+            format!("a query of the view failed{code}; the log of the broker has the cause")
+        } else {
+            error.to_string()
+        };
+        let problem = Problem { kind: kind.into(), reason };
+        let is_overloaded = matches!(error, ViewError::Overloaded);
+        Self { problem: Some(problem), is_overloaded, ..Self::default() }
+    }
+}
+
+/// A row of a search result.
+#[derive(Clone, PartialEq, Message)]
+pub struct Found {
+    /// Its sort key: the values of the fields that the search is ordered by.
+    #[prost(message, repeated, tag = "1")]
+    pub place: Vec<Value>,
+    /// The row as JSON.
+    #[prost(string, tag = "2")]
+    pub json: String,
+}
+
+/// A result row that is compared by its sort key.
+pub struct Placed<'a> {
+    /// The order of the search.
+    pub order: &'a [Order],
+    /// The row.
+    pub found: &'a Found,
+}
+
+impl Row for Placed<'_> {
+    fn cell(&self, field: i32) -> Cell<'_> {
+        let index = self.order.iter().position(|order| order.field == field);
+        index.and_then(|index| self.found.place.get(index)).map_or(Cell::Missing, Value::cell)
+    }
+}

@@ -1,0 +1,285 @@
+//! Deletion of history.
+//!
+//! Retention deletes an instance with those that it called; a delete command deletes it alone. The instance's row is removed
+//! at once, and its key is queued in the table `doomed`. Its other rows are then *swept*: in the same transaction for a
+//! command, whose effect a search must see, and otherwise in small batches, so that the log does not wait.
+
+pub(crate) mod bulk;
+
+use rusqlite::Transaction;
+use skep_protocol::Key;
+
+use crate::entity::state::DefinitionState;
+use crate::limits::INSTANCES_SWEPT_AT_ONCE;
+
+/// Tables with rows of process instances, each with the column for the instance's key. Triggers delete dependent rows: the
+/// spans of inner scopes, and `trouble`.
+const OF_INSTANCES: &[(&str, &str)] = &[
+    ("element_instance", "instance"),
+    ("instance_step", "instance"),
+    ("old_variable", "instance"),
+    ("incident", "instance"),
+    ("job", "instance"),
+    ("task_value", "instance"),
+    ("user_task", "instance"),
+    ("decision_instance", "instance"),
+    ("message_subscription", "instance"),
+    ("message_correlation", "instance"),
+    ("agent_instance", "instance"),
+    ("agent_element", "instance"),
+    ("agent_history", "instance"),
+    ("imported_key", "instance"),
+    ("late_business_id", "key"),
+];
+
+/// Variables are found by their spans, which are deleted last. Spans overlap, and a variable that counted twice towards the
+/// limit would make a partial deletion look complete.
+const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT DISTINCT v.key FROM doomed d
+  CROSS JOIN variable_span s ON s.owner = d.instance CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
+  WHERE d.instance BETWEEN ?1 AND ?2 AND v.key - v.distance = d.instance LIMIT ?3)";
+
+const SPANS: &str = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance BETWEEN ? AND ?)";
+
+/// Rows that belong to no process instance and have the default retention: batch operations with their items, and job counts.
+/// `?1` is the cutoff in milliseconds, `?2` the maximum number of rows.
+const STANDALONE: &[&str] = &[
+    "DELETE FROM batch_item WHERE rowid IN (SELECT i.rowid FROM batch_operation o JOIN batch_item i ON i.operation = o.key
+       WHERE o.ended < ?1 LIMIT ?2)",
+    "DELETE FROM batch_operation WHERE ended < ?1 AND ?2 > 0
+       AND NOT EXISTS (SELECT 1 FROM batch_item WHERE operation = batch_operation.key)",
+    "DELETE FROM job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
+    "DELETE FROM tenant_job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
+];
+
+/// Deletes an instance with those that it called, and queues their other rows for the sweep.
+pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
+    let mut called = transaction
+        .prepare_cached("SELECT key FROM process_instance WHERE parent = ? AND parent != 0")?;
+    let mut note = transaction.prepare_cached("INSERT OR IGNORE INTO doomed VALUES (?)")?;
+    let mut forget = transaction.prepare_cached("DELETE FROM process_instance WHERE key = ?")?;
+    let mut pending = vec![instance];
+    while let Some(instance) = pending.pop() {
+        note.execute([instance])?;
+        forget.execute([instance])?;
+        for child in called.query_map([instance], |row| row.get(0))? {
+            pending.push(child?);
+        }
+    }
+    Ok(())
+}
+
+/// Deletes one instance. Those that it called stay, and become roots so that retention finds them.
+pub(crate) fn delete(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
+    // The engine cannot tell the key of an ended instance from that of an ended element.
+    if transaction
+        .prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?
+        .exists([instance])?
+    {
+        let detach = "UPDATE process_instance SET parent = 0, parent_element = 0 WHERE parent = ? AND parent != 0";
+        transaction.prepare_cached(detach)?.execute([instance])?;
+        doom(transaction, instance)?;
+    }
+    Ok(())
+}
+
+/// Deletes the decision instances of one evaluation.
+pub(crate) fn delete_evaluation(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<()> {
+    let sql = "DELETE FROM decision_instance WHERE evaluation = ?";
+    transaction.prepare_cached(sql)?.execute([key]).map(drop)
+}
+
+/// Deletes up to `count` of the oldest ended instances before they expire, and records the loss. Returns their number.
+pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Result<usize> {
+    let mut oldest = transaction.prepare_cached(
+        "SELECT key, ended FROM process_instance
+         WHERE ended IS NOT NULL AND coalesce(parent, 0) = 0 ORDER BY ended LIMIT ?",
+    )?;
+    let expired = oldest
+        .query_map([count], |row| Ok((row.get(0)?, row.get(1)?)))?
+        .collect::<rusqlite::Result<Vec<(Key, i64)>>>()?;
+    for (instance, _) in &expired {
+        doom(transaction, *instance)?;
+    }
+    if let Some((_, ended)) = expired.last() {
+        note_since(transaction, *ended)?;
+        transaction
+            .execute("UPDATE place SET evicted = max(coalesce(evicted, ?1), ?1)", [ended])?;
+    }
+    Ok(expired.len())
+}
+
+/// Records that instances which ended up to this time may be missing.
+pub(crate) fn note_since(transaction: &Transaction<'_>, ended: i64) -> rusqlite::Result<()> {
+    transaction.execute("UPDATE place SET since = max(coalesce(since, ?1), ?1)", [ended]).map(drop)
+}
+
+/// Removes about `rows_max` rows that belong to no process instance and are older than `before`. Returns their number.
+pub(crate) fn expire_standalone(
+    transaction: &Transaction<'_>,
+    before: i64,
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let mut removed = 0;
+    for sql in STANDALONE {
+        removed += transaction.prepare_cached(sql)?.execute((before, rows_max))?;
+    }
+    Ok(removed)
+}
+
+/// Removes up to `rows_max` audit log entries that are older than `before`. Returns their number.
+pub(crate) fn expire_audit_log(
+    transaction: &Transaction<'_>,
+    before: i64,
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let sql =
+        "DELETE FROM audit_log WHERE key IN (SELECT key FROM audit_log WHERE time < ? LIMIT ?)";
+    transaction.prepare_cached(sql)?.execute((before, rows_max))
+}
+
+/// Removes about `rows_max` rows of doomed instances. Returns their number.
+pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite::Result<usize> {
+    let mut removed = match bulk::sweep(transaction, rows_max)? {
+        Some((removed, instances)) => removed + sweep_range(transaction, instances, rows_max)?,
+        None => 0,
+    };
+    let mut next = transaction.prepare_cached(
+        "SELECT min(instance), max(instance) FROM (SELECT instance FROM doomed ORDER BY instance LIMIT ?)",
+    )?;
+    while removed < rows_max {
+        let count = INSTANCES_SWEPT_AT_ONCE.min(rows_max - removed);
+        let (Some(first), Some(last)) = next.query_row([count], |row| row.try_into())? else {
+            break;
+        };
+        removed += sweep_range(transaction, (first, last), rows_max - removed)?;
+    }
+    Ok(removed)
+}
+
+/// Removes all rows of one doomed instance. Returns their number.
+pub(crate) fn sweep_one(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<usize> {
+    sweep_range(transaction, (instance, instance), u32::MAX as usize)
+}
+
+fn sweep_range(
+    transaction: &Transaction<'_>,
+    (first, last): (Key, Key),
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let mut removed = 0;
+    for (table, column) in OF_INSTANCES {
+        // Most tables have nothing in the range, and then need no lookup for each instance.
+        let any = format!("SELECT 1 FROM {table} WHERE {column} BETWEEN ? AND ? AND {column} != 0");
+        if !transaction.prepare_cached(&any)?.exists([first, last])? {
+            continue;
+        }
+        let sql = format!(
+            "DELETE FROM {table} WHERE rowid IN (SELECT t.rowid FROM doomed d CROSS JOIN {table} t
+               ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance BETWEEN ?1 AND ?2 LIMIT ?3)"
+        );
+        removed += transaction.prepare_cached(&sql)?.execute((first, last, rows_max - removed))?;
+        if removed >= rows_max {
+            return Ok(removed);
+        }
+    }
+    let any = "SELECT 1 FROM variable_span WHERE owner BETWEEN ? AND ?";
+    if transaction.prepare_cached(any)?.exists([first, last])? {
+        let mut variables = transaction.prepare_cached(VARIABLES)?;
+        removed += variables.execute((first, last, rows_max - removed))?;
+        if removed >= rows_max {
+            return Ok(removed);
+        }
+        transaction.prepare_cached(SPANS)?.execute([first, last])?;
+    }
+    let done = "DELETE FROM doomed WHERE instance BETWEEN ? AND ?";
+    Ok(removed + transaction.prepare_cached(done)?.execute([first, last])?)
+}
+
+/// Deletes everything that may have changed during a gap in the log, before it is seeded from the partition's state. Ended
+/// instances stay.
+pub(crate) fn doom_open(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    transaction.execute_batch(
+        "INSERT OR IGNORE INTO doomed SELECT key FROM process_instance WHERE ended IS NULL;
+         DELETE FROM process_instance WHERE ended IS NULL;",
+    )?;
+    let deleted = DefinitionState::Deleted.number();
+    transaction.execute("UPDATE process_definition SET state = ?", [deleted])?;
+    transaction.execute_batch(
+        "UPDATE decision_definition SET is_deleted = 1; UPDATE resource SET is_deleted = 1;",
+    )
+}
+
+/// Dooms the instances that have lost their own row, because retention would never find their other rows.
+pub(crate) fn doom_orphans(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    for (table, column) in OF_INSTANCES.iter().chain(&[("variable_row", "key - distance")]) {
+        transaction.execute_batch(&format!(
+            "INSERT OR IGNORE INTO doomed SELECT {column} FROM {table}
+             WHERE {column} != 0 AND {column} NOT IN (SELECT key FROM process_instance)"
+        ))?;
+    }
+    // Retention starts at the roots.
+    transaction.execute_batch(
+        "UPDATE process_instance SET parent = 0, parent_element = 0
+         WHERE parent != 0 AND ended IS NOT NULL AND parent NOT IN (SELECT key FROM process_instance)",
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::database::Database;
+
+    /// The other tables. Definitions stay: they are few, and ended instances refer to them. So does usage, which is billed.
+    const OTHERS: &[&str] = &[
+        "place",
+        "gap",
+        "doomed",
+        "deleted_definition",
+        "agent_definition",
+        "process_definition",
+        "element",
+        "process_instance",
+        "old_term",
+        "variable_row",
+        "variable_span",
+        "term_run",
+        "term_page",
+        "state_count",
+        "body_count",
+        "rollup",
+        "rollup_deleted",
+        "migrated_definition",
+        "trouble",
+        "task_snapshot",
+        "recorded_definition",
+        "decision_requirements",
+        "decision_definition",
+        "resource",
+        "batch_operation",
+        "batch_item",
+        "audit_log",
+        "job_assignment",
+        "job_count",
+        "tenant_job_count",
+        "usage",
+        "tenant_usage",
+        "definition_tenant",
+        "variable_name",
+    ];
+
+    #[test]
+    fn every_table_says_how_its_rows_go() {
+        let database = Database::in_memory().unwrap();
+        let tables = database.read(|connection| {
+            let mut tables =
+                connection.prepare("SELECT name FROM sqlite_schema WHERE type = 'table'")?;
+            let names = tables.query_map([], |row| row.get(0))?;
+            Ok(names.collect::<rusqlite::Result<Vec<String>>>()?)
+        });
+        for table in tables.unwrap() {
+            let is_listed = OTHERS.contains(&table.as_str())
+                || OF_INSTANCES.iter().any(|(name, _)| *name == table);
+            assert!(is_listed, "{table}: add it to the tables in retention/deletion.rs");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! The tables of a database: migrations, optional indexes, the rollback window, coverage and row upserts.
+
+pub(crate) mod coverage;
+pub(crate) mod indexes;
+pub(crate) mod rollback;
+pub(crate) mod row;
+
+use rusqlite::Connection;
+
+use crate::error::ViewError;
+
+/// Milliseconds in a minute, the resolution of stored counts.
+pub(crate) const MINUTE_MS: i64 = 60_000;
+
+/// The migrations, one for each version; the first creates version 1 in an empty file. A released migration never changes.
+const STEPS: &[&str] = &[
+    include_str!("1.sql"),
+    include_str!("2.sql"),
+    include_str!("3.sql"),
+    include_str!("4.sql"),
+    include_str!("5.sql"),
+];
+
+/// Additions without a version, each with a table, index or `table.column` that it creates. Earlier releases ignore them and
+/// keep writing, so a rollback stays possible; each has to cope with rows that were written without it.
+///
+/// A new column is one entry: `("job.note", "ALTER TABLE job ADD COLUMN note TEXT")`.
+const EXTENSIONS: &[(&str, &str)] = &[
+    ("audit_log_by_tool", include_str!("audit_tools.sql")),
+    ("body_count", include_str!("bodies.sql")),
+    ("deleted_definition", include_str!("deleted_definitions.sql")),
+    ("job_assignment", include_str!("job_tasks.sql")),
+    ("task_snapshot", include_str!("task_snapshots.sql")),
+    ("agent_instance", include_str!("agents.sql")),
+    ("instance_step", include_str!("steps.sql")),
+    ("imported_key", include_str!("imports.sql")),
+    ("late_business_id", include_str!("late_business_ids.sql")),
+];
+
+/// The version of a database; 0 for an empty one.
+///
+/// # Errors
+/// If only a newer release supports the version. The database is left unchanged.
+pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewError> {
+    let mut found: i64 = connection.pragma_query_value(None, "user_version", |row| row.get(0))?;
+    if found == rollback::USER_VERSION {
+        found = rollback::schema(connection)?.unwrap_or(found);
+    }
+    let known = i64::try_from(STEPS.len()).unwrap_or(i64::MAX);
+    if found > known {
+        return Err(ViewError::Newer { path: path.to_owned(), found, known });
+    }
+    Ok(found)
+}
+
+/// Brings a database of this version to the newest one; with `allows_rollback`, earlier releases can still open it.
+pub(crate) fn migrate(
+    connection: &mut Connection,
+    found: i64,
+    allows_rollback: bool,
+) -> Result<(), ViewError> {
+    for (step, version) in STEPS.iter().zip(1..).filter(|(_, version)| *version > found) {
+        let transaction = connection.transaction()?;
+        transaction.execute_batch(step)?;
+        if allows_rollback && version > rollback::USER_VERSION {
+            rollback::set_schema(&transaction, version)?;
+        } else {
+            transaction.pragma_update(None, "user_version", version)?;
+        }
+        transaction.commit()?;
+    }
+    for (name, extension) in EXTENSIONS {
+        if !exists(connection, name)? {
+            let transaction = connection.transaction()?;
+            transaction.execute_batch(extension)?;
+            transaction.commit()?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the database has a table, index or `table.column`.
+fn exists(connection: &Connection, name: &str) -> rusqlite::Result<bool> {
+    match name.split_once('.') {
+        Some(column) => {
+            connection.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = ?")?.exists(column)
+        }
+        None => connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?")?.exists([name]),
+    }
+}
+
+/// Whether a database of this version needs no migration step.
+pub(crate) fn is_latest(version: i64) -> bool {
+    usize::try_from(version) == Ok(STEPS.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_extension_is_detected_by_its_table_index_or_column() {
+        let connection = Connection::open_in_memory().unwrap();
+        connection.execute_batch("CREATE TABLE t (a); CREATE INDEX i ON t (a)").unwrap();
+        let found = ["t", "i", "t.a", "u", "t.b", "u.a"].map(|it| exists(&connection, it).unwrap());
+        assert_eq!(found, [true, true, true, false, false, false]);
+    }
+}

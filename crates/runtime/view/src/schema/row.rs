@@ -1,0 +1,159 @@
+//! Partial rows, and the multi-row upserts that write them.
+
+use std::ops::Deref;
+
+use compact_str::CompactString;
+use rusqlite::types::{ToSqlOutput, Value};
+use rusqlite::{CachedStatement, ToSql, Transaction};
+
+use crate::limits::ROWS_PER_STATEMENT;
+
+/// An id, a job type or a worker name. Most are short enough to need no allocation.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Id(CompactString);
+
+impl Id {
+    pub(crate) fn new(text: &str) -> Self {
+        Self(CompactString::new(text))
+    }
+}
+
+impl Deref for Id {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        self.0.as_str()
+    }
+}
+
+impl ToSql for Id {
+    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
+        Ok(ToSqlOutput::from(self.0.as_str()))
+    }
+}
+
+/// A partial row. A column that is `None` keeps its stored value.
+pub(crate) trait Row: Default {
+    /// Its table.
+    const TABLE: &'static str;
+    /// Its columns after the key.
+    const COLUMNS: &'static [&'static str];
+
+    /// Binds the columns after the key.
+    fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
+
+    /// The upsert statement. Merging flows calls a function, for which SQLite copies every page that the statement changes to
+    /// a statement journal.
+    fn upsert(merges_flows: bool) -> String {
+        let columns = Self::COLUMNS;
+        let added = columns.iter().map(|column| {
+            let table = Self::TABLE;
+            match *column {
+                // A batch has only the flows that were taken during it.
+                "flows" if merges_flows => {
+                    format!("{column} = words({table}.{column}, excluded.{column})")
+                }
+                _ => format!("{column} = coalesce(excluded.{column}, {table}.{column})"),
+            }
+        });
+        format!(
+            // With `OR FAIL`, SQLite keeps no statement journal. An error rolls the whole transaction back.
+            "INSERT OR FAIL INTO {} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
+            Self::TABLE,
+            columns.join(", "),
+            added.collect::<Vec<_>>().join(", ")
+        )
+    }
+}
+
+/// Binds the parameters of a statement in order.
+pub(crate) struct Parameters<'a> {
+    statement: CachedStatement<'a>,
+    bound: usize,
+    /// The values that are still bound from the last execution.
+    values: Vec<Bound>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Bound {
+    Null,
+    Integer(i64),
+    Other,
+}
+
+impl Parameters<'_> {
+    /// Binds the next parameter, unless it already has this value.
+    pub(crate) fn bind(&mut self, value: &impl ToSql) -> rusqlite::Result<()> {
+        let value = value.to_sql()?;
+        let next = match value {
+            ToSqlOutput::Owned(Value::Null) => Bound::Null,
+            ToSqlOutput::Owned(Value::Integer(number)) => Bound::Integer(number),
+            _ => Bound::Other,
+        };
+        let before = self.values.get_mut(self.bound).map(|it| std::mem::replace(it, next));
+        self.bound += 1;
+        if next != Bound::Other && before == Some(next) {
+            return Ok(());
+        }
+        self.statement.raw_bind_parameter(self.bound, value)
+    }
+}
+
+/// Writes rows with multi-row statements, because executing a statement costs more than a row. `sql` has `$rows` in place of
+/// the values.
+pub(crate) fn write<R>(
+    transaction: &Transaction<'_>,
+    sql: &str,
+    columns: usize,
+    mut rows: impl ExactSizeIterator<Item = R>,
+    mut bind: impl FnMut(&mut Parameters<'_>, R) -> rusqlite::Result<()>,
+) -> rusqlite::Result<()> {
+    for at_once in [ROWS_PER_STATEMENT, 1] {
+        if rows.len() < at_once {
+            continue;
+        }
+        let row = format!("({})", vec!["?"; columns].join(", "));
+        let statement = sql.replace("$rows", &vec![row; at_once].join(", "));
+        let statement = transaction.prepare_cached(&statement)?;
+        // The cache clears the parameters of its statements.
+        let values = vec![Bound::Null; at_once * columns];
+        let mut parameters = Parameters { statement, bound: 0, values };
+        while rows.len() >= at_once {
+            parameters.bound = 0;
+            for row in rows.by_ref().take(at_once) {
+                bind(&mut parameters, row)?;
+            }
+            parameters.statement.raw_execute()?;
+        }
+    }
+    Ok(())
+}
+
+/// Declares the [`Row`] of a table: its columns after the key, with their types.
+///
+/// `column: Type = expression` gives the column's value in a record, as `Type` or `Option<Type>`. The method `copy` sets all
+/// such columns. The others depend on the event, and the fold sets them.
+macro_rules! row {
+    ($name:ident in $table:literal, from $record:ident: $source:ty; $($column:ident: $type:ty $(= $value:expr)?,)*) => {
+        #[derive(Clone, Debug, Default)]
+        pub(crate) struct $name { $(pub(crate) $column: Option<$type>,)* }
+
+        impl $name {
+            pub(crate) fn copy(&mut self, $record: &$source) -> &mut Self {
+                $($(self.$column = Option::from($value);)?)*
+                self
+            }
+        }
+
+        impl $crate::schema::row::Row for $name {
+            const TABLE: &'static str = $table;
+            const COLUMNS: &'static [&'static str] = &[$(stringify!($column),)*];
+
+            fn bind(&self, parameters: &mut $crate::schema::row::Parameters<'_>) -> rusqlite::Result<()> {
+                $(parameters.bind(&self.$column)?;)*
+                Ok(())
+            }
+        }
+    };
+}
+pub(crate) use row;

@@ -1,0 +1,148 @@
+//! Translates conditions on variables into SQL.
+
+use skep_search::{Cell, Condition, FieldKind, Test};
+
+use prost::Message;
+
+use super::Query;
+use crate::entity::column::Column;
+use crate::entity::{Entity, VARIABLES};
+use crate::error::ViewError;
+use crate::limits::VARIABLES_FEW;
+use crate::term::{is_scan_faster, term, variables_with};
+
+impl Query<'_> {
+    /// A condition on a variable of the process instance or scope that a column names.
+    pub(super) fn variable(
+        &mut self,
+        column: &Column,
+        condition: &Condition,
+        is_indexed: bool,
+    ) -> Result<String, ViewError> {
+        let (owner, is_local) = (column.sql, column.name == "localVariables");
+        let test = condition.value_test();
+        let names: Vec<&str> = condition.variable_names().collect();
+        let is_path = match names.get(1) {
+            Some(root) => self.is_variable_name(root)?,
+            None => false,
+        };
+        let is_json = condition.test() == Test::Json && (is_path || test.positive() != Test::In);
+        let names: Vec<String> = names
+            .iter()
+            .take(1 + usize::from(is_path))
+            .map(|it| self.parameter((*it).to_owned().into()))
+            .collect();
+        let value = if is_json {
+            format!(
+                "is_match(v.name, v.value, {})",
+                self.parameter(condition.encode_to_vec().into())
+            )
+        } else {
+            self.test("v.value", FieldKind::Text, test.positive(), condition)
+        };
+        let mut matches = format!("v.name IN ({}) AND {value}", names.join(", "));
+        if column.name == "processInstanceVariables"
+            && let Some(visible) = self.visible_to_task()
+        {
+            matches = format!("{matches} AND {visible}");
+        }
+        if is_indexed
+            && !is_json
+            && test == Test::In
+            && let Some(found) = self.with_terms(&condition.variable, condition)?
+        {
+            let (of, of_old) = if is_local {
+                ("coalesce(v.scope, v.key - v.distance)", "v.scope")
+            } else {
+                ("v.key - v.distance", "v.instance")
+            };
+            // Most databases have no variables of schema 1, and then do not read the terms twice.
+            return Ok(format!(
+                "{owner} IN (SELECT {of} FROM variable_row v WHERE v.key IN ({found}) AND {matches} \
+                 UNION ALL SELECT {of_old} FROM (SELECT 1 FROM old_variable LIMIT 1) CROSS JOIN old_variable v \
+                 WHERE v.key IN ({found}) AND {matches})"
+            ));
+        }
+        let (owns, owned) = if is_local {
+            (
+                format!("span.is_inner = 0 AND coalesce(v.scope, v.key - v.distance) = {owner}"),
+                format!(
+                    "(SELECT instance FROM element_instance WHERE key = {owner}) AND v.scope = {owner}"
+                ),
+            )
+        } else {
+            (format!("v.key - v.distance = {owner}"), owner.to_owned())
+        };
+        // A negated condition also matches rows that lack the variable.
+        let not = if test.is_negated() { "NOT " } else { "" };
+        Ok(format!(
+            "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN variable_row v ON v.key BETWEEN span.first \
+             AND span.first + span.more WHERE span.owner = {owner} AND {owns} AND {matches} \
+             UNION ALL SELECT 1 FROM old_variable v WHERE v.instance = {owned} AND {matches})"
+        ))
+    }
+
+    /// Among several conditions on variables, one that few variables match. Collecting the matches of the others too could
+    /// take time in proportion to the history.
+    pub(super) fn rare_variable<'c>(
+        &self,
+        conditions: &'c [Condition],
+    ) -> Result<Option<&'c Condition>, ViewError> {
+        let equal =
+            || conditions.iter().filter(|it| !it.variable.is_empty() && it.test() == Test::In);
+        if equal().count() < 2 {
+            return Ok(None);
+        }
+        for condition in equal() {
+            let mut query = Self::new(self.connection, None);
+            let Some(found) = query.with_terms(&condition.variable, condition)? else { continue };
+            if !query.has_more_than(&found, VARIABLES_FEW)? {
+                return Ok(Some(condition));
+            }
+        }
+        Ok(None)
+    }
+
+    /// For a search of variables with one name and some values: an indexed condition that holds for all of them.
+    pub(super) fn by_name_and_value(
+        &mut self,
+        entity: &Entity,
+        conditions: &[Condition],
+    ) -> Result<Option<String>, ViewError> {
+        let equal = |name| {
+            let is_named =
+                |it: &Condition| entity.column(it.field).is_some_and(|it| it.name == name);
+            conditions.iter().find(|it| it.test() == Test::In && is_named(it))
+        };
+        if entity.name == VARIABLES.name
+            && let Some((name, value)) = equal("name").zip(equal("value"))
+            && let [name] = name.operands.as_slice()
+            && let Cell::Text(name) = name.cell()
+        {
+            return Ok(self.with_terms(name, value)?.map(|found| format!("v.key IN ({found})")));
+        }
+        Ok(None)
+    }
+
+    /// A query for the variables that may have a name and one of the operands; `None` if one is too long to be indexed.
+    fn with_terms(
+        &mut self,
+        name: &str,
+        condition: &Condition,
+    ) -> Result<Option<String>, ViewError> {
+        let sums = condition.operands.iter().map(|operand| match operand.cell() {
+            Cell::Text(value) => term(name, value),
+            _ => None,
+        });
+        let Some(sums) = sums.collect::<Option<Vec<u32>>>() else { return Ok(None) };
+        let reads_all_pages = is_scan_faster(self.connection, sums.len())?;
+        let sums = self.parameter(serde_json::Value::from(sums).to_string().into());
+        Ok(Some(variables_with(&sums, reads_all_pages)))
+    }
+
+    /// Whether any variable ever had this name. If not, a name that begins with it and a dot is no path, and has an index.
+    fn is_variable_name(&self, name: &str) -> Result<bool, ViewError> {
+        let known = "SELECT 1 FROM variable_name WHERE name = ?";
+        Ok(self.connection.prepare_cached(known)?.exists([name])?)
+    }
+}

@@ -1,0 +1,136 @@
+//! Folds records into the rows of a batch. Only events change rows.
+//!
+//! The columns that are copied from a record are declared with their entity. These modules add those that depend on the
+//! event, such as states and times. An event whose earlier history is missing from the log still yields a partial row.
+
+mod batch_operation;
+mod counters;
+mod decision_evaluation;
+mod import;
+mod incident;
+mod job;
+mod message;
+mod process;
+mod process_instance;
+mod user_task;
+mod variable;
+
+use skep_protocol::codec::Outline;
+use skep_protocol::{
+    BatchOperationCreationIntent, BatchOperationExecutionIntent, DecisionIntent,
+    DecisionRequirementsIntent, HistoryDeletionIntent, HistoryType, JobBatchIntent, Payload,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceIntent, PurgeIntent, Record, RecordType,
+    ResourceIntent, ValueType,
+};
+
+use crate::batch::{AgentEvent, Batch};
+
+pub(crate) use variable::fold_siblings;
+
+/// Frequent events that change no row, and are not decoded. A type that [`fold`] handles must not be listed.
+const IGNORED: [u8; 7] = [
+    ValueType::ProcessInstanceCreation as u8,
+    ValueType::ProcessInstanceResult as u8,
+    ValueType::ProcessEvent as u8,
+    ValueType::Message as u8,
+    ValueType::MessageSubscription as u8,
+    ValueType::Timer as u8,
+    ValueType::MultiInstance as u8,
+];
+
+/// Whether a record may change a row, judged before its value is decoded. Most records do not.
+pub(crate) fn is_relevant(outline: &Outline) -> bool {
+    if outline.record_type != RecordType::Event || IGNORED.contains(&outline.value_type) {
+        return false;
+    }
+    let is_of_element = outline.value_type == ValueType::ProcessInstance as u8;
+    // An unknown intent is decoded, so that it fails.
+    !is_of_element
+        || ProcessInstanceIntent::from_number(outline.intent)
+            .is_none_or(process_instance::is_relevant)
+}
+
+/// Adds a record to a batch.
+pub(crate) fn fold(batch: &mut Batch, record: &Record) {
+    if record.record_type != RecordType::Event {
+        return;
+    }
+    let (key, now) = (record.key, record.timestamp_ms);
+    counters::fold(&mut batch.counters, now, &record.payload);
+    if let Some(touched) = &mut batch.touched {
+        touched.note(&record.payload);
+    }
+    match &record.payload {
+        Payload::ProcessInstance(intent, value) => {
+            process_instance::fold(batch, key, now, *intent, value);
+        }
+        Payload::Variable(intent, value) => variable::fold(batch, key, *intent, value),
+        Payload::Job(intent, value) => job::fold(batch, key, now, *intent, value),
+        Payload::JobBatch(JobBatchIntent::Activated, value) => {
+            job::fold_activated(batch, now, value)
+        }
+        Payload::Incident(intent, value) => incident::fold(batch, key, now, *intent, value),
+        Payload::UserTask(intent, value) => user_task::fold(batch, key, now, *intent, value),
+        Payload::Process(intent, value) => process::fold(batch, key, *intent, value),
+        Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assigned, value) => {
+            process_instance::fold_business_id(batch, value);
+        }
+        Payload::ProcessMessageSubscription(intent, value) => {
+            message::fold(batch, record, *intent, value)
+        }
+        Payload::MessageStartEventSubscription(intent, value) => {
+            message::fold_start(batch, record, *intent, value)
+        }
+        Payload::Decision(intent, value) => {
+            batch.set_tenant(key, &value.tenant_id);
+            let row = batch.decision_definitions.entry(key).or_default().copy(value);
+            row.is_deleted = Some(*intent == DecisionIntent::Deleted);
+        }
+        Payload::DecisionRequirements(DecisionRequirementsIntent::Deleted, _) => {}
+        Payload::DecisionRequirements(_, value) => {
+            batch.bytes += value.resource.len();
+            batch.set_tenant(key, &value.tenant_id);
+            batch.decision_requirements.entry(key).or_default().copy(value);
+        }
+        Payload::DecisionEvaluation(intent, value) => {
+            decision_evaluation::fold(batch, key, now, *intent, value);
+        }
+        Payload::AgentDefinition(..) | Payload::AgentInstance(..) | Payload::AgentHistory(..) => {
+            batch.bytes += record.payload.bytes_estimate();
+            batch.agents.push(AgentEvent { key, at: now, payload: record.payload.clone() });
+        }
+        Payload::ImportedKey(_, value) => import::fold(batch, key, value),
+        Payload::Resource(intent, value) => {
+            batch.set_tenant(key, &value.tenant_id);
+            let row = batch.resources.entry(key).or_default().copy(value);
+            row.is_deleted = Some(*intent == ResourceIntent::Deleted);
+        }
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, value) => {
+            batch_operation::fold_created(batch, now, value);
+        }
+        Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, value) => {
+            batch_operation::fold_executed(batch, now, value);
+        }
+        Payload::BatchOperationLifecycle(intent, value) => {
+            batch_operation::fold(batch, now, *intent, value)
+        }
+        Payload::Audit(_, entry) => _ = batch.audit_log.entry(key).or_default().copy(entry),
+        Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, value) => {
+            match value.resource_type.try_into() {
+                Ok(HistoryType::ProcessInstance) => _ = batch.deleted.insert(key),
+                Ok(HistoryType::DecisionInstance) => batch.deleted_evaluations.push(key),
+                Ok(HistoryType::ProcessDefinition | HistoryType::DecisionRequirements) => {
+                    batch.deleted_definitions.push(key);
+                }
+                Err(_) => {}
+            }
+        }
+        Payload::Purge(PurgeIntent::Purged, _) => {
+            *batch = Batch { is_purge: true, times: Some((now, now)), ..Batch::default() };
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests;

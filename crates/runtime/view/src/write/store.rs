@@ -1,0 +1,169 @@
+//! Stores a batch. The order of the statements matters: several read rows that others write.
+
+use std::collections::BTreeMap;
+
+use rusqlite::{ToSql, Transaction};
+use skep_protocol::Key;
+
+use super::{agents, audit_entries, steps, task_snapshot, tenants};
+use crate::aggregate::{bodies, job_assignments, rollups, states};
+use crate::batch::row_map::RowMap;
+use crate::batch::{Batch, Watermark};
+use crate::entity::state::{SubscriptionKind, SubscriptionState};
+use crate::retention::{deleted_definitions, deletion, purge};
+use crate::schema::rollback;
+use crate::schema::row::{self, Row};
+
+/// Writes a batch, its derived tables and its log position. Returns the number of rows that its deletions swept.
+pub(crate) fn write(
+    transaction: &Transaction<'_>,
+    batch: &Batch,
+    written: Watermark,
+    allows_rollback: bool,
+) -> rusqlite::Result<usize> {
+    let Watermark { next_entry, position, is_seeding } = written;
+    if batch.is_purge {
+        purge::clear(transaction)?;
+    }
+    states::write(transaction, batch, is_seeding)?;
+    rollups::apply(transaction, batch, is_seeding)?;
+    let bodies = bodies::subtract(transaction, batch)?;
+    write_rows(transaction, batch, position)?;
+    bodies.add(transaction, position)?;
+    job_assignments::write(transaction, &batch.job_tasks, position)?;
+    if allows_rollback {
+        rollback::note_position(transaction, position)?;
+    }
+    let mut place = transaction.prepare_cached(
+        "UPDATE place SET next_entry = ?1, position = ?2, is_seeding = ?3, entry_after = ?6,
+         time = coalesce(?4, time), since = coalesce(since, ?5)",
+    )?;
+    let (first, last) = batch.times.unzip();
+    place.execute((next_entry, position, is_seeding, last, first, batch.entry_after))?;
+    batch.deleted.iter().map(|it| deletion::sweep_one(transaction, *it)).sum()
+}
+
+fn write_rows(transaction: &Transaction<'_>, batch: &Batch, position: u64) -> rusqlite::Result<()> {
+    rows(transaction, &batch.process_definitions)?;
+    write_process_instances(transaction, batch)?;
+    mapped_rows(transaction, &batch.element_instances)?;
+    rows(transaction, &batch.incidents)?;
+    mapped_rows(transaction, &batch.jobs)?;
+    rows(transaction, &batch.user_tasks)?;
+    rows(transaction, &batch.decision_requirements)?;
+    rows(transaction, &batch.decision_definitions)?;
+    rows(transaction, &batch.decision_instances)?;
+    close_starts(transaction, batch)?;
+    rows(transaction, &batch.message_subscriptions)?;
+    rows(transaction, &batch.message_correlations)?;
+    rows(transaction, &batch.resources)?;
+    rows(transaction, &batch.batch_operations)?;
+    rows(transaction, &batch.batch_items)?;
+    rows(transaction, &batch.imported_keys)?;
+    rows(transaction, &batch.late_business_ids)?;
+    agents::write(transaction, &batch.agents)?;
+    tenants::write(transaction, batch)?;
+    rows(transaction, &batch.audit_log)?;
+    audit_entries::complete(transaction, &batch.audit_log)?;
+    batch.counters.write(transaction)?;
+    write_elements(transaction, batch)?;
+    task_snapshot::write(transaction, &batch.ended_tasks, &batch.variables)?;
+    steps::store::write(transaction, batch, position)?;
+    batch.variables.write(transaction)?;
+    write_troubles(transaction, batch)?;
+    for evaluation in &batch.deleted_evaluations {
+        deletion::delete_evaluation(transaction, *evaluation)?;
+    }
+    for instance in &batch.deleted {
+        deletion::delete(transaction, *instance)?;
+    }
+    for definition in &batch.deleted_definitions {
+        deleted_definitions::delete(transaction, *definition)?;
+    }
+    Ok(())
+}
+
+/// Only instances that are already stored can have flows to merge.
+fn write_process_instances(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
+    if batch.process_instances.is_empty() {
+        return Ok(());
+    }
+    let last = "SELECT coalesce(max(key), 0) FROM process_instance";
+    let last: Key = transaction.prepare_cached(last)?.query_row([], |row| row.get(0))?;
+    let (merged, plain): (Vec<_>, Vec<_>) = batch
+        .process_instances
+        .range(0..)
+        .partition(|(key, it)| **key <= last && it.flows.is_some());
+    upsert(transaction, merged.into_iter(), true)?;
+    upsert(transaction, plain.into_iter(), false)
+}
+
+fn close_starts(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
+    let mut close = transaction.prepare_cached(
+        "UPDATE message_subscription SET state = ?, updated = ? WHERE definition = ? AND element_id = ? AND kind = 0 \
+         AND state != ?1",
+    )?;
+    const _: () = assert!(SubscriptionKind::Start as u8 == 0, "the statement has the number");
+    let deleted = SubscriptionState::Deleted.number();
+    for start in &batch.closed_starts {
+        close.execute((deleted, start.at, start.definition, &start.element_id))?;
+    }
+    Ok(())
+}
+
+fn write_elements(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
+    let mut insert =
+        transaction.prepare_cached("INSERT OR REPLACE INTO element VALUES (?, ?, ?, ?)")?;
+    for ((definition, id), element) in &batch.elements {
+        insert.execute((definition, id, &element.name, &element.properties))?;
+    }
+    Ok(())
+}
+
+/// Maintains `trouble`: for each open incident its element, the enclosing scopes, and the callers of its instance.
+fn write_troubles(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::Result<()> {
+    let mut insert = transaction.prepare_cached(
+        "WITH RECURSIVE up (place) AS (
+           SELECT ?2 UNION SELECT coalesce(
+             (SELECT scope FROM element_instance WHERE key = up.place),
+             (SELECT parent_element FROM process_instance WHERE key = up.place), 0) AS above FROM up WHERE above != 0)
+         INSERT OR IGNORE INTO trouble SELECT place, ?1 FROM up",
+    )?;
+    for (key, incident) in batch.incidents.iter().filter(|(key, _)| !batch.resolved.contains(key)) {
+        if let Some(element) = incident.element {
+            insert.execute((key, element))?;
+        }
+    }
+    let mut delete = transaction.prepare_cached("DELETE FROM trouble WHERE incident = ?")?;
+    for key in &batch.resolved {
+        delete.execute([key])?;
+    }
+    Ok(())
+}
+
+fn rows<K: ToSql, R: Row>(
+    transaction: &Transaction<'_>,
+    rows: &BTreeMap<K, R>,
+) -> rusqlite::Result<()> {
+    upsert(transaction, rows.iter(), false)
+}
+
+fn mapped_rows<R: Row>(transaction: &Transaction<'_>, rows: &RowMap<R>) -> rusqlite::Result<()> {
+    let rows: Vec<_> = rows.range(0..).collect();
+    upsert(transaction, rows.into_iter(), false)
+}
+
+fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(
+    transaction: &Transaction<'_>,
+    rows: impl ExactSizeIterator<Item = (&'a K, &'a R)>,
+    merges_flows: bool,
+) -> rusqlite::Result<()> {
+    if rows.len() == 0 {
+        return Ok(());
+    }
+    let (sql, columns) = (R::upsert(merges_flows), 1 + R::COLUMNS.len());
+    row::write(transaction, &sql, columns, rows, |parameters, (key, row)| {
+        parameters.bind(key)?;
+        row.bind(parameters)
+    })
+}
