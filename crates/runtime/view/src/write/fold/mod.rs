@@ -6,6 +6,7 @@
 mod batch_operation;
 mod counters;
 mod decision_evaluation;
+mod deletion;
 mod import;
 mod incident;
 mod job;
@@ -18,9 +19,8 @@ mod variable;
 use skep_protocol::codec::Outline;
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, DecisionIntent,
-    DecisionRequirementsIntent, HistoryDeletionIntent, HistoryType, JobBatchIntent, Payload,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceIntent, PurgeIntent, Record, RecordType,
-    ResourceIntent, ValueType,
+    DecisionRequirementsIntent, JobBatchIntent, Payload, ProcessInstanceBusinessIdIntent,
+    ProcessInstanceIntent, PurgeIntent, Record, RecordType, ResourceIntent, ValueType,
 };
 
 use crate::batch::{AgentEvent, Batch};
@@ -115,20 +115,58 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
             batch_operation::fold(batch, now, *intent, value)
         }
         Payload::Audit(_, entry) => _ = batch.audit_log.entry(key).or_default().copy(entry),
-        Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, value) => {
-            match value.resource_type.try_into() {
-                Ok(HistoryType::ProcessInstance) => _ = batch.deleted.insert(key),
-                Ok(HistoryType::DecisionInstance) => batch.deleted_evaluations.push(key),
-                Ok(HistoryType::ProcessDefinition | HistoryType::DecisionRequirements) => {
-                    batch.deleted_definitions.push(key);
-                }
-                Err(_) => {}
-            }
-        }
+        Payload::HistoryDeletion(intent, value) => deletion::fold(batch, key, *intent, value),
         Payload::Purge(PurgeIntent::Purged, _) => {
             *batch = Batch { is_purge: true, times: Some((now, now)), ..Batch::default() };
         }
-        _ => {}
+        // The other intents of the types above.
+        Payload::JobBatch(..)
+        | Payload::ProcessInstanceBusinessId(..)
+        | Payload::BatchOperationCreation(..)
+        | Payload::BatchOperationExecution(..)
+        | Payload::Purge(..) => {}
+        // No wildcard: a new type must not be skipped by default. A type that leaves this list must leave `IGNORED` too.
+        Payload::Deployment(..)
+        | Payload::Message(..)
+        | Payload::MessageSubscription(..)
+        | Payload::BusinessIdClaim(..)
+        | Payload::DefinitionDrain(..)
+        | Payload::DefinitionHold(..)
+        | Payload::MessageImport(..)
+        | Payload::Timer(..)
+        | Payload::VariableDocument(..)
+        | Payload::ProcessInstanceCreation(..)
+        | Payload::Error(..)
+        | Payload::ProcessInstanceResult(..)
+        | Payload::ProcessEvent(..)
+        | Payload::ProcessInstanceModification(..)
+        | Payload::Escalation(..)
+        | Payload::SignalSubscription(..)
+        | Payload::Signal(..)
+        | Payload::ResourceDeletion(..)
+        | Payload::CommandDistribution(..)
+        | Payload::ProcessInstanceBatch(..)
+        | Payload::MessageBatch(..)
+        | Payload::Form(..)
+        | Payload::ProcessInstanceMigration(..)
+        | Payload::ProcessInstanceImport(..)
+        | Payload::CompensationSubscription(..)
+        | Payload::MessageCorrelation(..)
+        | Payload::AdHocSubProcessInstruction(..)
+        | Payload::MultiInstance(..)
+        | Payload::ConditionalSubscription(..)
+        | Payload::ConditionalEvaluation(..)
+        | Payload::JobLimit(..)
+        | Payload::JobPermit(..)
+        | Payload::GlobalListener(..)
+        | Payload::ClusterVariable(..)
+        | skep_protocol::identity_payload!()
+        | Payload::IdentitySetup(..)
+        | Payload::IdentityIndex(..)
+        | Payload::Scale(..)
+        | Payload::SecretReference(..)
+        | Payload::Reader(..)
+        | Payload::Checkpoint(..) => {}
     }
 }
 
