@@ -46,11 +46,12 @@ const ALLOCATIONS_GROWTH_MAX_PERCENT: u64 = 10;
 /// The same for the counts of [`WIDE`] that include the view.
 const WIDE_GROWTH_MAX_PERCENT: u64 = 30;
 
-/// The layers, each with the start of a function that only its threads run. A thread belongs to the first that it has.
-const LAYERS: [(&str, &str); 3] = [
-    ("network", "<hyper::proto::h1::role::Server"),
-    ("partition", "skep_engine::apply"),
-    ("view", "skep_view::write::fold"),
+/// The layers, each with the starts of functions that only its threads run. A thread belongs to the first that it has.
+/// Older commits are measured too, so a layer lists the path of its function in each layout.
+const LAYERS: [(&str, &[&str]); 3] = [
+    ("network", &["<hyper::proto::h1::role::Server"]),
+    ("partition", &["skep_engine::apply"]),
+    ("view", &["skep_view::write::fold", "skep_view::fold"]),
 ];
 
 /// The counts of a process by layer; the last is that of its other threads.
@@ -206,12 +207,17 @@ fn layers(folder: &Path) -> Result<Layers, String> {
             continue;
         }
         let counts = parse(&profile).ok_or_else(|| format!("{} has no totals", file.display()))?;
-        let has = |(_, function): &(_, &str)| profile.contains(&format!("\nfn={function}"));
-        let layer = &mut layers[LAYERS.iter().position(has).unwrap_or(LAYERS.len())];
+        let layer = &mut layers[layer_of(&profile)];
         layer.instructions += counts.instructions;
         layer.allocations += counts.allocations;
     }
     Ok(layers)
+}
+
+/// The index in [`Layers`] of the thread that has this profile.
+fn layer_of(profile: &str) -> usize {
+    let has = |function: &&str| profile.contains(&format!("\nfn={function}"));
+    LAYERS.iter().position(|(_, functions)| functions.iter().any(has)).unwrap_or(LAYERS.len())
 }
 
 fn count_floor(load: &Load, run: &Run) -> Result<Layers, String> {
@@ -302,6 +308,14 @@ mod tests {
         ] {
             assert!(check(&measured, &published).unwrap_err().contains(problem), "{problem}");
         }
+    }
+
+    #[test]
+    fn the_thread_of_the_view_is_recognised_in_both_layouts() {
+        let layer = |function| LAYERS.get(layer_of(&format!("\nfn={function}\n"))).map(|it| it.0);
+        assert_eq!(layer("skep_view::write::fold::fold"), Some("view"));
+        assert_eq!(layer("skep_view::fold::fold"), Some("view"));
+        assert_eq!(layer("skep_view::search::run"), None);
     }
 
     #[test]
