@@ -1,10 +1,8 @@
-//! What is counted in groups: every statistic, declared once. A partition counts its part, and the parts of all
-//! partitions are added to each other.
+//! Declares the statistics: queries that aggregate rows into groups. Each partition computes its part, and the gateway merges
+//! the parts.
 
 mod incident;
 mod job;
-mod message;
-mod open_job;
 mod process;
 mod process_instance;
 mod usage;
@@ -13,17 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
 use skep_protocol::DEFAULT_TENANT;
-use skep_search::{Cell, Kind, Value};
+use skep_search::{Cell, Kind, Row, Value};
 
-use crate::cause::common_message;
-use crate::entity::Entity;
-use crate::question::Group;
+use self::Merge::*;
+use crate::entity::cause::{cause_hash, common_message};
+use crate::entity::column::{bound, integer, key, relation, tenant, text};
+use crate::entity::sql::{same_tenant, tenant_of};
+use crate::entity::{Access, Entity, MESSAGE_SUBSCRIPTIONS, PROCESS_INSTANCES};
 
 pub use incident::{INCIDENTS_BY_CAUSE, INCIDENTS_BY_DEFINITION, INCIDENTS_BY_ERROR};
-pub use job::{JOB_ERRORS, JOB_SERIES, JOB_TYPES, JOB_WORKERS, JOBS_TOGETHER};
-pub use message::SUBSCRIPTIONS;
-pub use open_job::OPEN_JOBS;
-pub use process::{INSTANCES_BY_PROCESS, INSTANCES_BY_VERSION, OF_DEFINITION, VARIABLE_NAMES};
+pub use job::{JOB_ERRORS, JOB_SERIES, JOB_TYPES, JOB_WORKERS, JOBS_TOGETHER, OPEN_JOBS};
+pub use process::{
+    INSTANCES_BY_PROCESS, INSTANCES_BY_VERSION, OF_DEFINITION, SUBSCRIPTIONS, VARIABLE_NAMES,
+};
 pub use process_instance::{CALLERS, ELEMENTS, FLOWS};
 pub use usage::{RATES, USAGE};
 
@@ -49,41 +49,41 @@ pub const ALL: &[&Statistic] = &[
     &SUBSCRIPTIONS,
 ];
 
-/// Something that is counted in groups.
+/// A statistic: its query, and how the results of partitions are merged.
 #[derive(Debug)]
 pub struct Statistic {
-    /// Its name in questions.
+    /// The name in requests.
     pub name: &'static str,
-    /// What it is counted over; filters name its fields.
+    /// The entity that it aggregates. Filters use its fields.
     pub over: &'static Entity,
-    /// The query of a partition: `$found` stands for everything from `FROM` on to the conditions, `?1` for the width
-    /// of a step in milliseconds. `$found` has only rows that the caller may read. Rows from elsewhere need
-    /// `$readable(KEY)`, the condition that the caller has the permission of `over` on the definition with that key.
+    /// The query of a partition. `$found` stands for the `FROM` and `WHERE` clauses, and `?1` for the width of a time bucket
+    /// in milliseconds. `$found` has only rows that the caller may read. Rows from elsewhere need `$readable(KEY)`, the
+    /// condition that the caller has the permission of `over` on the definition with that key.
     pub(crate) sql: &'static str,
-    /// The same from what is counted already, for one process definition or all: `?1` is its key, or 0.
+    /// An equivalent query on precomputed counts. `?1` is the key of a process definition, or 0 for all.
     pub(crate) counted: Option<&'static str>,
-    /// What becomes of the columns when the parts of partitions meet.
+    /// How each column is merged.
     pub(crate) columns: &'static [Merge],
 }
 
-/// What becomes of a column when two partitions have the same group.
+/// How a column is merged when two partitions have the same group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Merge {
-    /// It says which group it is.
+    /// It is part of the group's key.
     Name,
     /// Like `Name`, for the tenant. Earlier releases lack the column, and have only the default tenant.
     Tenant,
-    /// Both have the same in it, or one of them nothing.
+    /// The values are equal, or one is NULL.
     Same,
-    /// Both are added.
+    /// The sum.
     Sum,
-    /// The later time counts.
+    /// The later time.
     Latest,
-    /// The earlier time counts.
+    /// The earlier time.
     Earliest,
     /// An error message: the text that both have in common.
-    Message,
-    /// A JSON array of names: all of both.
+    CommonText,
+    /// The union of two JSON arrays of names.
     Members,
 }
 
@@ -94,15 +94,15 @@ impl Statistic {
         ALL.iter().copied().find(|statistic| statistic.name == name)
     }
 
-    /// The groups of all parts, by their names.
+    /// Merges the groups of all partitions, and sorts them.
     pub fn merge(&self, parts: impl IntoIterator<Item = Group>) -> Vec<Group> {
         let mut groups: BTreeMap<Vec<u8>, Group> = BTreeMap::new();
         for mut part in parts {
-            if self.columns.get(part.values.len()) == Some(&Merge::Tenant) {
+            if self.columns.get(part.values.len()) == Some(&Tenant) {
                 part.values.push(DEFAULT_TENANT.into());
             }
             let columns = self.columns.iter().zip(&part.values);
-            let names = columns.filter(|(merge, _)| matches!(merge, Merge::Name | Merge::Tenant));
+            let names = columns.filter(|(merge, _)| matches!(merge, Name | Tenant));
             let name =
                 names.flat_map(|(_, value)| value.encode_length_delimited_to_vec()).collect();
             match groups.get_mut(&name) {
@@ -118,17 +118,17 @@ impl Statistic {
     fn add(&self, group: &mut Group, part: Group) {
         for ((merge, value), more) in self.columns.iter().zip(&mut group.values).zip(part.values) {
             match merge {
-                Merge::Name | Merge::Tenant => {}
-                Merge::Same if value.kind.is_some() => {}
-                Merge::Same => *value = more,
-                Merge::Sum => *value = Value::from(number(value) + number(&more)),
-                Merge::Latest if value.cell() >= more.cell() => {}
-                Merge::Earliest if value.cell() <= more.cell() => {}
-                Merge::Latest | Merge::Earliest => *value = more,
-                Merge::Message => {
-                    *value = Value::from(common_message(text(value), text(&more)).as_str());
+                Name | Tenant => {}
+                Same if value.kind.is_some() => {}
+                Same => *value = more,
+                Sum => *value = Value::from(number(value) + number(&more)),
+                Latest if value.cell() >= more.cell() => {}
+                Earliest if value.cell() <= more.cell() => {}
+                Latest | Earliest => *value = more,
+                CommonText => {
+                    *value = Value::from(common_message(string(value), string(&more)).as_str());
                 }
-                Merge::Members => {
+                Members => {
                     let both: BTreeSet<String> =
                         members(value).into_iter().chain(members(&more)).collect();
                     *value = Value::from(serde_json::Value::from_iter(both).to_string().as_str());
@@ -145,18 +145,30 @@ fn number(value: &Value) -> i64 {
     }
 }
 
-fn text(value: &Value) -> &str {
+fn string(value: &Value) -> &str {
     match &value.kind {
         Some(Kind::Text(text)) => text,
         Some(Kind::Number(_)) | None => "",
     }
 }
 
-/// The names in a column of names.
+/// Parses a JSON array of names.
 fn members(value: &Value) -> Vec<String> {
-    match &value.kind {
-        Some(Kind::Text(names)) => serde_json::from_str(names).unwrap_or_default(),
-        Some(Kind::Number(_)) | None => Vec::new(),
+    serde_json::from_str(string(value)).unwrap_or_default()
+}
+
+/// A group of a statistic.
+#[derive(Clone, PartialEq, Message)]
+pub struct Group {
+    /// The value of each column.
+    #[prost(message, repeated, tag = "1")]
+    pub values: Vec<Value>,
+}
+
+impl Row for Group {
+    fn cell(&self, field: i32) -> Cell<'_> {
+        let value = usize::try_from(field).ok().and_then(|field| self.values.get(field));
+        value.map_or(Cell::Missing, Value::cell)
     }
 }
 
@@ -174,7 +186,7 @@ impl Group {
     /// The text in a column; empty when it has none.
     #[must_use]
     pub fn text(&self, column: usize) -> &str {
-        self.values.get(column).map_or("", text)
+        self.values.get(column).map_or("", string)
     }
 
     /// The time in a column, if there is one.
@@ -183,7 +195,7 @@ impl Group {
         self.values.get(column).filter(|value| value.kind.is_some()).map(number)
     }
 
-    /// How many names are in a column.
+    /// The number of names in a column.
     #[must_use]
     pub fn members(&self, column: usize) -> i64 {
         let names = self.values.get(column).map(members).unwrap_or_default();
@@ -202,10 +214,7 @@ mod tests {
 
     #[test]
     fn parts_of_the_same_group_are_added() {
-        const PAIRS: Statistic = Statistic {
-            columns: &[Merge::Name, Merge::Members, Merge::Sum, Merge::Latest],
-            ..JOB_TYPES
-        };
+        const PAIRS: Statistic = Statistic { columns: &[Name, Members, Sum, Latest], ..JOB_TYPES };
         let parts = [
             group("a", r#"["x","y"]"#, 2, Some(7)),
             group("b", "[]", 1, None),
