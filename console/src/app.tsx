@@ -19,7 +19,7 @@ import { KEYS, useKeys } from "./keys.ts";
 import { Navigation, PLACES, placesOf } from "./navigation.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { lazy } from "./parts/lazy.tsx";
-import { Nothing } from "./parts/small.tsx";
+import { Nothing, Pairs } from "./parts/small.tsx";
 import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { SearchField } from "./search/field.tsx";
 
@@ -117,16 +117,12 @@ export function App() {
       <CorrectionHost />
       {showsKeys && (
         <Dialog title="Keyboard shortcuts" onClose={() => setShowsKeys(false)}>
-          <dl class="pairs">
-            {KEYS.filter(([keys]) => isOffered(keys)).map(([keys, what]) => (
-              <div key={keys}>
-                <dt>
-                  <kbd>{keys}</kbd>
-                </dt>
-                <dd>{what}</dd>
-              </div>
-            ))}
-          </dl>
+          <Pairs
+            of={KEYS.filter(([keys]) => isOffered(keys)).map(([keys, what]) => [
+              <kbd key={keys}>{keys}</kbd>,
+              what,
+            ])}
+          />
           <p>
             <a href={`${BASE}/licences.txt`}>Third-party licences</a>
           </p>

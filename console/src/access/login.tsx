@@ -3,6 +3,7 @@
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { address, BASE } from "../address.ts";
+import { Form } from "../parts/form.tsx";
 import { Failed } from "../parts/small.tsx";
 import type { Session } from "./access.ts";
 import { logIn, readSession, SESSION_QUERY } from "./session.ts";
@@ -122,13 +123,7 @@ function PasswordForm({ known = "" }: { known?: string | undefined }) {
     gcTime: 0,
   });
   return (
-    <form
-      class="stack"
-      onSubmit={(event) => {
-        event.preventDefault();
-        submit.mutate([username.trim(), password]);
-      }}
-    >
+    <Form onSubmit={() => submit.mutate([username.trim(), password])}>
       <label class="field">
         Username
         <input
@@ -158,6 +153,6 @@ function PasswordForm({ known = "" }: { known?: string | undefined }) {
       <button type="submit" class="main" disabled={submit.isPending}>
         Log in
       </button>
-    </form>
+    </Form>
   );
 }

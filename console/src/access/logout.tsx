@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { editorDraftPrefix, editorOwner, inboxPrefix, taskDraftPrefix } from "../draft-keys.ts";
 import { DraftStore } from "../draft-store.ts";
 import { many } from "../format.ts";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Failed } from "../parts/small.tsx";
 import { useAccess } from "./context.ts";
 import { logOut } from "./session.ts";
@@ -36,16 +36,14 @@ export function Logout({ onCancel }: { onCancel: () => void }) {
           </p>
         )}
         <Failed error={leave.error} />
-        <DialogFooter onCancel={onCancel}>
-          <button
-            type="button"
-            class="main danger"
-            disabled={leave.isPending}
-            onClick={() => leave.mutate()}
-          >
-            {tasks + files > 0 ? "Remove drafts and log out" : "Log out"}
-          </button>
-        </DialogFooter>
+        <ConfirmFooter
+          onCancel={onCancel}
+          isDangerous
+          disabled={leave.isPending}
+          onConfirm={() => leave.mutate()}
+        >
+          {tasks + files > 0 ? "Remove drafts and log out" : "Log out"}
+        </ConfirmFooter>
       </div>
     </Dialog>
   );

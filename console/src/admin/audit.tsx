@@ -9,10 +9,10 @@ import { Empty } from "../cluster/health.tsx";
 import { fullMoment, words } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Dialog } from "../parts/dialog.tsx";
-import { enumOptions, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
+import { enumOptions, FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Failed, Loading, Pairs, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { AUDIT_FIELDS, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
@@ -66,7 +66,7 @@ export function AuditLog() {
   const opened = rows?.find((it) => it.auditLogKey === query.get("entry"));
   return (
     <>
-      <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
+      <FilterBar>
         <TimeFilter name="from" title="From" />
         <TimeFilter name="to" title="Before" />
         {AUDIT_FIELDS.map(({ options, ...field }) =>
@@ -83,7 +83,7 @@ export function AuditLog() {
           </button>
           <Csv list="audit-logs" search={search} />
         </span>
-      </form>
+      </FilterBar>
       <Failed error={found.error} />
       {found.isLoading && <Loading />}
       {rows && (
@@ -104,18 +104,17 @@ export function AuditLog() {
       )}
       {opened && (
         <Dialog title="Audit log entry" onClose={() => change({ entry: "" })}>
-          <dl class="pairs">
-            {Object.entries(opened)
-              .filter(([, value]) => value !== null && value !== "")
-              .map(([name, value]) => (
-                <div key={name}>
-                  <dt>{words(name.replace(/[A-Z]/g, " $&"))}</dt>
-                  <dd>{name === "timestamp" ? fullMoment(opened.timestamp) : String(value)}</dd>
-                </div>
-              ))}
-          </dl>
+          <Pairs of={factsOf(opened)} />
         </Dialog>
       )}
     </>
   );
 }
+
+const factsOf = (entry: Entry) =>
+  Object.entries(entry)
+    .filter(([, value]) => value !== null && value !== "")
+    .map(([name, value]): [string, string] => [
+      words(name.replace(/[A-Z]/g, " $&")),
+      name === "timestamp" ? fullMoment(entry.timestamp) : String(value),
+    ]);

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { call, get } from "../api/client.ts";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Failed, LoadingOrFailed, Pairs } from "../parts/small.tsx";
 import { apiPath, canChange } from "./api.ts";
 import { applicable, ENTITIES, type Entity, OWNERS, type Row, textOf } from "./entities.ts";
 import { EntityDialog, FormDialog } from "./form.tsx";
@@ -19,25 +19,15 @@ export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
     queryFn: ({ signal }) => get<Row>(apiPath(entity.path, id), signal),
     gcTime: 0,
   });
-  if (!row) return error ? <Failed error={error} /> : <Loading />;
+  if (!row) return <LoadingOrFailed error={error} />;
   const canUpdate = canChange(access, entity, row, "UPDATE");
   const close = () => setDialog(undefined);
   const remove = async () => {
     await call("DELETE", apiPath(entity.path, id));
     return address(["admin", entity.path]);
   };
-  const facts = (
-    <dl class="pairs">
-      {applicable(entity.fields, row)
-        .filter((it) => it.type !== "password")
-        .map(({ name, title }) => (
-          <div key={name}>
-            <dt>{title}</dt>
-            <dd>{textOf(row[name]) || "–"}</dd>
-          </div>
-        ))}
-    </dl>
-  );
+  const shown = applicable(entity.fields, row).filter((it) => it.type !== "password");
+  const facts = <Pairs of={shown.map(({ name, title }) => [title, textOf(row[name]) || "–"])} />;
   return (
     <>
       <Failed error={error} />

@@ -6,7 +6,8 @@ import { go } from "../address.ts";
 import { call, get, post } from "../api/client.ts";
 import { SaveError } from "../conflicts/notice.tsx";
 import type { Resolution } from "../conflicts/resolver.ts";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
+import { Form } from "../parts/form.tsx";
 import { apiPath, idOf, pageOf, useChange } from "./api.ts";
 import { applicable, bodyOf, type Entity, type Field, type Row } from "./entities.ts";
 import { FieldInput } from "./fields.tsx";
@@ -52,14 +53,7 @@ export function FormDialog(props: FormProps) {
   }, []);
   return (
     <Dialog title={title} onClose={onClose}>
-      <form
-        ref={form}
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault();
-          submit.mutate({ entered: draft });
-        }}
-      >
+      <Form formRef={form} onSubmit={() => submit.mutate({ entered: draft })}>
         {children}
         {applicable(hasPassword ? [...fields, REPEATED] : fields, draft).map((field) => (
           <FieldInput
@@ -74,16 +68,10 @@ export function FormDialog(props: FormProps) {
           action={action}
           onResolve={(resolution) => submit.mutate({ entered: draft, resolution })}
         />
-        <DialogFooter onCancel={onClose}>
-          <button
-            type="submit"
-            class={isDangerous ? "main danger" : "main"}
-            disabled={submit.isPending}
-          >
-            {action}
-          </button>
-        </DialogFooter>
-      </form>
+        <ConfirmFooter onCancel={onClose} isDangerous={isDangerous} disabled={submit.isPending}>
+          {action}
+        </ConfirmFooter>
+      </Form>
     </Dialog>
   );
 }

@@ -6,7 +6,7 @@ import { count } from "../format.ts";
 import { nameOf } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, Loading, Nothing, Pairs } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Conversation, tokensText } from "./conversation.tsx";
 import type { AgentInstance } from "./history.ts";
@@ -74,14 +74,7 @@ function Agent({ agent, name, isFirst }: { agent: AgentInstance; name: string; i
           {isOpen ? "Hide" : "Show"} conversation
         </button>
       </div>
-      <dl class="pairs">
-        {Object.entries(facts).map(([title, fact]) => (
-          <div key={title}>
-            <dt>{title}</dt>
-            <dd>{fact}</dd>
-          </div>
-        ))}
-      </dl>
+      <Pairs of={Object.entries(facts)} />
       {isOpen && <Conversation agent={agent} />}
     </section>
   );

@@ -8,7 +8,7 @@ import type { Definition } from "../api/types.ts";
 import { NotFound } from "../cluster/health.tsx";
 import { duration, fullMoment } from "../format.ts";
 import { DefinitionList } from "../parts/definitions.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { type Side, useAnalytics } from "./api.ts";
 import { Charts } from "./chart.tsx";
@@ -66,7 +66,7 @@ function Processes() {
 function Process({ process }: { process: string }) {
   const { query } = usePlace();
   const { data: versions, error } = useVersions(process, useTenantFilter());
-  if (!versions) return error ? <Failed error={error} /> : <Loading />;
+  if (!versions) return <LoadingOrFailed error={error} />;
   const all = <a href={address(["analytics"])}>All processes</a>;
   const latest = versions[0];
   if (!latest) {
@@ -108,7 +108,7 @@ function Process({ process }: { process: string }) {
 
 function Report({ definitions, range }: { definitions: readonly Definition[]; range: Range }) {
   const { data: sides, error } = useAnalytics(definitions, range);
-  if (!sides) return error ? <Failed error={error} /> : <Loading />;
+  if (!sides) return <LoadingOrFailed error={error} />;
   return (
     <div class="analytics stack">
       <Failed error={error}>The numbers below are from an earlier request.</Failed>

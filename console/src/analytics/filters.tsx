@@ -1,7 +1,9 @@
 /** The choice of versions and time range. */
 import { change } from "../address.ts";
+import { versionLabel } from "../api/ask.ts";
 import type { Definition } from "../api/types.ts";
-import { type Options, SelectFilter, TimeFilter } from "../parts/filter.tsx";
+import { FilterBar, type Options, SelectFilter, TimeFilter } from "../parts/filter.tsx";
+import { SelectField } from "../parts/form.tsx";
 import { PRESETS, type Range, rangeParameters } from "./range.ts";
 
 interface Props {
@@ -12,19 +14,20 @@ interface Props {
 }
 
 const CUSTOM = "custom";
+const RANGES: Options = [
+  ...Object.entries(PRESETS).map(([id, { title }]) => [id, title] as const),
+  [CUSTOM, "Custom"],
+];
 
 export function Filters({ versions, version, range }: Props) {
-  const options: Options = versions.map((it) => [
-    String(it.version),
-    it.versionTag ? `${it.version} (${it.versionTag})` : String(it.version),
-  ]);
+  const options: Options = versions.map((it) => [String(it.version), versionLabel(it)]);
   const setRange = (chosen: string) => {
     // A custom range starts as the one that is shown.
     const { from, to } = rangeParameters(range, Date.now());
     change(chosen === CUSTOM ? { range: "", from, to } : { range: chosen, from: "", to: "" });
   };
   return (
-    <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
+    <FilterBar>
       <SelectFilter
         name="version"
         title="Version"
@@ -39,26 +42,18 @@ export function Filters({ versions, version, range }: Props) {
           empty="none"
         />
       )}
-      <label class="field">
-        Time range
-        <select
-          value={typeof range === "string" ? range : CUSTOM}
-          onChange={(event) => setRange(event.currentTarget.value)}
-        >
-          {Object.entries(PRESETS).map(([id, { title }]) => (
-            <option key={id} value={id}>
-              {title}
-            </option>
-          ))}
-          <option value={CUSTOM}>Custom</option>
-        </select>
-      </label>
+      <SelectField
+        label="Time range"
+        value={typeof range === "string" ? range : CUSTOM}
+        options={RANGES}
+        onChange={setRange}
+      />
       {typeof range !== "string" && (
         <>
           <TimeFilter name="from" title="From" />
           <TimeFilter name="to" title="To" />
         </>
       )}
-    </form>
+    </FilterBar>
   );
 }

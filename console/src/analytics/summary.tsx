@@ -1,6 +1,7 @@
 /** Totals and duration percentiles of the whole range. */
 import { Empty } from "../cluster/health.tsx";
 import { count, duration, many } from "../format.ts";
+import { Pairs } from "../parts/small.tsx";
 import { COUNTS, type Durations, type Side } from "./api.ts";
 import { Sides } from "./sides.tsx";
 
@@ -42,14 +43,7 @@ function Percentiles({ of }: { of: Durations | null }) {
   if (!of) return <Empty what="completed instances in this range" />;
   return (
     <div>
-      <dl class="figures">
-        {DURATIONS.map(([field, title]) => (
-          <div key={field}>
-            <dt>{title}</dt>
-            <dd>{duration(of[field])}</dd>
-          </div>
-        ))}
-      </dl>
+      <Pairs class="figures" of={DURATIONS.map(([field, title]) => [title, duration(of[field])])} />
       <p class="note">
         Duration of {many(of.count, "completed instance")}. Percentiles are within 0.8 %.
       </p>

@@ -3,9 +3,11 @@
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
 import { readModel } from "../model/model.ts";
+import { escaped } from "../search/condition.ts";
 import { callForText, get, post } from "./client.ts";
-import { searchAll } from "./paging.ts";
-import type { Definition, ElementCount, VersionCount } from "./types.ts";
+import { findAll, findFirst, searchAll } from "./paging.ts";
+import { sortBy } from "./parameters.ts";
+import type { Definition, ElementCount, ProcessCount, VersionCount } from "./types.ts";
 
 /** The file of a definition never changes. */
 const FOR_EVER = { staleTime: Number.POSITIVE_INFINITY, gcTime: 600_000 };
@@ -32,24 +34,23 @@ export function useModel(definition: string | undefined, process: string | undef
 
 /** All versions of a process, the newest first. Without a tenant, those of all tenants. */
 export function useVersions(process: string | undefined, tenant: string | undefined) {
+  const filter = { processDefinitionId: process, tenantId: tenant };
   return useQuery({
     queryKey: ["versions", process, tenant],
     queryFn: ({ signal }) =>
-      searchAll<Definition>(
-        "/v2/process-definitions/search",
-        {
-          filter: { processDefinitionId: process, tenantId: tenant },
-          sort: [{ field: "version", order: "DESC" }],
-        },
-        { signal },
-      ),
+      findAll("process-definitions", filter, { sort: sortBy("-version"), signal }),
     enabled: useCanRead(process),
-    select: (found) => found.items,
   });
 }
 
 export const isDeleted = ({ state }: Definition): boolean =>
   state === "DELETED" || state === "DRAINING";
+
+export const versionLabel = ({ version, versionTag }: Definition): string =>
+  versionTag ? `${version} (${versionTag})` : String(version);
+
+export const activeCount = (of: ProcessCount | VersionCount | undefined): number =>
+  of ? of.activeInstancesWithIncidentCount + of.activeInstancesWithoutIncidentCount : 0;
 
 /** Whether the versions are of unrelated processes that share an id. */
 export const spansTenants = (versions: readonly Definition[] | undefined): boolean =>
@@ -98,4 +99,15 @@ export function useDefinition(key: string, process: string) {
     enabled: useCanRead(process),
     ...FOR_EVER,
   });
+}
+
+/** Typing narrows the suggestions, and any id can be entered. */
+const SUGGESTIONS_MAX = 50;
+
+/** The latest versions of the processes whose id contains the text. */
+export function suggestProcesses(text: string, tenantId: string | undefined, signal: AbortSignal) {
+  const like = text && { processDefinitionId: { $like: `*${escaped(text)}*` } };
+  const filter = { isLatestVersion: true, tenantId, ...like };
+  const search = { filter, sort: sortBy("processDefinitionId") };
+  return findFirst("process-definitions", search, SUGGESTIONS_MAX, signal);
 }

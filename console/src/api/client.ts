@@ -134,6 +134,13 @@ function refusal(response: Response, text: string): Refusal {
 export const get = <T>(path: string, signal?: AbortSignal): Promise<T> =>
   call<T>("GET", path, signal ? { signal } : {});
 
+/** Like `get`, but a 404 gives `null`. */
+export const getIfExists = <T>(path: string, signal: AbortSignal): Promise<T | null> =>
+  get<T>(path, signal).catch((error: unknown) => {
+    if (error instanceof Refusal && error.status === 404) return null;
+    throw error;
+  });
+
 export const post = <T = void>(
   path: string,
   body: unknown = {},

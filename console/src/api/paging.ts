@@ -1,6 +1,7 @@
 /** Pagination of REST searches. */
 import { useInfiniteQuery } from "@tanstack/preact-query";
 import { post } from "./client.ts";
+import type * as Api from "./schema.ts";
 import type { Found } from "./types.ts";
 
 /** The largest page that the API returns. */
@@ -41,6 +42,40 @@ export async function searchAll<T>(
   }
   return all;
 }
+
+/** The row type of each search at `/v2/LIST/search`. */
+export interface Rows {
+  "decision-definitions": Api.DecisionDefinition;
+  "decision-instances": Api.DecisionInstance;
+  "decision-requirements": Api.DecisionRequirements;
+  "element-instances": Api.ElementInstance;
+  "element-instances/wait-states": Api.WaitState;
+  incidents: Api.Incident;
+  jobs: Api.Job;
+  "message-subscriptions": Api.MessageSubscription;
+  "process-definitions": Api.ProcessDefinition;
+  "process-instances": Api.ProcessInstance;
+  resources: Api.Resource;
+  variables: Api.Variable;
+}
+
+/** The rows that match a filter, from all pages. */
+export async function findAll<L extends keyof Rows>(
+  list: L,
+  filter: object,
+  { sort, ...options }: Pick<Search, "sort"> & Pick<Options<never>, "signal" | "max"> = {},
+): Promise<Rows[L][]> {
+  const search = { filter, ...(sort && { sort }) };
+  return (await searchAll<Rows[L]>(`/v2/${list}/search`, search, options)).items;
+}
+
+/** The first rows of a search, and its total. */
+export const findFirst = <L extends keyof Rows>(
+  list: L,
+  search: Search,
+  limit: number,
+  signal?: AbortSignal,
+): Promise<Found<Rows[L]>> => post(`/v2/${list}/search`, { ...search, page: { limit } }, signal);
 
 /** Statistics have no cursor and page by offset. */
 const nextPage = ({ page }: Found<unknown>, loaded: number): object =>

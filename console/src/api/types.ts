@@ -30,8 +30,6 @@ export interface Found<T> {
   page: Page;
 }
 
-export type InstanceState = Api.ProcessInstance["state"];
-
 /** From a search or a lookup. */
 export type UserTask = Api.UserTask & Partial<Api.UserTaskDetail>;
 

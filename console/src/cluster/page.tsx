@@ -8,7 +8,7 @@ import { get } from "../api/client.ts";
 import type { ClusterPage as Page } from "../api/types.ts";
 import { bytes, count, duration, fullMoment, many, words } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Empty } from "./health.tsx";
 import { Tests } from "./tests.tsx";
@@ -25,7 +25,7 @@ export function ClusterPage() {
     queryFn: ({ signal }) => get<Page>("/console/api/cluster", signal),
     refetchInterval: POLL_MS,
   });
-  if (!cluster.data) return cluster.error ? <Failed error={cluster.error} /> : <Loading />;
+  if (!cluster.data) return <LoadingOrFailed error={cluster.error} />;
   const it = cluster.data;
   const faults = it.brokers.flatMap(({ nodeId, faults }) =>
     faults.map((fault) => `broker ${nodeId}: ${fault}`),
@@ -47,33 +47,21 @@ export function ClusterPage() {
         </p>
       )}
       {it.lateDistributions && (
-        <div class="failed" role="alert">
-          <Icon name="incident" />
-          <div>
-            <b>Deployments or signals have not reached every partition</b>
-            <p>{it.lateDistributions}</p>
-          </div>
-        </div>
+        <Alert title="Deployments or signals have not reached every partition">
+          <p>{it.lateDistributions}</p>
+        </Alert>
       )}
       {it.backupProblem && (
-        <div class="failed" role="alert">
-          <Icon name="incident" />
-          <div>
-            <b>The newest backup is not known to be restorable</b>
-            <p>{it.backupProblem}</p>
-          </div>
-        </div>
+        <Alert title="The newest backup is not known to be restorable">
+          <p>{it.backupProblem}</p>
+        </Alert>
       )}
       {faults.length > 0 && (
-        <div class="failed" role="alert">
-          <Icon name="incident" />
-          <div>
-            <b>Fault injection is active for a chaos experiment</b>
-            {faults.map((fault) => (
-              <p key={fault}>{fault}</p>
-            ))}
-          </div>
-        </div>
+        <Alert title="Fault injection is active for a chaos experiment">
+          {faults.map((fault) => (
+            <p key={fault}>{fault}</p>
+          ))}
+        </Alert>
       )}
       <Brokers cluster={it} />
       <div class="columns">
@@ -99,6 +87,16 @@ export function ClusterPage() {
     </>
   );
 }
+
+const Alert = ({ title, children }: { title: string; children: preact.ComponentChildren }) => (
+  <div class="failed" role="alert">
+    <Icon name="incident" />
+    <div>
+      <b>{title}</b>
+      {children}
+    </div>
+  </div>
+);
 
 function Brokers({ cluster: { brokers, partitionsCount } }: { cluster: Page }) {
   const partitions = Array.from({ length: partitionsCount }, (_, at) => at + 1);

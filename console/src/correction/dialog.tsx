@@ -4,7 +4,8 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useModel } from "../api/ask.ts";
 import { count, many } from "../format.ts";
 import { labelsOf, nameOf } from "../model/elements.ts";
-import { Dialog } from "../parts/dialog.tsx";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { SelectField } from "../parts/form.tsx";
 import { Failed, Loading, Nothing } from "../parts/small.tsx";
 import { latestProcess } from "../processes/latest.ts";
 import {
@@ -71,21 +72,15 @@ export function CorrectionDialog({ subject, keys, onClose }: Props) {
         <Failed error={latest.error ?? error ?? found.error} />
         {definition === null && <Nothing>No version of {process} is deployed.</Nothing>}
         {definition && model && (
-          <label class="field">
-            Run again in version {definition.version}, from
-            <select
-              value={element ? start : ""}
-              disabled={hasBegun}
-              onChange={(event) => setChosen(event.currentTarget.value)}
-            >
-              {!element && <option value="">choose…</option>}
-              {labels.map(([id, label]) => (
-                <option key={id} value={id}>
-                  {label}
-                </option>
-              ))}
-            </select>
-          </label>
+          <SelectField
+            label={`Run again in version ${definition.version}, from`}
+            value={element ? start : ""}
+            options={labels}
+            disabled={hasBegun}
+            onChange={setChosen}
+          >
+            {!element && <option value="">choose…</option>}
+          </SelectField>
         )}
         {enclosed && start !== subject.element && (
           <p class="quiet">
@@ -186,11 +181,7 @@ function Plan({
           the others in the list of instances, and choose Migrate.
         </p>
       )}
-      <footer class="row">
-        <span class="end" />
-        <button type="button" onClick={onClose}>
-          Close
-        </button>
+      <DialogFooter cancel="Close" onCancel={onClose}>
         {chosen.length > 1 && (
           <button type="button" onClick={() => run.mutate(chosen.slice(0, 1))}>
             Try with one
@@ -201,7 +192,7 @@ function Plan({
             {verb} {count(chosen.length)} again
           </button>
         )}
-      </footer>
+      </DialogFooter>
     </>
   );
 }

@@ -1,11 +1,10 @@
 /** What came of a correction, with the incidents that its instances have now. */
 import { useQuery } from "@tanstack/preact-query";
-import { post } from "../api/client.ts";
-import type { Found } from "../api/types.ts";
+import { findFirst } from "../api/paging.ts";
 import { many } from "../format.ts";
-import { Failed } from "../parts/small.tsx";
+import { Failed, InstanceLink } from "../parts/small.tsx";
 import type { Correction } from "./candidates.ts";
-import { InstanceLink, Reasons } from "./preview.tsx";
+import { Reasons } from "./preview.tsx";
 import type { Results } from "./run.ts";
 
 const POLL_MS = 2_000;
@@ -28,8 +27,7 @@ export function Outcome({ corrections, results, start }: Props) {
   };
   const { data, error } = useQuery({
     queryKey: ["correction-outcome", filter],
-    queryFn: ({ signal }) =>
-      post<Found<unknown>>("/v2/process-instances/search", { filter, page: { limit: 1 } }, signal),
+    queryFn: ({ signal }) => findFirst("process-instances", { filter }, 1, signal),
     enabled: done.length > 0,
     refetchInterval: POLL_MS,
     gcTime: 0,

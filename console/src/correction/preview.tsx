@@ -1,10 +1,10 @@
 /** The instances of a correction, and what it repeats and cancels in them. */
-import { useState } from "preact/hooks";
-import { address } from "../address.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
 import type { Element } from "../model/model.ts";
-import { More } from "../parts/more.tsx";
+import { useFirstRows } from "../parts/more.tsx";
+import { InstanceLink } from "../parts/small.tsx";
+import { toggled } from "../parts/table.tsx";
 import type { Correction } from "./candidates.ts";
 
 const ROWS = 50;
@@ -81,12 +81,6 @@ export function Preview({ corrections }: { corrections: readonly Correction[] })
   );
 }
 
-export const InstanceLink = ({ of }: { of: ProcessInstance }) => (
-  <a href={address(["instances", of.processInstanceKey])} target="_blank" rel="noreferrer">
-    {of.businessId ?? of.processInstanceKey}
-  </a>
-);
-
 interface ListProps {
   corrections: readonly Correction[];
   excluded: ReadonlySet<string>;
@@ -94,22 +88,17 @@ interface ListProps {
 }
 
 export function InstanceList({ corrections, excluded, onChange }: ListProps) {
-  const [shown, setShown] = useState(ROWS);
-  const toggle = (key: string) => {
-    const next = new Set(excluded);
-    if (!next.delete(key)) next.add(key);
-    onChange(next);
-  };
+  const [shown, more] = useFirstRows(corrections, ROWS);
   return (
     <div>
       <ul class="plain results" aria-label="Instances to correct">
-        {corrections.slice(0, shown).map(({ instance, model, rerun }) => (
+        {shown.map(({ instance, model, rerun }) => (
           <li key={instance.processInstanceKey} class="row">
             <input
               type="checkbox"
               aria-label={`Correct ${instance.businessId ?? instance.processInstanceKey}`}
               checked={!excluded.has(instance.processInstanceKey)}
-              onChange={() => toggle(instance.processInstanceKey)}
+              onChange={() => onChange(toggled(excluded, instance.processInstanceKey))}
             />
             <InstanceLink of={instance} />
             <span class="quiet">
@@ -121,11 +110,7 @@ export function InstanceList({ corrections, excluded, onChange }: ListProps) {
           </li>
         ))}
       </ul>
-      <More
-        shown={shown}
-        page={{ totalItems: corrections.length }}
-        onMore={() => setShown(shown + ROWS)}
-      />
+      {more}
     </div>
   );
 }

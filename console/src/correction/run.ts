@@ -1,7 +1,6 @@
 /** Migrates instances, and moves their tokens back. These are two commands for each. */
 import { post, Refusal } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
-import type { ElementInstance } from "../api/types.ts";
+import { findAll } from "../api/paging.ts";
 import { doWithOne } from "../operations/actions.ts";
 import type { Correction, Target } from "./candidates.ts";
 
@@ -18,7 +17,7 @@ async function hasNewToken({ instance, rerun, watched }: Correction): Promise<bo
   if (watched.length === 0) return false;
   const { processInstanceKey } = instance;
   const filter = { processInstanceKey, state: "ACTIVE", elementId: { $in: watched } };
-  const { items } = await searchAll<ElementInstance>("/v2/element-instances/search", { filter });
+  const items = await findAll("element-instances", filter);
   return items.some(
     (it) =>
       !rerun.canceled.some(

@@ -5,9 +5,9 @@ import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { TenantLabel } from "../access/tenants.tsx";
 import { address, go } from "../address.ts";
-import { searchAll } from "../api/paging.ts";
-import type { DecisionInstance, DecisionTrace } from "../api/types.ts";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { findAll } from "../api/paging.ts";
+import type { DecisionTrace } from "../api/types.ts";
+import { Failed, LoadingOrFailed, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { NO_KEY } from "./evaluations.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
@@ -21,7 +21,7 @@ export function DecisionPage({ decision }: { decision: string }) {
     queryKey: ["decision", decision],
     queryFn: ({ signal }) => readTrace(decision, signal),
   });
-  if (!trace.data) return trace.error ? <Failed error={trace.error} /> : <Loading />;
+  if (!trace.data) return <LoadingOrFailed error={trace.error} />;
   return <Shown trace={trace.data} />;
 }
 
@@ -29,12 +29,7 @@ export function DecisionPage({ decision }: { decision: string }) {
 function useEvaluated({ decisionEvaluationKey }: DecisionTrace) {
   return useQuery({
     queryKey: ["evaluation", decisionEvaluationKey],
-    queryFn: ({ signal }) =>
-      searchAll<DecisionInstance>(
-        "/v2/decision-instances/search",
-        { filter: { decisionEvaluationKey } },
-        { signal },
-      ),
+    queryFn: ({ signal }) => findAll("decision-instances", { decisionEvaluationKey }, { signal }),
   });
 }
 
@@ -42,7 +37,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
   const access = useAccess();
   const file = useDecisionFile(trace.decisionDefinitionKey, trace.decisionDefinitionId);
   const evaluated = useEvaluated(trace);
-  const others = evaluated.data?.items ?? [];
+  const others = evaluated.data ?? [];
   const xml = file.data?.xml;
   const decision = file.data?.decisions.get(trace.decisionDefinitionId);
   const open = (id: string) => {

@@ -2,8 +2,9 @@
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
 import { callForText, get } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
-import type { DecisionDefinition, DecisionTrace } from "../api/types.ts";
+import { findAll } from "../api/paging.ts";
+import { sortBy } from "../api/parameters.ts";
+import type { DecisionTrace } from "../api/types.ts";
 import { readDecisions } from "./table.ts";
 
 export const READ_DEFINITION = "DECISION_DEFINITION:READ_DECISION_DEFINITION";
@@ -32,12 +33,7 @@ export function useDecisionDefinitions(filter: object, enabled = true) {
   return useQuery({
     queryKey: ["decision-definitions", filter],
     queryFn: ({ signal }) =>
-      searchAll<DecisionDefinition>(
-        "/v2/decision-definitions/search",
-        { filter, sort: [{ field: "version", order: "DESC" }] },
-        { signal },
-      ),
-    select: (found) => found.items,
+      findAll("decision-definitions", filter, { sort: sortBy("-version"), signal }),
     enabled,
   });
 }

@@ -10,6 +10,7 @@ import type { DecisionInstance, DecisionTrace } from "../api/types.ts";
 import { scopesAround } from "../instance/scopes.ts";
 import { readVisible } from "../instance/visible-variables.ts";
 import { isSameJson, member, objectFault, pretty } from "../json.ts";
+import { Form } from "../parts/form.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { NO_KEY } from "./evaluations.tsx";
 import { type Inputs, rebuildInputs, withRequired } from "./inputs.ts";
@@ -97,13 +98,7 @@ function Evaluation({ trace, inputs }: { trace: DecisionTrace; inputs: Inputs })
   return (
     <section class="sheet">
       <h2>Evaluate with other variables</h2>
-      <form
-        class="padded stack"
-        onSubmit={(event) => {
-          event.preventDefault();
-          evaluate.mutate(text);
-        }}
-      >
+      <Form class="padded stack" onSubmit={() => evaluate.mutate(text)}>
         <label class="field">
           Variables
           <textarea
@@ -140,7 +135,7 @@ function Evaluation({ trace, inputs }: { trace: DecisionTrace; inputs: Inputs })
         <p class="quiet">
           This affects no process instance. The history records it as a standalone evaluation.
         </p>
-      </form>
+      </Form>
     </section>
   );
 }

@@ -1,6 +1,6 @@
 /** Deletes a draft after a confirmation. */
 import { useState } from "preact/hooks";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { type Draft, resourceName } from "./draft.ts";
 import { useDraftStore } from "./use-draft.ts";
 
@@ -21,11 +21,9 @@ export function DiscardButton({ draft, onDiscarded }: { draft: Draft; onDiscarde
         <Dialog title={`Discard the draft of ${resourceName(draft)}`} onClose={close}>
           <div class="stack">
             <p>Its changes are not deployed. This cannot be undone.</p>
-            <DialogFooter onCancel={close}>
-              <button type="button" class="main danger" onClick={discard}>
-                Discard draft
-              </button>
-            </DialogFooter>
+            <ConfirmFooter onCancel={close} isDangerous onConfirm={discard}>
+              Discard draft
+            </ConfirmFooter>
           </div>
         </Dialog>
       )}

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address, go, here, usePlace } from "../address.ts";
 import { subjectIn } from "../correction/subject.ts";
-import { Failed, Loading } from "../parts/small.tsx";
+import { LoadingOrFailed } from "../parts/small.tsx";
 import type { Draft } from "./draft.ts";
 import { load, type Source, sourceOf } from "./source.ts";
 import { StartPage } from "./start-page.tsx";
@@ -43,10 +43,9 @@ function Opened({ source, onMove }: { source: Source; onMove: (to: Source) => vo
     );
   }, [first, store]);
   if (draft) return <Workspace initial={draft} onMove={onMove} />;
-  if (!error) return <Loading />;
   return (
-    <Failed error={error}>
+    <LoadingOrFailed error={error}>
       <a href={address(["editor"])}>Go to the editor</a>
-    </Failed>
+    </LoadingOrFailed>
   );
 }

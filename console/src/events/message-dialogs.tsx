@@ -11,13 +11,8 @@ import type {
 import { count, words } from "../format.ts";
 import { children, pretty } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
-import { Failed, Key, Loading, Time } from "../parts/small.tsx";
-import { Command, type OnClose } from "./command.tsx";
-
-export interface MessageDialogProps {
-  message: BufferedMessage;
-  onClose: OnClose;
-}
+import { Failed, Key, Loading, Pairs, Time } from "../parts/small.tsx";
+import { Command, type RowDialogProps } from "./command.tsx";
 
 const pathOf = (message: BufferedMessage): string => `/v2/buffered-messages/${message.messageKey}`;
 
@@ -27,7 +22,7 @@ export function Exact({ text }: { text: string | null }) {
   return <span class="exact">{/^\s|\s$|[^\S ]/.test(text) ? JSON.stringify(text) : text}</span>;
 }
 
-export function ExplainDialog({ message, onClose }: MessageDialogProps) {
+export function ExplainDialog({ row: message, onClose }: RowDialogProps<BufferedMessage>) {
   const path = pathOf(message);
   // Not polled: it reads every subscription of the cluster.
   const explanation = useQuery({
@@ -67,23 +62,14 @@ export function ExplainDialog({ message, onClose }: MessageDialogProps) {
 }
 
 function Facts({ message }: { message: BufferedMessage }) {
-  const facts = [
-    ["Key", <Key key="key" value={message.messageKey} />],
-    ["Correlation key", <Exact key="correlation" text={message.correlationKey} />],
-    ["Message ID", <Exact key="id" text={message.messageId} />],
-    ["Business ID", <Exact key="business" text={message.businessId} />],
-    ["Expires", <Time key="expires" at={message.expirationDate} />],
-  ] as const;
-  return (
-    <dl class="pairs">
-      {facts.map(([title, value]) => (
-        <div key={title}>
-          <dt>{title}</dt>
-          <dd>{value}</dd>
-        </div>
-      ))}
-    </dl>
-  );
+  const facts = {
+    Key: <Key value={message.messageKey} />,
+    "Correlation key": <Exact text={message.correlationKey} />,
+    "Message ID": <Exact text={message.messageId} />,
+    "Business ID": <Exact text={message.businessId} />,
+    Expires: <Time at={message.expirationDate} />,
+  };
+  return <Pairs of={Object.entries(facts)} />;
 }
 
 function Reasons({ reasons, problems, isRestricted }: MessageExplanation) {
@@ -143,7 +129,7 @@ function Recipient({ processInstanceKey: key, processDefinitionId, ...it }: Mess
   );
 }
 
-export function DeleteDialog({ message, onClose }: MessageDialogProps) {
+export function DeleteDialog({ row: message, onClose }: RowDialogProps<BufferedMessage>) {
   const send = async () => {
     await call("DELETE", pathOf(message));
     return `Deleted the message ${message.name} (${message.messageKey}).`;

@@ -1,6 +1,4 @@
 /** A list of buffered messages, with their actions. */
-import type { ComponentChildren, FunctionComponent } from "preact";
-import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { tenantColumns } from "../access/tenants.tsx";
 import type { Search } from "../api/paging.ts";
@@ -9,10 +7,8 @@ import { PagedList } from "../parts/list.tsx";
 import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { useMessages } from "./api.ts";
-import { Outcome } from "./command.tsx";
-import { DeleteDialog, Exact, ExplainDialog, type MessageDialogProps } from "./message-dialogs.tsx";
-
-type MessageDialog = FunctionComponent<MessageDialogProps>;
+import { useRowDialogs } from "./command.tsx";
+import { DeleteDialog, Exact, ExplainDialog } from "./message-dialogs.tsx";
 
 const BRIEF: readonly Column<BufferedMessage>[] = [
   { title: "Name", cell: (it) => <Exact text={it.name} /> },
@@ -46,29 +42,17 @@ interface Props {
 export function MessageList({ search, sort }: Props) {
   const access = useAccess();
   const list = useMessages(search);
-  // The dialog keeps its message, even if that expires meanwhile.
-  const [opened, setOpened] = useState<{ Dialog: MessageDialog; message: BufferedMessage }>();
-  const [outcome, setOutcome] = useState<ComponentChildren>();
-  const action = (title: string, Dialog: MessageDialog, applies = (_: string) => true) => ({
-    title,
-    kind: "action" as const,
-    cell: (message: BufferedMessage) =>
-      applies(message.name) && (
-        <button type="button" onClick={() => setOpened({ Dialog, message })}>
-          {title}
-        </button>
-      ),
-  });
+  const { action, outcome, dialog } = useRowDialogs<BufferedMessage>();
   const columns = [
     ...(sort === undefined ? BRIEF : [...FULL, ...tenantColumns(access)]),
     action("Explain", ExplainDialog),
     ...(access.canAny("MESSAGE:DELETE")
-      ? [action("Delete", DeleteDialog, (name) => access.can("MESSAGE:DELETE", name))]
+      ? [action("Delete", DeleteDialog, (it) => access.can("MESSAGE:DELETE", it.name))]
       : []),
   ];
   return (
     <>
-      <Outcome>{outcome}</Outcome>
+      {outcome}
       <PagedList
         list={list}
         label="Buffered messages"
@@ -77,15 +61,7 @@ export function MessageList({ search, sort }: Props) {
         keyOf={(it) => it.messageKey}
         sort={sort ?? ""}
       />
-      {opened && (
-        <opened.Dialog
-          message={opened.message}
-          onClose={(result) => {
-            setOutcome(result);
-            setOpened(undefined);
-          }}
-        />
-      )}
+      {dialog}
     </>
   );
 }

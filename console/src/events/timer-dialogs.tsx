@@ -4,12 +4,7 @@ import { PageLink } from "../access/link.tsx";
 import { call, post } from "../api/client.ts";
 import type { FiredTimer, Timer, UpdatedTimer } from "../api/schema.ts";
 import { fromDateInput, fullMoment, offsetName, toDateTimeInput } from "../format.ts";
-import { Command, type OnClose } from "./command.tsx";
-
-export interface TimerDialogProps {
-  timer: Timer;
-  onClose: OnClose;
-}
+import { Command, type RowDialogProps } from "./command.tsx";
 
 function Subject({ timer }: { timer: Timer }) {
   const { elementName, processDefinitionId, processInstanceKey, dueDate } = timer;
@@ -21,7 +16,7 @@ function Subject({ timer }: { timer: Timer }) {
   );
 }
 
-export function ChangeDialog({ timer, onClose }: TimerDialogProps) {
+export function ChangeDialog({ row: timer, onClose }: RowDialogProps<Timer>) {
   const [typed, setTyped] = useState(toDateTimeInput(timer.dueDate, "seconds"));
   const dueDate = fromDateInput(typed);
   const send = async () => {
@@ -52,7 +47,7 @@ export function ChangeDialog({ timer, onClose }: TimerDialogProps) {
   );
 }
 
-export function FireDialog({ timer, onClose }: TimerDialogProps) {
+export function FireDialog({ row: timer, onClose }: RowDialogProps<Timer>) {
   const isStart = timer.processInstanceKey === null;
   const send = async () => {
     const fired = await post<FiredTimer>(`/v2/timers/${timer.timerKey}/firing`, {});

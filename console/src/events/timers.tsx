@@ -1,6 +1,4 @@
 /** A list of timers, with their actions. */
-import type { ComponentChildren, FunctionComponent } from "preact";
-import { useState } from "preact/hooks";
 import type { Access } from "../access/access.ts";
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
@@ -13,10 +11,8 @@ import { Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { useTimers } from "./api.ts";
-import { Outcome } from "./command.tsx";
-import { ChangeDialog, FireDialog, type TimerDialogProps } from "./timer-dialogs.tsx";
-
-type TimerDialog = FunctionComponent<TimerDialogProps>;
+import { useRowDialogs } from "./command.tsx";
+import { ChangeDialog, FireDialog } from "./timer-dialogs.tsx";
 
 /** A timer of a start event can start an instance, so it needs that permission too. */
 const canChange = (access: Access, { processDefinitionId: process, ...timer }: Timer): boolean =>
@@ -80,23 +76,10 @@ interface Props {
 export function TimerList({ search, sort }: Props) {
   const access = useAccess();
   const list = useTimers(search);
-  // The dialog keeps its timer, even if that fires meanwhile.
-  const [opened, setOpened] = useState<{ Dialog: TimerDialog; timer: Timer }>();
-  const [outcome, setOutcome] = useState<ComponentChildren>();
-  const action = (title: string, Dialog: TimerDialog, applies = (_: Timer) => true) => ({
-    title,
-    kind: "action" as const,
-    cell: (timer: Timer) =>
-      canChange(access, timer) &&
-      applies(timer) && (
-        <button type="button" onClick={() => setOpened({ Dialog, timer })}>
-          {title}
-        </button>
-      ),
-  });
+  const { action, outcome, dialog } = useRowDialogs<Timer>();
   const actions = [
-    action("Change", ChangeDialog),
-    action("Fire", FireDialog, (it) => !it.isSuspended),
+    action("Change", ChangeDialog, (it) => canChange(access, it)),
+    action("Fire", FireDialog, (it) => canChange(access, it) && !it.isSuspended),
   ];
   const facts =
     sort === undefined
@@ -104,7 +87,7 @@ export function TimerList({ search, sort }: Props) {
       : [{ ...DUE, sort: "dueDate" }, ...EVENT, ...PLACE, ...tenantColumns(access)];
   return (
     <>
-      <Outcome>{outcome}</Outcome>
+      {outcome}
       <PagedList
         list={list}
         label="Timers"
@@ -113,15 +96,7 @@ export function TimerList({ search, sort }: Props) {
         keyOf={(it) => it.timerKey}
         sort={sort ?? ""}
       />
-      {opened && (
-        <opened.Dialog
-          timer={opened.timer}
-          onClose={(result) => {
-            setOutcome(result);
-            setOpened(undefined);
-          }}
-        />
-      )}
+      {dialog}
     </>
   );
 }

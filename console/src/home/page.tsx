@@ -16,6 +16,7 @@ import { type Column, Table } from "../parts/table.tsx";
 import { Errors } from "./errors.tsx";
 import { Rates } from "./rates.tsx";
 import "./home.css";
+import { activeCount } from "../api/ask.ts";
 
 /** The statistics read every open incident, so under load the page refreshes at most this often. */
 const PAUSE_MS = 3_000;
@@ -46,10 +47,7 @@ export function HomePage() {
   const canBegin = access.can("RESOURCE:CREATE") || access.canProcess("CREATE_PROCESS_INSTANCE");
   const processes = counts.data?.items ?? [];
   const failing = processes.reduce((sum, it) => sum + it.activeInstancesWithIncidentCount, 0);
-  const running = processes.reduce(
-    (sum, it) => sum + it.activeInstancesWithoutIncidentCount,
-    failing,
-  );
+  const running = processes.reduce((sum, it) => sum + activeCount(it), 0);
   return (
     <>
       <h1 class="skip">Start page</h1>
@@ -114,8 +112,7 @@ const processColumns = (access: Access): Column<ProcessCount>[] => [
   {
     title: "Active",
     kind: "number",
-    cell: (it) =>
-      count(it.activeInstancesWithoutIncidentCount + it.activeInstancesWithIncidentCount),
+    cell: (it) => count(activeCount(it)),
   },
   {
     title: "Incidents",

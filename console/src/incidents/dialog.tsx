@@ -7,7 +7,7 @@ import { useIsDegraded } from "../cluster/health.tsx";
 import { count, many } from "../format.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
@@ -86,16 +86,13 @@ export function RetryDialog({ selected, onClose }: Props) {
                 </button>
               </div>
             )}
-            <DialogFooter onCancel={close}>
-              <button
-                type="button"
-                class="main"
-                disabled={incidents.length === 0}
-                onClick={() => run.mutate()}
-              >
-                Retry {count(incidents.length)}
-              </button>
-            </DialogFooter>
+            <ConfirmFooter
+              onCancel={close}
+              disabled={incidents.length === 0}
+              onConfirm={() => run.mutate()}
+            >
+              Retry {count(incidents.length)}
+            </ConfirmFooter>
           </>
         )}
       </div>

@@ -3,8 +3,8 @@
  * instances, and would also retry their incidents that were not selected.
  */
 import { call, post, Refusal } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
-import type { Incident, Job, ProcessInstance } from "../api/types.ts";
+import { findAll, type Rows } from "../api/paging.ts";
+import type { Incident, Job } from "../api/types.ts";
 import { openIncidents } from "../operations/incidents.ts";
 
 /** Of the six connections that a browser opens to a host, this leaves some for the page. */
@@ -30,19 +30,24 @@ export async function readState(
   incidents: readonly Incident[],
   signal?: AbortSignal,
 ): Promise<State> {
-  const search = async <T>(list: string, field: string, keys: string[], more = {}) => {
+  const search = async <L extends keyof Rows>(
+    list: L,
+    field: string,
+    keys: string[],
+    more = {},
+  ) => {
     if (keys.length === 0) return [];
     const filter = { [field]: { $in: [...new Set(keys)] }, ...more };
-    return (await searchAll<T>(`/v2/${list}/search`, { filter }, { signal })).items;
+    return findAll(list, filter, { signal });
   };
   const instances = incidents.filter(hasInstance).map((it) => it.processInstanceKey);
   const definitions = incidents.flatMap((it) => (hasInstance(it) ? [] : it.processDefinitionKey));
   const jobKeys = incidents.flatMap((it) => it.jobKey ?? []);
   const [ofInstances, ofDefinitions, jobs, suspended] = await Promise.all([
     openIncidents([...new Set(instances)], signal),
-    search<Incident>("incidents", "processDefinitionKey", definitions, { state: "ACTIVE" }),
-    search<Job>("jobs", "jobKey", jobKeys),
-    search<ProcessInstance>("process-instances", "processInstanceKey", instances, {
+    search("incidents", "processDefinitionKey", definitions, { state: "ACTIVE" }),
+    search("jobs", "jobKey", jobKeys),
+    search("process-instances", "processInstanceKey", instances, {
       state: "SUSPENDED",
     }),
   ]);

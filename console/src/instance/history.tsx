@@ -5,8 +5,8 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { useModel } from "../api/ask.ts";
-import { isPartial, searchAll, usePaged } from "../api/paging.ts";
-import type { ElementInstance, InstancePage, ProcessInstance, Variable } from "../api/types.ts";
+import { findAll, isPartial, usePaged } from "../api/paging.ts";
+import type { ElementInstance, InstancePage } from "../api/types.ts";
 import { words } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { MorePages } from "../parts/more.tsx";
@@ -21,7 +21,6 @@ import {
   readIterations,
   type Scope,
   usePaths,
-  VARIABLES,
 } from "./scopes.ts";
 import type { Selection } from "./selection.ts";
 import { notes, Scale } from "./timeline.ts";
@@ -240,12 +239,11 @@ function useIterationSearch(
         ...(name ? [{ name, value: { $like: `*${text.replace(/[*?\\]/g, "\\$&")}*` } }] : []),
       ];
       const found = await Promise.all(
-        filters.map((it) => {
-          const filter = { processInstanceKey: body?.processInstanceKey, ...it };
-          return searchAll<Variable>(VARIABLES, { filter }, { signal });
-        }),
+        filters.map((it) =>
+          findAll("variables", { processInstanceKey: body?.processInstanceKey, ...it }, { signal }),
+        ),
       );
-      return found.flatMap((it) => it.items).map((it) => it.scopeKey);
+      return found.flat().map((it) => it.scopeKey);
     },
     placeholderData: (before) => before,
     enabled: body !== undefined && text !== "",
@@ -300,10 +298,9 @@ function Called({ caller, depth }: { caller: ElementInstance; depth: number }) {
   const filter = { parentElementInstanceKey: keyOf(caller) };
   const { data, error } = useQuery({
     queryKey: ["changing", "called", filter],
-    queryFn: ({ signal }) =>
-      searchAll<ProcessInstance>("/v2/process-instances/search", { filter }, { signal }),
+    queryFn: ({ signal }) => findAll("process-instances", filter, { signal }),
   });
-  const called = data?.items[0];
+  const called = data?.[0];
   const model = useModel(called?.processDefinitionKey, called?.processDefinitionId).data;
   const readsAll = useAccess().can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
   return (

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { address, changed } from "../address.ts";
+import { changed } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { isPartial } from "../api/paging.ts";
 import type { Incident, InstancePage as Page } from "../api/types.ts";
@@ -11,7 +11,7 @@ import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
 import { pathText, usePaths } from "./scopes.ts";
-import { selecting } from "./selection.ts";
+import { repairAddress, selecting } from "./selection.ts";
 
 const INCIDENTS_SHOWN = 3;
 const INCIDENTS_STEP = 50;
@@ -68,15 +68,7 @@ export function Incidents({
             {it.processInstanceKey !== page.instance.processInstanceKey && (
               <>
                 {" "}
-                in{" "}
-                <a
-                  href={address(["instances", it.processInstanceKey], {
-                    ...selecting(it),
-                    repair: it.incidentKey,
-                  })}
-                >
-                  a called instance
-                </a>
+                in <a href={repairAddress(it)}>a called instance</a>
               </>
             )}
             : {it.errorMessage}

@@ -16,7 +16,7 @@ import { useKeys } from "../keys.ts";
 import { ancestorsOf } from "../model/elements.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { lazy } from "../parts/lazy.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Failed, LoadingOrFailed } from "../parts/small.tsx";
 import { RepairDrawer } from "../repair/drawer.tsx";
 import { isOpen } from "../repair/outcome.ts";
 import { ROWS_STEP, useInstance } from "./ask.ts";
@@ -50,7 +50,7 @@ export function InstancePage({ instance }: { instance: string }) {
       </NotFound>
     );
   }
-  return asked.error ? <Failed error={asked.error} /> : <Loading />;
+  return <LoadingOrFailed error={asked.error} />;
 }
 
 const NO_REPLAY = { replay: "", find: "", tokens: "" };

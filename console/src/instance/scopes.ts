@@ -1,6 +1,6 @@
 /** The scopes of a process instance: which element instance contains which, and the item of each iteration. */
 import { useQuery } from "@tanstack/preact-query";
-import { searchAll } from "../api/paging.ts";
+import { findAll } from "../api/paging.ts";
 import type { ElementInstance, Variable } from "../api/types.ts";
 import { count } from "../format.ts";
 import type { Model } from "../model/model.ts";
@@ -23,11 +23,8 @@ export const keyOf = (it: ElementInstance): string => it.elementInstanceKey;
 /** The id in the model: the inner instance of an ad-hoc sub-process has a suffix. */
 export const modelIdOf = (it: { elementId: string }): string => it.elementId.replace(/#.*/, "");
 
-export const searchElements = async (
-  filter: object,
-  signal?: AbortSignal,
-): Promise<ElementInstance[]> =>
-  (await searchAll<ElementInstance>(ELEMENTS, { filter }, { signal })).items;
+export const searchElements = (filter: object, signal?: AbortSignal) =>
+  findAll("element-instances", filter, { signal });
 
 /** An element instance never changes its scope, so the page of an instance keeps what it has learned. */
 let cache = { instance: "", parents: new Map<string, string>() };
@@ -112,7 +109,7 @@ export async function readIterations(
   const itemName = (it: ElementInstance) => model?.elements.get(it.elementId)?.inputElement;
   const names = [...new Set(["loopCounter", ...iterations.flatMap((it) => itemName(it) ?? [])])];
   const filter = { scopeKey: { $in: iterations.map(keyOf) }, name: { $in: names } };
-  const { items } = await searchAll<Variable>(VARIABLES, { filter }, { signal });
+  const items = await findAll("variables", filter, { signal });
   const byScope = Map.groupBy(items, (it) => it.scopeKey);
   return Object.fromEntries(
     iterations.map((it) => {

@@ -1,8 +1,8 @@
 /** The selection that the diagram, the history and the details share. It is part of the URL. */
 import { useQuery } from "@tanstack/preact-query";
-import { type Query, usePlace } from "../address.ts";
+import { address, type Query, usePlace } from "../address.ts";
 import { post } from "../api/client.ts";
-import type { ElementInstance, Found } from "../api/types.ts";
+import type { ElementInstance, Found, Incident } from "../api/types.ts";
 import type { Model } from "../model/model.ts";
 import { BODY, ELEMENTS, keyOf, modelIdOf, type Path, usePaths } from "./scopes.ts";
 
@@ -62,3 +62,7 @@ export function useSelection(instance: string, model: Model | undefined): Select
 }
 
 const NO_PATH: Path = [];
+
+/** The page of an incident's instance, with the repair open. */
+export const repairAddress = (it: Incident): string =>
+  address(["instances", it.processInstanceKey], { ...selecting(it), repair: it.incidentKey });

@@ -18,7 +18,7 @@ import type { Element, Mapping, Model } from "../model/model.ts";
 import { Csv } from "../parts/csv.tsx";
 import { lazy } from "../parts/lazy.tsx";
 import { More } from "../parts/more.tsx";
-import { Failed, Time } from "../parts/small.tsx";
+import { Failed, Pairs, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
@@ -301,14 +301,13 @@ const FACTS = [
 function Facts({ element }: { element: Element }) {
   return (
     <>
-      <dl class="pairs">
-        {FACTS.filter((fact) => element[fact]).map((fact) => (
-          <div key={fact}>
-            <dt>{words(fact.replace(/([A-Z])/g, " $1"))}</dt>
-            <dd class="value">{element[fact]}</dd>
-          </div>
-        ))}
-      </dl>
+      <Pairs
+        of={FACTS.filter((fact) => element[fact]).map((fact) => [
+          words(fact.replace(/([A-Z])/g, " $1")),
+          element[fact],
+        ])}
+        valueClass="value"
+      />
       <Mappings title="Inputs" mappings={element.inputs} />
       <Mappings title="Outputs" mappings={element.outputs} />
       <Mappings title="Headers" mappings={element.headers} />
@@ -321,14 +320,7 @@ function Mappings({ title, mappings }: { title: string; mappings: readonly Mappi
   return (
     <div>
       <h3>{title}</h3>
-      <dl class="pairs">
-        {mappings.map(({ source, target }) => (
-          <div key={target}>
-            <dt>{target}</dt>
-            <dd class="value">{source}</dd>
-          </div>
-        ))}
-      </dl>
+      <Pairs of={mappings.map(({ source, target }) => [target, source])} valueClass="value" />
     </div>
   );
 }

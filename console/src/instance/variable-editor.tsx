@@ -7,8 +7,9 @@ import type { Variable } from "../api/types.ts";
 import { SaveError } from "../conflicts/notice.tsx";
 import { type Resolution, replacements } from "../conflicts/resolver.ts";
 import { fault, object, pretty } from "../json.ts";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
+import { Form, SelectField, TextField } from "../parts/form.tsx";
+import { LoadingOrFailed } from "../parts/small.tsx";
 import { JsonField } from "./json-field.tsx";
 import { readVisible } from "./visible-variables.ts";
 
@@ -33,11 +34,7 @@ export function VariableEditor({ scopes, variable, onClose }: EditorProps) {
   return (
     <Dialog title={title} onClose={onClose}>
       {variable !== "new" && !stored.data ? (
-        stored.error ? (
-          <Failed error={stored.error} />
-        ) : (
-          <Loading />
-        )
+        <LoadingOrFailed error={stored.error} />
       ) : (
         <EditorForm scopes={scopes} variable={stored.data} onClose={onClose} />
       )}
@@ -72,29 +69,16 @@ function EditorForm({
     if (!fault(text) && name.trim() !== "") save.mutate(resolution);
   };
   return (
-    <form
-      class="stack"
-      onSubmit={(event) => {
-        event.preventDefault();
-        submit();
-      }}
-    >
+    <Form onSubmit={() => submit()}>
       {!variable && (
         <div class="row">
-          <label class="field">
-            Name
-            <input value={name} required onInput={(event) => setName(event.currentTarget.value)} />
-          </label>
-          <label class="field">
-            Scope
-            <select value={scope} onChange={(event) => setScope(event.currentTarget.value)}>
-              {scopes.map((it) => (
-                <option key={it.key} value={it.key}>
-                  {it.name}
-                </option>
-              ))}
-            </select>
-          </label>
+          <TextField label="Name" value={name} required onInput={setName} />
+          <SelectField
+            label="Scope"
+            value={scope}
+            options={scopes.map((it) => [it.key, it.name])}
+            onChange={setScope}
+          />
         </div>
       )}
       <JsonField label="Value, as JSON" value={text} fault={wrong} onInput={setText} />
@@ -105,16 +89,13 @@ function EditorForm({
         </details>
       )}
       <SaveError error={save.error} action="Save" onResolve={submit} />
-      <DialogFooter onCancel={onClose}>
-        <button
-          type="submit"
-          class="main"
-          disabled={wrong !== undefined || text === before || save.isPending}
-        >
-          Save
-        </button>
-      </DialogFooter>
-    </form>
+      <ConfirmFooter
+        onCancel={onClose}
+        disabled={wrong !== undefined || text === before || save.isPending}
+      >
+        Save
+      </ConfirmFooter>
+    </Form>
   );
 }
 

@@ -5,13 +5,12 @@ import { useId, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { TenantFilter } from "../access/tenants.tsx";
 import { change } from "../address.ts";
-import { useVersions } from "../api/ask.ts";
-import { post } from "../api/client.ts";
-import type { Definition, Found } from "../api/types.ts";
+import { suggestProcesses, useVersions, versionLabel } from "../api/ask.ts";
 import { fromDateInput, fullMoment } from "../format.ts";
 import { useErrorMessage } from "../home/causes.ts";
+import { FilterBar } from "../parts/filter.tsx";
+import { SelectField } from "../parts/form.tsx";
 import { Icon } from "../parts/icon.tsx";
-import { escaped } from "../search/condition.ts";
 import { type Filter, STATES } from "./filter.ts";
 
 export function Filters({
@@ -26,43 +25,32 @@ export function Filters({
   const byNumber = Map.groupBy(versions, (it) => it.version);
   const canList = useAccess().canProcess("READ_PROCESS_DEFINITION", filter.process);
   return (
-    <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
+    <FilterBar>
       <TenantFilter resets={{ version: "", element: "" }} />
       <ProcessField value={filter.process} tenant={filter.tenant} />
       {filter.process !== "" && (canList || filter.version !== "") && (
-        <label class="field">
-          Version
-          <select
-            value={filter.version}
-            onChange={(event) => change({ version: event.currentTarget.value })}
-          >
-            <option value="">all</option>
-            {!canList && <option>{filter.version}</option>}
-            {[...byNumber].map(([version, [it, other]]) => (
-              <option key={version} value={String(version)}>
-                {version}
-                {it?.versionTag && !other ? ` (${it.versionTag})` : ""}
-              </option>
-            ))}
-          </select>
-        </label>
-      )}
-      <label class="field">
-        State
-        <select
-          value={filter.state}
-          onChange={(event) => change({ state: event.currentTarget.value })}
+        <SelectField
+          label="Version"
+          value={filter.version}
+          options={[...byNumber].map(([version, [it, other]]) => [
+            version,
+            it && !other ? versionLabel(it) : version,
+          ])}
+          onChange={(version) => change({ version })}
         >
-          {Object.entries(STATES).map(([state, title]) => (
-            <option key={state} value={state}>
-              {title}
-            </option>
-          ))}
-        </select>
-      </label>
+          <option value="">all</option>
+          {!canList && <option>{filter.version}</option>}
+        </SelectField>
+      )}
+      <SelectField
+        label="State"
+        value={filter.state}
+        options={Object.entries(STATES)}
+        onChange={(state) => change({ state })}
+      />
       <Chips filter={filter} elementName={elementName} />
       <MoreFilter where={filter.where} />
-    </form>
+    </FilterBar>
   );
 }
 
@@ -72,20 +60,7 @@ export function ProcessField({ value, tenant }: { value: string; tenant: string 
   const [typed, setTyped] = useState(value);
   const offered = useQuery({
     queryKey: ["processes-named", typed, tenant],
-    queryFn: ({ signal }) =>
-      post<Found<Definition>>(
-        "/v2/process-definitions/search",
-        {
-          filter: {
-            isLatestVersion: true,
-            ...(tenant && { tenantId: tenant }),
-            ...(typed && { processDefinitionId: { $like: `*${escaped(typed)}*` } }),
-          },
-          sort: [{ field: "processDefinitionId", order: "ASC" }],
-          page: { limit: 50 },
-        },
-        signal,
-      ),
+    queryFn: ({ signal }) => suggestProcesses(typed, tenant || undefined, signal),
     enabled: useAccess().canProcess("READ_PROCESS_DEFINITION"),
     placeholderData: (before) => before,
   });

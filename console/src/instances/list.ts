@@ -2,7 +2,7 @@
 
 import { useInfiniteQuery, useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
+import { findAll } from "../api/paging.ts";
 import type { ElementInstance, Found, Incident, ProcessInstance } from "../api/types.ts";
 import { apiFilter, apiSort, type Filter } from "./filter.ts";
 
@@ -37,12 +37,10 @@ export function useInstances(filter: Filter, isValid: boolean) {
 
 /** The keys of all instances that a search finds, as the next command needs them. */
 export async function allKeys(
-  search: { filter: object; sort?: object },
+  { filter, ...order }: { filter: object; sort?: object },
   max = Number.POSITIVE_INFINITY,
 ): Promise<string[]> {
-  const { items } = await searchAll<ProcessInstance>("/v2/process-instances/search", search, {
-    max,
-  });
+  const items = await findAll("process-instances", filter, { ...order, max });
   return items.map((it) => it.processInstanceKey);
 }
 
@@ -72,14 +70,10 @@ export function useStandings(instances: readonly ProcessInstance[]) {
     queryFn: async ({ signal }) => {
       const filter = { processInstanceKey: { $in: keys }, state: "ACTIVE" };
       const [elements, incidents] = await Promise.all([
-        searchAll<ElementInstance>(
-          "/v2/element-instances/search",
-          { filter },
-          { signal, max: DETAILS_MAX },
-        ),
-        searchAll<Incident>("/v2/incidents/search", { filter }, { signal, max: DETAILS_MAX }),
+        findAll("element-instances", filter, { signal, max: DETAILS_MAX }),
+        findAll("incidents", filter, { signal, max: DETAILS_MAX }),
       ]);
-      return standings(elements.items, incidents.items);
+      return standings(elements, incidents);
     },
     enabled: keys.length > 0,
     placeholderData: (before) => before,

@@ -1,7 +1,7 @@
 /** Which columns the list of instances has: as it stands in the address, and the variables among them. */
 import { useQuery } from "@tanstack/preact-query";
 import type { Query } from "../address.ts";
-import { searchAll } from "../api/paging.ts";
+import { findAll } from "../api/paging.ts";
 import type { ProcessInstance, Variable } from "../api/types.ts";
 
 /** Those that can be left out; the first column has the link to the instance. */
@@ -55,8 +55,7 @@ export function useValues(instances: readonly ProcessInstance[], names: readonly
     queryKey: ["changing", "values", keys, names],
     queryFn: async ({ signal }): Promise<Values> => {
       const filter = { scopeKey: { $in: keys }, name: { $in: names } };
-      const found = await searchAll<Variable>("/v2/variables/search", { filter }, { signal });
-      return valuesOf(found.items);
+      return valuesOf(await findAll("variables", filter, { signal }));
     },
     enabled: keys.length > 0 && names.length > 0,
     placeholderData: (before) => before,

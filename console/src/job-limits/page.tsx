@@ -4,7 +4,7 @@ import { DEFAULT_TENANT } from "../access/access.ts";
 import { useAccess } from "../access/context.ts";
 import { TenantFilter, TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
 import { address, changed, usePlace } from "../address.ts";
-import { get, Refusal } from "../api/client.ts";
+import { getIfExists } from "../api/client.ts";
 import type { JobLimit, JobLimitValue } from "../api/schema.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
@@ -116,10 +116,7 @@ function LimitPage({ id, from }: { id: LimitId; from: string }) {
   const { data, error, isLoading } = useQuery({
     queryKey: [JOB_LIMITS, id, from],
     queryFn: ({ signal }) =>
-      get<JobLimit>(`${pathOf(id)}&${new URLSearchParams({ from })}`, signal).catch((error) => {
-        if (error instanceof Refusal && error.status === 404) return null;
-        throw error;
-      }),
+      getIfExists<JobLimit>(`${pathOf(id)}&${new URLSearchParams({ from })}`, signal),
     refetchInterval: POLL_MS,
   });
   return (

@@ -1,6 +1,6 @@
 /** The open incidents of process instances, including those of the instances that they called. */
-import { searchAll } from "../api/paging.ts";
-import type { Incident, ProcessInstance } from "../api/types.ts";
+import { findAll } from "../api/paging.ts";
+import type { Incident } from "../api/types.ts";
 
 /** Keys in one `$in` filter. */
 const CHUNK = 10_000;
@@ -16,19 +16,15 @@ export async function openIncidents(
   while (queue.length > 0) {
     const keys = { $in: queue.splice(0, CHUNK) };
     const [own, called] = await Promise.all([
-      searchAll<Incident>(
-        "/v2/incidents/search",
-        { filter: { processInstanceKey: keys, state: "ACTIVE" } },
-        { signal },
-      ),
-      searchAll<ProcessInstance>(
-        "/v2/process-instances/search",
-        { filter: { parentProcessInstanceKey: keys, hasIncident: true } },
+      findAll("incidents", { processInstanceKey: keys, state: "ACTIVE" }, { signal }),
+      findAll(
+        "process-instances",
+        { parentProcessInstanceKey: keys, hasIncident: true },
         { signal },
       ),
     ]);
-    incidents.push(own.items);
-    for (const { processInstanceKey: key } of called.items) {
+    incidents.push(own);
+    for (const { processInstanceKey: key } of called) {
       if (!seen.has(key)) queue.push(key);
       seen.add(key);
     }

@@ -2,10 +2,10 @@
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
-import { post } from "../api/client.ts";
-import type { Found, ProcessInstance } from "../api/types.ts";
+import { findFirst } from "../api/paging.ts";
+import type { ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Failed, InstanceLink, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Progress, useOperation } from "./progress.tsx";
 import { definitionOf } from "./source-version.tsx";
@@ -47,9 +47,10 @@ async function readOutcome(chunks: string[][], target: string, signal: AbortSign
   const outcome: Outcome = { migrated: 0, withIncident: 0, left: 0, example: undefined };
   for (const keys of chunks) {
     const find = (more: object) =>
-      post<Found<ProcessInstance>>(
-        "/v2/process-instances/search",
-        { filter: { processInstanceKey: { $in: keys }, ...more }, page: { limit: 1 } },
+      findFirst(
+        "process-instances",
+        { filter: { processInstanceKey: { $in: keys }, ...more } },
+        1,
         signal,
       );
     // The total does not change while the batch runs, so no instance is counted twice or missed.
@@ -109,15 +110,7 @@ function Summary({ outcome, total }: { outcome: Outcome; total: number }) {
     return (
       <p class={style} role="status">
         <span>
-          Migrated:{" "}
-          <a
-            href={address(["instances", example.processInstanceKey])}
-            target="_blank"
-            rel="noreferrer"
-          >
-            {example.businessId ?? example.processInstanceKey}
-          </a>{" "}
-          is now in {definitionOf(example)}. State:{" "}
+          Migrated: <InstanceLink of={example} /> is now in {definitionOf(example)}. State:{" "}
           <State state={example.state} hasIncident={example.hasIncident} />
         </span>
       </p>

@@ -5,9 +5,9 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { lacking, permissionText } from "../access/denial.ts";
 import { address } from "../address.ts";
-import { useModel } from "../api/ask.ts";
-import { searchAll } from "../api/paging.ts";
-import type { Definition, ProcessInstance } from "../api/types.ts";
+import { useModel, versionLabel } from "../api/ask.ts";
+import { findAll } from "../api/paging.ts";
+import type { ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
@@ -21,6 +21,8 @@ import { isJoin, labelOf, nodesOf } from "./migration-nodes.ts";
 import { definitionOf } from "./source-version.tsx";
 import { JOINS_CHECKED_MAX, useStanding, useStatistics, useWaitingJoins } from "./standing.ts";
 import "./migration.css";
+import { sortBy } from "../api/parameters.ts";
+import { SelectField } from "../parts/form.tsx";
 
 interface Props {
   /** Instances of one definition. */
@@ -67,19 +69,12 @@ function Migration({ first, instances, proposed, onChange }: Props & { first: Pr
           onChange={setProcess}
         />
         {target && (
-          <label class="field">
-            Target version
-            <select
-              value={target.processDefinitionKey}
-              onChange={(event) => setWanted(event.currentTarget.value)}
-            >
-              {others?.map((it) => (
-                <option key={it.processDefinitionKey} value={it.processDefinitionKey}>
-                  {it.versionTag ? `${it.version} (${it.versionTag})` : it.version}
-                </option>
-              ))}
-            </select>
-          </label>
+          <SelectField
+            label="Target version"
+            value={target.processDefinitionKey}
+            options={others?.map((it) => [it.processDefinitionKey, versionLabel(it)]) ?? []}
+            onChange={setWanted}
+          />
         )}
         {target && process === first.processDefinitionId && (
           <a
@@ -126,14 +121,11 @@ function Migration({ first, instances, proposed, onChange }: Props & { first: Pr
 
 /** The versions that instances can be migrated to, the newest first. */
 function useTargetVersions(process: string, tenant: string | undefined, enabled: boolean) {
-  const search = {
-    filter: { processDefinitionId: process, tenantId: tenant, state: "ACTIVE" },
-    sort: [{ field: "version", order: "DESC" }],
-  };
+  const filter = { processDefinitionId: process, tenantId: tenant, state: "ACTIVE" };
   return useQuery({
-    queryKey: ["target-versions", search],
-    queryFn: async ({ signal }) =>
-      (await searchAll<Definition>("/v2/process-definitions/search", search, { signal })).items,
+    queryKey: ["target-versions", filter],
+    queryFn: ({ signal }) =>
+      findAll("process-definitions", filter, { sort: sortBy("-version"), signal }),
     enabled,
     // A deployment must not change the default target, and reset the mapping, while the user works.
     staleTime: Number.POSITIVE_INFINITY,

@@ -2,7 +2,8 @@
 import { useEffect, useState } from "preact/hooks";
 import { useModel } from "../api/ask.ts";
 import type { ProcessInstance } from "../api/types.ts";
-import { Failed, Loading } from "../parts/small.tsx";
+import { SelectField } from "../parts/form.tsx";
+import { LoadingOrFailed } from "../parts/small.tsx";
 import type { Details } from "./actions.ts";
 import { labelOf } from "./migration-nodes.ts";
 import { useStanding } from "./standing.ts";
@@ -26,34 +27,27 @@ export function MoveFields({ instances, onChange }: Props) {
     onChange(isWhole ? { mapping: [{ sourceElementId: at, targetElementId: target }] } : undefined);
   }, [at, target, onChange]);
   const error = model.error ?? counts.error;
-  if (!model.data || !standing) return error ? <Failed error={error} /> : <Loading />;
+  if (!model.data || !standing) return <LoadingOrFailed error={error} />;
   const elements = [...model.data.elements.values()].filter(
     (it) => it.kind !== "process" && it.kind !== "boundaryEvent",
   );
   const name = (id: string) => labelOf(model.data.elements.get(id) ?? { id, name: id });
   return (
     <div class="row">
-      <label class="field">
-        Move tokens from
-        <select value={at} onChange={(event) => setSource(event.currentTarget.value)}>
-          {standing.map((id) => (
-            <option key={id} value={id}>
-              {name(id)}
-            </option>
-          ))}
-        </select>
-      </label>
-      <label class="field">
-        To
-        <select value={target} onChange={(event) => setTarget(event.currentTarget.value)}>
-          <option value="">choose…</option>
-          {elements.map((it) => (
-            <option key={it.id} value={it.id}>
-              {labelOf(it)}
-            </option>
-          ))}
-        </select>
-      </label>
+      <SelectField
+        label="Move tokens from"
+        value={at}
+        options={standing.map((id) => [id, name(id)])}
+        onChange={setSource}
+      />
+      <SelectField
+        label="To"
+        value={target}
+        options={elements.map((it) => [it.id, labelOf(it)])}
+        onChange={setTarget}
+      >
+        <option value="">choose…</option>
+      </SelectField>
     </div>
   );
 }

@@ -3,14 +3,13 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { address } from "../address.ts";
-import { get, Refusal } from "../api/client.ts";
+import { getIfExists } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many, words } from "../format.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { lazy } from "../parts/lazy.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Failed, InstanceLink, Loading, LoadingOrFailed } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { valuesIn } from "../repair/current-values.ts";
 import { Fixes } from "../repair/fixes.tsx";
@@ -287,17 +286,13 @@ function Tried({ instance, action }: { instance: ProcessInstance; action: Action
   const key = instance.processInstanceKey;
   const after = useQuery({
     queryKey: ["tried", action.id, key],
-    queryFn: ({ signal }) =>
-      get<ProcessInstance>(`/v2/process-instances/${key}`, signal).catch((error: unknown) => {
-        if (error instanceof Refusal && error.status === 404) return null;
-        throw error;
-      }),
+    queryFn: ({ signal }) => getIfExists<ProcessInstance>(`/v2/process-instances/${key}`, signal),
     refetchInterval: ({ state }) => state.data !== null && TRIED_POLL_MS,
     gcTime: 0,
   });
   const now = after.data;
   const name = instance.businessId ?? key;
-  if (now === undefined) return after.error ? <Failed error={after.error} /> : <Loading />;
+  if (now === undefined) return <LoadingOrFailed error={after.error} />;
   if (now === null)
     return (
       <p class="told" role="status">
@@ -309,11 +304,8 @@ function Tried({ instance, action }: { instance: ProcessInstance; action: Action
   return (
     <p class={isGood ? "told" : "told warned"} role="status">
       <span>
-        {isPending ? `Not ${action.done} yet` : words(action.done)}:{" "}
-        <a href={address(["instances", key])} target="_blank" rel="noreferrer">
-          {name}
-        </a>
-        , version {now.processDefinitionVersion}. State:{" "}
+        {isPending ? `Not ${action.done} yet` : words(action.done)}: <InstanceLink of={instance} />,
+        version {now.processDefinitionVersion}. State:{" "}
         <State state={now.state} hasIncident={now.hasIncident} />
       </span>
     </p>

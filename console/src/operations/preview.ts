@@ -1,8 +1,9 @@
 /** What an action would do: who can, who cannot and why. Asked before anything is changed. */
 import type { Access } from "../access/access.ts";
 import { permissionText } from "../access/denial.ts";
-import { post, Refusal } from "../api/client.ts";
-import type { Found, Incident, ProcessInstance } from "../api/types.ts";
+import { Refusal } from "../api/client.ts";
+import { findFirst } from "../api/paging.ts";
+import type { Incident, ProcessInstance } from "../api/types.ts";
 import { type Action, type Details, doWithOne, missingPermission } from "./actions.ts";
 import { openIncidents } from "./incidents.ts";
 
@@ -26,10 +27,7 @@ export async function preview(
   const missing = new Set(keys);
   for (let at = 0; at < keys.length; at += CHUNK) {
     const filter = { processInstanceKey: { $in: keys.slice(at, at + CHUNK) } };
-    const found = await post<Found<ProcessInstance>>("/v2/process-instances/search", {
-      filter,
-      page: { limit: CHUNK },
-    });
+    const found = await findFirst("process-instances", { filter }, CHUNK);
     const mayRetry = action.id === "repair" ? await retriable(found.items, access) : undefined;
     for (const instance of found.items) {
       missing.delete(instance.processInstanceKey);

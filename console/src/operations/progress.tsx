@@ -13,7 +13,7 @@ import { allKeys } from "../instances/list.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading } from "../parts/small.tsx";
+import { Failed, Loading, LoadingOrFailed } from "../parts/small.tsx";
 import { Controls, isOpen, processedOf } from "./controls.tsx";
 import { openIncidents } from "./incidents.ts";
 import { ItemKey } from "./item.tsx";
@@ -47,7 +47,7 @@ export function Progress({ operation }: { operation: string }) {
 
 function BatchProgress({ operation }: { operation: string }) {
   const { data: it, error } = useOperation(operation);
-  if (!it) return error ? <Failed error={error} /> : <Loading />;
+  if (!it) return <LoadingOrFailed error={error} />;
   return (
     <div class="stack" role="status">
       <Summary operation={it}>

@@ -4,8 +4,8 @@
  */
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
-import { post } from "../api/client.ts";
-import type { BatchOperation, Found } from "../api/types.ts";
+import { findFirst } from "../api/paging.ts";
+import type { BatchOperation } from "../api/types.ts";
 import { count } from "../format.ts";
 import { State } from "../parts/state.tsx";
 import { isOpen } from "./controls.tsx";
@@ -20,11 +20,10 @@ export const isRetry = (it: BatchOperation): boolean =>
 /** Counts the instances of an ended retry that have an incident now. */
 function useStillFailing(operation: BatchOperation) {
   const { batchOperationKey } = operation;
-  const search = { filter: { batchOperationKey, hasIncident: true }, page: { limit: 1 } };
+  const search = { filter: { batchOperationKey, hasIncident: true } };
   return useQuery({
     queryKey: ["operation", batchOperationKey, "still-failing"],
-    queryFn: async ({ signal }) =>
-      (await post<Found<unknown>>("/v2/process-instances/search", search, signal)).page,
+    queryFn: async ({ signal }) => (await findFirst("process-instances", search, 1, signal)).page,
     enabled:
       useAccess().canProcess("READ_PROCESS_INSTANCE") && isRetry(operation) && !isOpen(operation),
     refetchInterval: ({ state }) =>

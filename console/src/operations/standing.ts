@@ -1,8 +1,8 @@
 /** The active elements of the instances that an operation is planned for. */
 import { queryOptions, useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
-import type { ElementCount, ProcessInstance, WaitState } from "../api/types.ts";
+import { findAll } from "../api/paging.ts";
+import type { ElementCount, ProcessInstance } from "../api/types.ts";
 
 /** The statistics of the instances, which must be of one definition. */
 function statisticsOf(instances: readonly ProcessInstance[]) {
@@ -51,8 +51,7 @@ export function useWaitingJoins(instances: readonly ProcessInstance[], hasJoins:
   return useQuery({
     queryKey: ["waiting-joins", filter],
     queryFn: async ({ signal }) => {
-      const path = "/v2/element-instances/wait-states/search";
-      const { items } = await searchAll<WaitState>(path, { filter }, { signal });
+      const items = await findAll("element-instances/wait-states", filter, { signal });
       const byGateway = Map.groupBy(items, (it) => it.elementId);
       return new Map([...byGateway].map(([id, waits]) => [id, waits.length]));
     },

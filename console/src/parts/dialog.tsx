@@ -91,21 +91,51 @@ export function Dialog({ title, onClose, isDrawer = false, hasInput, children }:
   return isDrawer ? content : createPortal(content, document.body);
 }
 
-/** A dialog's buttons: Cancel, then its own. */
-export function DialogFooter({
-  onCancel,
-  children,
-}: {
+interface FooterProps {
+  /** The label of the button that cancels. */
+  cancel?: string;
   onCancel: () => void;
   children: ComponentChildren;
-}) {
+}
+
+/** A dialog's buttons: Cancel, then its own. */
+export function DialogFooter({ cancel = "Cancel", onCancel, children }: FooterProps) {
   return (
     <footer class="row">
       <span class="end" />
       <button type="button" onClick={onCancel}>
-        Cancel
+        {cancel}
       </button>
       {children}
     </footer>
+  );
+}
+
+interface ConfirmProps extends FooterProps {
+  isDangerous?: boolean | undefined;
+  disabled?: boolean;
+  /** Without it, the button submits the form around it. */
+  onConfirm?: () => void;
+}
+
+/** Cancel and one main button, whose label is `children`. */
+export function ConfirmFooter({
+  isDangerous,
+  disabled,
+  onConfirm,
+  children,
+  ...rest
+}: ConfirmProps) {
+  return (
+    <DialogFooter {...rest}>
+      <button
+        type={onConfirm ? "button" : "submit"}
+        class={isDangerous ? "main danger" : "main"}
+        disabled={disabled}
+        onClick={onConfirm}
+      >
+        {children}
+      </button>
+    </DialogFooter>
   );
 }

@@ -14,10 +14,10 @@ interface FieldProps {
 
 /** `names` are the parameters that "Reset filters" clears. */
 export function FilterBar({
-  names,
+  names = [],
   children,
 }: {
-  names: readonly string[];
+  names?: readonly string[];
   children: ComponentChildren;
 }) {
   const { query } = usePlace();

@@ -1,7 +1,7 @@
 /** Loads a component's code on first use. */
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Failed, Loading } from "./small.tsx";
+import { LoadingOrFailed } from "./small.tsx";
 
 export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   let Loaded: ComponentType<P> | undefined;
@@ -16,6 +16,6 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): C
       }, setError);
     }, []);
     if (Loaded) return <Loaded {...props} />;
-    return error ? <Failed error={error}>Reload the page.</Failed> : <Loading />;
+    return <LoadingOrFailed error={error}>Reload the page.</LoadingOrFailed>;
   };
 }

@@ -28,6 +28,14 @@ export function More({ shown, page, onMore, what = "" }: Props) {
   );
 }
 
+/** The first rows of a loaded list, and the footer that shows `step` more of them. */
+export function useFirstRows<T>(rows: readonly T[], step: number, what = "") {
+  const [shown, setShown] = useState(step);
+  const page = { totalItems: rows.length };
+  const more = <More shown={shown} page={page} what={what} onMore={() => setShown(shown + step)} />;
+  return [rows.slice(0, shown), more] as const;
+}
+
 interface Paged {
   data: Found<unknown> | undefined;
   error: unknown;

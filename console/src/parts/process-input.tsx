@@ -2,12 +2,7 @@
 import { useQuery } from "@tanstack/preact-query";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { post } from "../api/client.ts";
-import type { Definition, Found } from "../api/types.ts";
-import { escaped } from "../search/condition.ts";
-
-/** Typing narrows the suggestions, and any id can be entered. */
-const SUGGESTIONS_MAX = 50;
+import { suggestProcesses } from "../api/ask.ts";
 
 interface Props {
   label: string;
@@ -33,15 +28,7 @@ export function ProcessInput({ label, value, tenant, placeholder, onChange }: Pr
   }, [value]);
   const { data } = useQuery({
     queryKey: ["process-suggestions", typed, tenant],
-    queryFn: ({ signal }) => {
-      const like = typed && { processDefinitionId: { $like: `*${escaped(typed)}*` } };
-      const search = {
-        filter: { isLatestVersion: true, tenantId: tenant, ...like },
-        sort: [{ field: "processDefinitionId", order: "ASC" }],
-        page: { limit: SUGGESTIONS_MAX },
-      };
-      return post<Found<Definition>>("/v2/process-definitions/search", search, signal);
-    },
+    queryFn: ({ signal }) => suggestProcesses(typed, tenant, signal),
     enabled: useAccess().canProcess("READ_PROCESS_DEFINITION"),
     placeholderData: (before) => before,
   });

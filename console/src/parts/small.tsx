@@ -3,7 +3,9 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { denialText } from "../access/denial.ts";
+import { address } from "../address.ts";
 import { Refusal } from "../api/client.ts";
+import type { ProcessInstance } from "../api/types.ts";
 import { fullMoment, moment } from "../format.ts";
 import { Icon } from "./icon.tsx";
 
@@ -89,7 +91,35 @@ export const Loading = () => (
   </p>
 );
 
+/** Stands in for data that has not arrived. `children` follow the error's message. */
+export const LoadingOrFailed = (props: { error: unknown; children?: ComponentChildren }) =>
+  props.error ? <Failed {...props} /> : <Loading />;
+
+interface PairsProps {
+  of: readonly (readonly [term: ComponentChildren, value: ComponentChildren])[];
+  class?: string;
+  valueClass?: string;
+}
+
+export const Pairs = ({ of, class: style = "pairs", valueClass }: PairsProps) => (
+  <dl class={style}>
+    {of.map(([term, value], at) => (
+      <div key={at}>
+        <dt>{term}</dt>
+        <dd class={valueClass}>{value}</dd>
+      </div>
+    ))}
+  </dl>
+);
+
 /** Nothing there: says why, and what to do. */
 export const Nothing = ({ children }: { children: ComponentChildren }) => (
   <p class="nothing">{children}</p>
+);
+
+/** Opens a new tab, which keeps the dialog around the link. */
+export const InstanceLink = ({ of }: { of: ProcessInstance }) => (
+  <a href={address(["instances", of.processInstanceKey])} target="_blank" rel="noreferrer">
+    {of.businessId ?? of.processInstanceKey}
+  </a>
 );

@@ -122,7 +122,10 @@ const Gap = ({ rows, width }: { rows: number; width: number }) =>
     </tr>
   ) : null;
 
-function toggled(selected: ReadonlySet<string> | undefined, key: string): ReadonlySet<string> {
+export function toggled(
+  selected: ReadonlySet<string> | undefined,
+  key: string,
+): ReadonlySet<string> {
   const next = new Set(selected);
   if (!next.delete(key)) next.add(key);
   return next;

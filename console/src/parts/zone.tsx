@@ -2,7 +2,8 @@
 import { useEffect, useId, useState } from "preact/hooks";
 import { offsetName } from "../format.ts";
 import { chooseZone, chosenZone, isZone, LOCAL, zoneChanges } from "../zone.ts";
-import { Dialog, DialogFooter } from "./dialog.tsx";
+import { ConfirmFooter, Dialog } from "./dialog.tsx";
+import { Form } from "./form.tsx";
 import { Failed } from "./small.tsx";
 
 /** The chosen time zone. A `useMemo` that formats times lists it as a dependency. */
@@ -51,13 +52,7 @@ function ZoneDialog({ zone, onClose }: { zone: string; onClose: () => void }) {
   };
   return (
     <Dialog title="Time zone" onClose={onClose}>
-      <form
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault();
-          choose(typed.trim());
-        }}
-      >
+      <Form onSubmit={() => choose(typed.trim())}>
         <p class="quiet">Applies to all times that this browser shows and to those you enter.</p>
         <div class="row zones">
           <button type="button" aria-pressed={zone === LOCAL} onClick={() => choose(LOCAL)}>
@@ -83,12 +78,8 @@ function ZoneDialog({ zone, onClose }: { zone: string; onClose: () => void }) {
           </datalist>
         </label>
         <Failed error={error} />
-        <DialogFooter onCancel={onClose}>
-          <button type="submit" class="main">
-            Apply
-          </button>
-        </DialogFooter>
-      </form>
+        <ConfirmFooter onCancel={onClose}>Apply</ConfirmFooter>
+      </Form>
     </Dialog>
   );
 }

@@ -8,7 +8,7 @@ import { TenantSelect, useTenantFilter, useTenants } from "../access/tenants.tsx
 import { Refusal } from "../api/client.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { bytes } from "../format.ts";
-import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { lazy } from "../parts/lazy.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
@@ -139,16 +139,13 @@ export function DeployDialog({
         {sent.data ? (
           <Deployed deployment={sent.data} next={next} onClose={onClose} />
         ) : (
-          <DialogFooter onCancel={onClose}>
-            <button
-              type="button"
-              class="main"
-              disabled={sent.isPending || !related}
-              onClick={() => sent.mutate()}
-            >
-              Deploy
-            </button>
-          </DialogFooter>
+          <ConfirmFooter
+            onCancel={onClose}
+            disabled={sent.isPending || !related}
+            onConfirm={() => sent.mutate()}
+          >
+            Deploy
+          </ConfirmFooter>
         )}
       </div>
     </Dialog>

@@ -6,9 +6,8 @@ import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
-import { useVersionCounts } from "../api/ask.ts";
+import { activeCount, useVersionCounts } from "../api/ask.ts";
 import type { DeployedProcess, Deployment, DeploymentEntry } from "../api/schema.ts";
-import type { VersionCount } from "../api/types.ts";
 import { count, many } from "../format.ts";
 import { apiFilter, readFilter } from "../instances/filter.ts";
 import { allKeys, PLAN_MAX } from "../instances/list.ts";
@@ -95,8 +94,8 @@ function NextSteps({ process }: { process: DeployedProcess }) {
     },
   });
   const older = (counts.data ?? [])
-    .filter((it) => it.processDefinitionVersion < version && activeOf(it) > 0)
-    .filter((it) => isOffered(access, ACTIONS.migrate, id, activeOf(it)))
+    .filter((it) => it.processDefinitionVersion < version && activeCount(it) > 0)
+    .filter((it) => isOffered(access, ACTIONS.migrate, id, activeCount(it)))
     .sort((a, b) => b.processDefinitionVersion - a.processDefinitionVersion);
   return (
     <div class="row">
@@ -112,8 +111,8 @@ function NextSteps({ process }: { process: DeployedProcess }) {
           disabled={keys.isPending}
           onClick={() => keys.mutate(it.processDefinitionVersion)}
         >
-          Migrate {activeOf(it) > PLAN_MAX && `${count(PLAN_MAX)} of the `}
-          {many(activeOf(it), "instance")} of version {it.processDefinitionVersion}
+          Migrate {activeCount(it) > PLAN_MAX && `${count(PLAN_MAX)} of the `}
+          {many(activeCount(it), "instance")} of version {it.processDefinitionVersion}
         </button>
       ))}
       {version > 1 && canOpen(access, "versions") && (
@@ -130,6 +129,3 @@ function NextSteps({ process }: { process: DeployedProcess }) {
     </div>
   );
 }
-
-const activeOf = (it: VersionCount): number =>
-  it.activeInstancesWithIncidentCount + it.activeInstancesWithoutIncidentCount;

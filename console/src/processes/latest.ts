@@ -1,8 +1,9 @@
 /** The latest deployed versions of definitions, with their files. */
-import { get, post, request } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
-import type { DecisionRequirements, Form, Resource } from "../api/schema.ts";
-import type { DecisionDefinition, Definition, Found } from "../api/types.ts";
+import { get, request } from "../api/client.ts";
+import { findAll, findFirst, type Rows } from "../api/paging.ts";
+import { sortBy } from "../api/parameters.ts";
+import type { Form } from "../api/schema.ts";
+import type { Definition } from "../api/types.ts";
 import { type Content, contentOf, isSame, type Reference } from "./bindings.ts";
 import { textOf } from "./text.ts";
 
@@ -16,16 +17,14 @@ export interface Latest extends Content {
   source?: Record<string, string>;
 }
 
-async function first<T>(list: string, filter: object): Promise<T | undefined> {
-  const search = { filter, sort: [{ field: "version", order: "DESC" }], page: { limit: 1 } };
-  return (await post<Found<T>>(`/v2/${list}/search`, search)).items[0];
-}
+const first = async <L extends keyof Rows>(list: L, filter: object) =>
+  (await findFirst(list, { filter, sort: sortBy("-version") }, 1)).items[0];
 
 export const latestProcess = (processDefinitionId: string, tenantId: Tenant) =>
-  first<Definition>("process-definitions", { processDefinitionId, tenantId, state: "ACTIVE" });
+  first("process-definitions", { processDefinitionId, tenantId, state: "ACTIVE" });
 
 export const latestDecision = (decisionDefinitionId: string, tenantId: Tenant) =>
-  first<DecisionDefinition>("decision-definitions", { decisionDefinitionId, tenantId });
+  first("decision-definitions", { decisionDefinitionId, tenantId });
 
 export function latestForm(formId: string, tenantId: Tenant): Promise<Form | undefined> {
   const query = new URLSearchParams({ formId, ...(tenantId && { tenantId }) });
@@ -49,8 +48,8 @@ async function ofProcess({ processDefinitionKey: key, resourceName, version }: D
 /** The API cannot search DMN files by their namespace. */
 async function ofNamespace(id: string, tenantId: Tenant): Promise<Latest | undefined> {
   const filter = { tenantId, isLatestVersion: true };
-  const all = await searchAll<DecisionRequirements>("/v2/decision-requirements/search", { filter });
-  for (const { decisionRequirementsKey: key, resourceName, version } of all.items) {
+  const all = await findAll("decision-requirements", filter);
+  for (const { decisionRequirementsKey: key, resourceName, version } of all) {
     const file = await download(`/v2/decision-requirements/${key}/xml`, resourceName);
     const found = await described(file, version);
     if (found.defines.some((it) => isSame(it, { kind: "import", id }))) return found;
@@ -81,7 +80,7 @@ export async function latestFile(
       return it && described(new File([it.schema], `${id}.form`), it.version, { form: it.formKey });
     }
     case "resource": {
-      const it = await first<Resource>("resources", { resourceId: id, tenantId: tenant });
+      const it = await first("resources", { resourceId: id, tenantId: tenant });
       const path = `/v2/resources/${it?.resourceKey}/content/binary`;
       return it && described(await download(path, it.resourceName), it.version);
     }
@@ -95,7 +94,7 @@ export async function bindersOf(bound: Reference, tenantId: Tenant): Promise<Lat
   if (bound.kind === "import") return [];
   const resourceContains = [bound.id, "bindingType", "deployment"];
   const filter = { tenantId, isLatestVersion: true, state: "ACTIVE", resourceContains };
-  const { items } = await searchAll<Definition>("/v2/process-definitions/search", { filter });
+  const items = await findAll("process-definitions", filter);
   const files = await Promise.all(items.map(ofProcess));
   return files.filter(({ needs }) => needs.some((it) => isSame(it, bound)));
 }

@@ -7,7 +7,14 @@ import { lacking, permissionText } from "../access/denial.ts";
 import { canOpen } from "../access/pages.ts";
 import { TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
 import { address, change, usePlace } from "../address.ts";
-import { isDeleted, spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
+import {
+  activeCount,
+  isDeleted,
+  spansTenants,
+  useModel,
+  useVersionCounts,
+  useVersions,
+} from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import type { Definition } from "../api/types.ts";
 import { NotFound } from "../cluster/health.tsx";
@@ -17,7 +24,7 @@ import { Diagram } from "../diagram/diagram.tsx";
 import { EditFormLinks, EditLink } from "../editor/link.tsx";
 import { count } from "../format.ts";
 import { DefinitionList } from "../parts/definitions.tsx";
-import { Dialog } from "../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../parts/dialog.tsx";
 import { Failed, Key, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
@@ -141,23 +148,17 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
     canCount && {
       title: "Active instances",
       kind: "number",
-      cell: (it) => {
-        const running = counts.get(it.processDefinitionKey);
-        const all =
-          (running?.activeInstancesWithIncidentCount ?? 0) +
-          (running?.activeInstancesWithoutIncidentCount ?? 0);
-        return (
-          <a
-            href={address(["instances"], {
-              process,
-              tenant: access.tenantOf(it),
-              version: String(it.version),
-            })}
-          >
-            {counted ? count(all) : "?"}
-          </a>
-        );
-      },
+      cell: (it) => (
+        <a
+          href={address(["instances"], {
+            process,
+            tenant: access.tenantOf(it),
+            version: String(it.version),
+          })}
+        >
+          {counted ? count(activeCount(counts.get(it.processDefinitionKey))) : "?"}
+        </a>
+      ),
     },
     {
       title: "Definition key",
@@ -261,20 +262,15 @@ function DeleteDialog({ definition, onClose }: { definition: Definition; onClose
           history is kept. This cannot be undone.
         </p>
         <Failed error={remove.error} />
-        <footer class="row">
-          <span class="end" />
-          <button type="button" onClick={onClose}>
-            Keep version
-          </button>
-          <button
-            type="button"
-            class="main danger"
-            disabled={remove.isPending}
-            onClick={() => remove.mutate()}
-          >
-            Delete version {definition.version}
-          </button>
-        </footer>
+        <ConfirmFooter
+          cancel="Keep version"
+          onCancel={onClose}
+          isDangerous
+          disabled={remove.isPending}
+          onConfirm={() => remove.mutate()}
+        >
+          Delete version {definition.version}
+        </ConfirmFooter>
       </div>
     </Dialog>
   );

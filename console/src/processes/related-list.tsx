@@ -1,5 +1,6 @@
 /** The deployed files that go with a deployment. The user can leave each out. */
 import { Icon } from "../parts/icon.tsx";
+import { toggled } from "../parts/table.tsx";
 import type { Related } from "./related.ts";
 
 interface Props {
@@ -10,11 +11,6 @@ interface Props {
 }
 
 export function RelatedList({ related: { files, warnings }, omitted, onChange }: Props) {
-  const toggle = (name: string) => {
-    const next = new Set(omitted);
-    if (!next.delete(name)) next.add(name);
-    onChange(next);
-  };
   return (
     <>
       {files.length > 0 && (
@@ -27,7 +23,7 @@ export function RelatedList({ related: { files, warnings }, omitted, onChange }:
                   <input
                     type="checkbox"
                     checked={!omitted.has(name)}
-                    onChange={() => toggle(name)}
+                    onChange={() => onChange(toggled(omitted, name))}
                   />{" "}
                   {name}, version {version} <span class="quiet">({reason})</span>
                 </label>

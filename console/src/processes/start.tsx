@@ -9,6 +9,7 @@ import { get, post, Raw } from "../api/client.ts";
 import type { Definition, ProcessInstance } from "../api/types.ts";
 import { member, objectFault } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
+import { Form, TextField } from "../parts/form.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
@@ -71,12 +72,8 @@ export function StartDialog({
       hasInput={!start.data && (isFilled || business !== "" || text !== "{}")}
       onClose={onClose}
     >
-      <form
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault();
-          submit();
-        }}
+      <Form
+        onSubmit={submit}
         onKeyDownCapture={(event) => {
           if (event.key !== "Enter" || !(event.ctrlKey || event.metaKey)) return;
           event.preventDefault();
@@ -84,15 +81,13 @@ export function StartDialog({
           if (!event.repeat) submit();
         }}
       >
-        <label class="field">
-          Business ID (optional)
-          <input
-            autofocus
-            value={business}
-            placeholder="order-4711"
-            onInput={(event) => setBusiness(event.currentTarget.value)}
-          />
-        </label>
+        <TextField
+          label="Business ID (optional)"
+          autofocus
+          value={business}
+          placeholder="order-4711"
+          onInput={setBusiness}
+        />
         {form.isPending && !form.error && <Loading />}
         <Failed error={form.error}>The start form, if there is one, cannot be shown.</Failed>
         {form.data ? (
@@ -124,7 +119,7 @@ export function StartDialog({
             Start
           </button>
         </footer>
-      </form>
+      </Form>
     </Dialog>
   );
 }

@@ -1,8 +1,8 @@
 /** The values that a repair would replace. */
-import { searchAll } from "../api/paging.ts";
-import type { Incident, Variable } from "../api/types.ts";
+import { findAll } from "../api/paging.ts";
+import type { Incident } from "../api/types.ts";
 import { count } from "../format.ts";
-import { scopesAround, VARIABLES } from "../instance/scopes.ts";
+import { scopesAround } from "../instance/scopes.ts";
 import { readVisible } from "../instance/visible-variables.ts";
 import { openIncidents } from "../operations/incidents.ts";
 
@@ -36,7 +36,7 @@ export function valuesIn(instances: readonly string[]): CurrentValues {
       );
       if (failed.size === 0) return [];
       const filter = { processInstanceKey: { $in: [...failed] }, name };
-      const { items } = await searchAll<Variable>(VARIABLES, { filter }, { signal });
+      const items = await findAll("variables", filter, { signal });
       return [...new Set(items.map((it) => it.value))];
     },
     ...(instances.length > SAMPLE && {

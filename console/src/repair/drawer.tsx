@@ -18,6 +18,7 @@ import type { Model } from "../model/model.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Dialog } from "../parts/dialog.tsx";
+import { Form } from "../parts/form.tsx";
 import { Failed, Time } from "../parts/small.tsx";
 import { causeOf } from "./cause.ts";
 import { valuesAt } from "./current-values.ts";
@@ -74,10 +75,8 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
   const element = model?.elements.get(incident.elementId);
   return (
     <Dialog title={`Repair ${element?.name ?? incident.elementId}`} onClose={onClose} isDrawer>
-      <form
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault();
+      <Form
+        onSubmit={() => {
           if (isValid) retry.mutate(undefined);
         }}
       >
@@ -150,7 +149,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
         {isDone && !outcome && !retry.isPending && (
           <p class="told">This incident is {words(incident.state).toLowerCase()}.</p>
         )}
-      </form>
+      </Form>
     </Dialog>
   );
 }

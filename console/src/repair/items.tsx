@@ -8,7 +8,7 @@ import { type Path, scopeName } from "../instance/scopes.ts";
 import { setVariables } from "../instance/variable-editor.tsx";
 import { fullValue } from "../instance/variables.tsx";
 import { fault, pretty } from "../json.ts";
-import { Failed, Loading } from "../parts/small.tsx";
+import { LoadingOrFailed } from "../parts/small.tsx";
 
 export interface ItemEdit {
   item: Variable;
@@ -68,7 +68,7 @@ function Item({
     gcTime: 0,
   });
   const value = item.isTruncated ? full.data : item.value;
-  if (value === undefined) return full.error ? <Failed error={full.error} /> : <Loading />;
+  if (value === undefined) return <LoadingOrFailed error={full.error} />;
   const opened = edits[item.variableKey]?.opened ?? pretty(value);
   const edited = edits[item.variableKey]?.text;
   return (

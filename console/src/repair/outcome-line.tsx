@@ -1,6 +1,5 @@
 /** Shows the outcome of an action, with a link to the incident that it ran into. */
-import { address } from "../address.ts";
-import { selecting } from "../instance/selection.ts";
+import { repairAddress } from "../instance/selection.ts";
 import { Icon } from "../parts/icon.tsx";
 import type { Outcome } from "./outcome.ts";
 
@@ -9,17 +8,7 @@ export function OutcomeLine({ outcome: { isGood, text, incident } }: { outcome: 
     <div class={`told ${isGood ? "" : "warned"}`} role="status">
       <Icon name={isGood ? "done" : "incident"} />
       <span>
-        {text}{" "}
-        {incident && (
-          <a
-            href={address(["instances", incident.processInstanceKey], {
-              ...selecting(incident),
-              repair: incident.incidentKey,
-            })}
-          >
-            Open the incident
-          </a>
-        )}
+        {text} {incident && <a href={repairAddress(incident)}>Open the incident</a>}
       </span>
     </div>
   );

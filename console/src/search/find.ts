@@ -3,7 +3,8 @@ import type { Access } from "../access/access.ts";
 import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, post, Refusal } from "../api/client.ts";
-import type { DecisionDefinition, Definition, Found, Job, ProcessInstance } from "../api/types.ts";
+import { findFirst } from "../api/paging.ts";
+import type { DecisionDefinition, Definition, Found, Job } from "../api/types.ts";
 import { READ_DEFINITION } from "../decisions/queries.ts";
 import { meaning } from "./meaning.ts";
 
@@ -25,8 +26,7 @@ export async function find(text: string, access: Access): Promise<string | undef
 }
 
 async function byBusinessId(id: string): Promise<string> {
-  const request = { filter: { businessId: id }, page: { limit: 2 } };
-  const { items } = await post<Found<ProcessInstance>>("/v2/process-instances/search", request);
+  const { items } = await findFirst("process-instances", { filter: { businessId: id } }, 2);
   const [only, ...others] = items;
   if (only && others.length === 0) return address(["instances", only.processInstanceKey]);
   return address(["instances"], { state: "all", business: only ? id : `*${id}*` });

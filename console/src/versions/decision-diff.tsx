@@ -7,8 +7,8 @@ import { Logic } from "../decisions/logic.tsx";
 import { useDecisionFile } from "../decisions/queries.ts";
 import type { Decision, DecisionTable } from "../decisions/table.ts";
 import { many } from "../format.ts";
-import { More } from "../parts/more.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { useFirstRows } from "../parts/more.tsx";
+import { LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { DecisionImpact } from "./decision-impact.tsx";
 import { FileDiff } from "./file-diff.tsx";
 import { type Cell, differs, ruleChanges } from "./rule-changes.ts";
@@ -23,7 +23,7 @@ export function DecisionDiff({ from, to }: { from: DecisionDefinition; to: Decis
   const before = useDecisionFile(from.decisionDefinitionKey, id);
   const after = useDecisionFile(to.decisionDefinitionKey, id);
   const error = before.error ?? after.error;
-  if (!before.data || !after.data) return error ? <Failed error={error} /> : <Loading />;
+  if (!before.data || !after.data) return <LoadingOrFailed error={error} />;
   const [old, next] = [before.data.decisions, after.data.decisions];
   return (
     <>
@@ -100,9 +100,8 @@ const cell = (it: Cell) => (differs(it) ? <Changed {...it} /> : (it.after ?? it.
 function Rules({ before, after }: { before: DecisionTable; after: DecisionTable }) {
   const { heads, rules } = useMemo(() => ruleChanges(before, after), [before, after]);
   const [showsAll, setShowsAll] = useState(false);
-  const [max, setMax] = useState(RULES);
   const different = rules.filter((it) => it.kind !== "same");
-  const shown = showsAll ? rules : different;
+  const [shown, more] = useFirstRows(showsAll ? rules : different, RULES, "rules");
   return (
     <>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll a wide table */}
@@ -117,7 +116,7 @@ function Rules({ before, after }: { before: DecisionTable; after: DecisionTable 
             </tr>
           </thead>
           <tbody>
-            {shown.slice(0, max).map(({ kind, before: was, after: is, cells }) => (
+            {shown.map(({ kind, before: was, after: is, cells }) => (
               <tr key={`${was} ${is}`}>
                 <td>
                   {[...new Set([was, is])]
@@ -135,12 +134,7 @@ function Rules({ before, after }: { before: DecisionTable; after: DecisionTable 
           </tbody>
         </table>
       </div>
-      <More
-        shown={max}
-        page={{ totalItems: shown.length }}
-        what="rules"
-        onMore={() => setMax(max + RULES)}
-      />
+      {more}
       {different.length < rules.length && (
         <p class="padded">
           <label>

@@ -8,8 +8,8 @@ import type { DecisionDefinition } from "../api/types.ts";
 import { READ_DEFINITION, READ_INSTANCE } from "../decisions/queries.ts";
 import { type Decision, readDecisions } from "../decisions/table.ts";
 import { count, many } from "../format.ts";
-import { More } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { useFirstRows } from "../parts/more.tsx";
+import { LoadingOrFailed, Time } from "../parts/small.tsx";
 import { checkDecision, type Outcome } from "./impact.ts";
 import "./versions.css";
 
@@ -77,7 +77,7 @@ function OneDecision({
         {name} is not checked. {lacking(permissionText(lacks, id))}
       </p>
     );
-  if (!data) return error ? <Failed error={error}>({name} is not checked.)</Failed> : <Loading />;
+  if (!data) return <LoadingOrFailed error={error}>({name} is not checked.)</LoadingOrFailed>;
   if (data.length === 0) return <p class="quiet">{name} has no recorded evaluations.</p>;
   const { changed = [], unknown = [] } = Object.groupBy(data, (it) => it.verdict);
   const compared = data.filter((it) => it.verdict !== "unknown");
@@ -122,7 +122,7 @@ const rules = (numbers: readonly number[]) =>
   );
 
 function Changed({ name, outcomes }: { name: string; outcomes: readonly Outcome[] }) {
-  const [max, setMax] = useState(ROWS);
+  const [shown, more] = useFirstRows(outcomes, ROWS);
   return (
     <div>
       <table aria-label={`Results of ${name} that would change`}>
@@ -135,7 +135,7 @@ function Changed({ name, outcomes }: { name: string; outcomes: readonly Outcome[
           </tr>
         </thead>
         <tbody>
-          {outcomes.slice(0, max).map(({ trace, result, inputs }) => (
+          {shown.map(({ trace, result, inputs }) => (
             <tr key={trace.decisionEvaluationInstanceKey}>
               <td>
                 {/* A new tab keeps the dialog and its files. */}
@@ -166,7 +166,7 @@ function Changed({ name, outcomes }: { name: string; outcomes: readonly Outcome[
           ))}
         </tbody>
       </table>
-      <More shown={max} page={{ totalItems: outcomes.length }} onMore={() => setMax(max + ROWS)} />
+      {more}
     </div>
   );
 }

@@ -6,7 +6,7 @@
  * Where that fails, the recorded results of unchanged decisions stand in for those decisions.
  */
 import { callForText, post, Raw } from "../api/client.ts";
-import { searchAll } from "../api/paging.ts";
+import { findAll, searchAll } from "../api/paging.ts";
 import type { DecisionDryRun, DryRunResult } from "../api/schema.ts";
 import type { DecisionInstance, DecisionTrace, Variable } from "../api/types.ts";
 import { NO_KEY } from "../decisions/evaluations.tsx";
@@ -23,7 +23,6 @@ import {
   withRecordedResults,
 } from "./recorded-results.ts";
 
-const INSTANCES = "/v2/decision-instances/search";
 /** Evaluations in one request. */
 const CHUNK = 100;
 /** Characters of variables in one dry run, well below the limit of a request body. */
@@ -61,7 +60,7 @@ interface Case {
 export async function checkDecision(check: Check): Promise<Outcome[]> {
   const { filter, max, signal } = check;
   const sort = [{ field: "evaluationDate", order: "DESC" }];
-  const { items } = await searchAll<DecisionInstance>(INSTANCES, { filter, sort }, { max, signal });
+  const items = await findAll("decision-instances", filter, { sort, max, signal });
   const outcomes: Outcome[] = [];
   for (const [definition, all] of Map.groupBy(items, (it) => it.decisionDefinitionKey)) {
     const old = await callForText("GET", xmlPath(definition), { signal });
@@ -84,10 +83,7 @@ async function checkChunk(
   const id = rows[0]?.decisionDefinitionId ?? "";
   const ids = withRequired(id, decisions);
   const filter = { decisionEvaluationKey: { $in: rows.map((it) => it.decisionEvaluationKey) } };
-  const all =
-    ids.size > 1
-      ? (await searchAll<DecisionInstance>(INSTANCES, { filter }, { signal })).items
-      : rows;
+  const all = ids.size > 1 ? await findAll("decision-instances", filter, { signal }) : rows;
   const traces = await Promise.all(
     all
       .filter((it) => ids.has(it.decisionDefinitionId))

@@ -4,14 +4,14 @@ import { useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { change, usePlace } from "../address.ts";
-import { isDeleted, useModel, useVersionCounts } from "../api/ask.ts";
+import { activeCount, isDeleted, useModel, useVersionCounts } from "../api/ask.ts";
 import type { Definition } from "../api/types.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count, many } from "../format.ts";
 import { allKeys, PLAN_MAX } from "../instances/list.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { FileDiff } from "./file-diff.tsx";
 import { type ElementChange, type Kind, processChanges } from "./process-changes.ts";
 
@@ -39,8 +39,7 @@ export function ProcessDiff({ from, to }: Props) {
     [changes.data],
   );
   const error = before.error ?? after.error;
-  if (old === undefined || next === undefined)
-    return error ? <Failed error={error} /> : <Loading />;
+  if (old === undefined || next === undefined) return <LoadingOrFailed error={error} />;
   const first = changes.data?.find((it) => it.kind !== "moved" && it.type !== "process")?.id;
   const side = ({ version }: Definition, xml: string) => (
     <section class="sheet">
@@ -144,8 +143,7 @@ function Migration({ from, to }: Props) {
   });
   if (!counts.data) return <Failed error={counts.error} />;
   const own = counts.data.find((it) => it.processDefinitionKey === processDefinitionKey);
-  const active =
-    (own?.activeInstancesWithIncidentCount ?? 0) + (own?.activeInstancesWithoutIncidentCount ?? 0);
+  const active = activeCount(own);
   const canMigrate = active > 0 && !isDeleted(to) && isOffered(access, ACTIONS.migrate, process);
   return (
     <div class="row">

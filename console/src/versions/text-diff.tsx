@@ -1,7 +1,7 @@
 /** A unified diff of two texts. */
 import { structuredPatch } from "diff";
-import { useMemo, useState } from "preact/hooks";
-import { More } from "../parts/more.tsx";
+import { useMemo } from "preact/hooks";
+import { useFirstRows } from "../parts/more.tsx";
 import { Nothing } from "../parts/small.tsx";
 import "./versions.css";
 
@@ -13,30 +13,25 @@ const LINES = 1_000;
 const STYLES: Record<string, string> = { "+": "added", "-": "removed", "⋯": "quiet" };
 
 export function TextDiff({ before, after }: { before: string; after: string }) {
-  const [max, setMax] = useState(LINES);
   const lines = useMemo(() => {
     const options = { context: 3, timeout: TIME_MAX_MS, stripTrailingCr: true };
     const patch = structuredPatch("", "", `${before}\n`, `${after}\n`, "", "", options);
     return patch?.hunks.flatMap((it) => (it.oldStart > 1 ? ["⋯", ...it.lines] : it.lines));
   }, [before, after]);
+  const [shown, more] = useFirstRows(lines ?? [], LINES, "lines");
   if (!lines) return <Nothing>The texts differ too much to be compared line by line.</Nothing>;
   if (lines.length === 0) return <Nothing>The texts are equal.</Nothing>;
   return (
     <div class="text-diff">
       <pre>
-        {lines.slice(0, max).map((line, at) => (
+        {shown.map((line, at) => (
           <span key={at} class={STYLES[line.charAt(0)] ?? ""}>
             {line}
             {"\n"}
           </span>
         ))}
       </pre>
-      <More
-        shown={max}
-        page={{ totalItems: lines.length }}
-        what="lines"
-        onMore={() => setMax(max + LINES)}
-      />
+      {more}
     </div>
   );
 }

@@ -7,10 +7,11 @@ import { address, change, changed, usePlace } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { parameter } from "../api/parameters.ts";
 import { READ_DEFINITION, useDecisionDefinitions } from "../decisions/queries.ts";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { DecisionDiff } from "./decision-diff.tsx";
 import { ProcessDiff } from "./process-diff.tsx";
 import "./versions.css";
+import { SelectField } from "../parts/form.tsx";
 
 const READ_PROCESS = "PROCESS_DEFINITION:READ_PROCESS_DEFINITION";
 
@@ -69,7 +70,7 @@ function Comparison<T extends Version>({
   children,
 }: Props<T>) {
   const { query } = usePlace();
-  if (!data) return error ? <Failed error={error} /> : <Loading />;
+  if (!data) return <LoadingOrFailed error={error} />;
   const [newest] = data;
   if (!newest) return <Nothing>{id} is not deployed.</Nothing>;
   const tenants = [...new Set(data.map((it) => it.tenantId))].sort();
@@ -90,19 +91,12 @@ function Comparison<T extends Version>({
   const to = chosen("to", newest);
   const from = chosen("from", data.find((it) => it.version < (to?.version ?? 0)) ?? to);
   const select = (name: string, title: string, value: T | undefined) => (
-    <label class="field">
-      {title}
-      <select
-        value={value?.version ?? ""}
-        onChange={(event) => change({ [name]: event.currentTarget.value, element: "" }, "push")}
-      >
-        {data.map((it) => (
-          <option key={it.version} value={it.version}>
-            {it.version}
-          </option>
-        ))}
-      </select>
-    </label>
+    <SelectField
+      label={title}
+      value={value?.version ?? ""}
+      options={data.map((it) => [it.version, it.version])}
+      onChange={(version) => change({ [name]: version, element: "" }, "push")}
+    />
   );
   return (
     <>

@@ -1,12 +1,12 @@
 /** The text beside the diagram: the current frame, the variables as of it, and a search over all changes. */
 import type { ComponentChildren } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { UserTaskLink } from "../../access/link.tsx";
 import { StepActions } from "../../correction/step-actions.tsx";
 import { count } from "../../format.ts";
 import { nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
-import { More } from "../../parts/more.tsx";
+import { useFirstRows } from "../../parts/more.tsx";
 import { Key, Nothing, Time } from "../../parts/small.tsx";
 import { causeOf, titleOf } from "./describe.ts";
 import { type Change, elementOf, type Frame, type State } from "./frames.ts";
@@ -37,7 +37,7 @@ interface RowsProps {
 }
 
 function Rows({ label, titles, changes, cells, current }: RowsProps) {
-  const [max, setMax] = useState(ROWS);
+  const [shown, more] = useFirstRows(changes, ROWS);
   return (
     <>
       <table aria-label={label} class="recorded">
@@ -51,7 +51,7 @@ function Rows({ label, titles, changes, cells, current }: RowsProps) {
           </tr>
         </thead>
         <tbody>
-          {changes.slice(0, max).map((it) => (
+          {shown.map((it) => (
             <tr
               key={`${it.after.position} ${it.after.ordinal}`}
               class={it.frame === current ? "selected" : ""}
@@ -63,7 +63,7 @@ function Rows({ label, titles, changes, cells, current }: RowsProps) {
           ))}
         </tbody>
       </table>
-      <More shown={max} page={{ totalItems: changes.length }} onMore={() => setMax(max + ROWS)} />
+      {more}
     </>
   );
 }

@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { pretty } from "../../json.ts";
 import { Dialog } from "../../parts/dialog.tsx";
-import { Copy, Failed, Loading } from "../../parts/small.tsx";
+import { Copy, LoadingOrFailed } from "../../parts/small.tsx";
 import { TextDiff } from "../../versions/text-diff.tsx";
 import { type Step, wholeValue } from "./steps.ts";
 
@@ -44,7 +44,7 @@ function Whole({ step, before }: Props) {
     queryFn: () => Promise.all([wholeValue(step), before && wholeValue(before)]),
     gcTime: 0,
   });
-  if (!data) return error ? <Failed error={error} /> : <Loading />;
+  if (!data) return <LoadingOrFailed error={error} />;
   const [value, previous] = data;
   return (
     <div class="stack">

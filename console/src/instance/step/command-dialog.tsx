@@ -5,7 +5,8 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { InstancePage, WaitState } from "../../api/types.ts";
 import type { Model } from "../../model/model.ts";
-import { Dialog, DialogFooter } from "../../parts/dialog.tsx";
+import { ConfirmFooter, Dialog } from "../../parts/dialog.tsx";
+import { Form } from "../../parts/form.tsx";
 import { Failed } from "../../parts/small.tsx";
 import { JsonField, variablesFault } from "../json-field.tsx";
 import type { ReadEffect } from "./commands.ts";
@@ -51,10 +52,8 @@ export function CommandDialog({
   });
   return (
     <Dialog title={title} onClose={onClose}>
-      <form
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault();
+      <Form
+        onSubmit={() => {
           if (!fault && !command.isPending) command.mutate();
         }}
       >
@@ -68,12 +67,10 @@ export function CommandDialog({
           />
         )}
         <Failed error={command.error} />
-        <DialogFooter onCancel={onClose}>
-          <button type="submit" class="main" disabled={fault !== undefined || command.isPending}>
-            {title}
-          </button>
-        </DialogFooter>
-      </form>
+        <ConfirmFooter onCancel={onClose} disabled={fault !== undefined || command.isPending}>
+          {title}
+        </ConfirmFooter>
+      </Form>
     </Dialog>
   );
 }

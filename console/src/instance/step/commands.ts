@@ -1,7 +1,7 @@
 /** The commands that step through an instance, and what the state says about each of them afterwards. */
 
 import { call, post, Raw } from "../../api/client.ts";
-import { searchAll } from "../../api/paging.ts";
+import { findAll, searchAll } from "../../api/paging.ts";
 import type { CorrelatedMessage } from "../../api/schema.ts";
 import type { Job, WaitState } from "../../api/types.ts";
 import { many, moment, words } from "../../format.ts";
@@ -22,7 +22,7 @@ const body = (variables: string, members: string) =>
   new Raw(`{"variables":${variables.trim() || "{}"}${members}}`);
 
 export const readJob = async (jobKey: string | undefined): Promise<Job | undefined> =>
-  (await searchAll<Job>("/v2/jobs/search", { filter: { jobKey } })).items[0];
+  (await findAll("jobs", { jobKey }))[0];
 
 /** Jobs are addressed by key and never activated, so no other job of the type is touched. */
 async function onJob(wait: WaitState, command: string, request: Raw): Promise<ReadEffect> {
@@ -95,8 +95,9 @@ export const dueOf = (timer: WaitState): number => new Date(timer.details.dueDat
 
 /** The pending timers that match a filter, the next one first. */
 export async function readTimers(filter: object): Promise<WaitState[]> {
-  const { items } = await searchAll<WaitState>(WAIT_STATES, {
-    filter: { ...filter, waitStateType: "TIMER" },
+  const items = await findAll("element-instances/wait-states", {
+    ...filter,
+    waitStateType: "TIMER",
   });
   return items.sort((one, other) => dueOf(one) - dueOf(other));
 }

@@ -2,8 +2,7 @@
 
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../../access/context.ts";
-import { post } from "../../api/client.ts";
-import type { Found } from "../../api/types.ts";
+import { findFirst } from "../../api/paging.ts";
 import { many, moment } from "../../format.ts";
 import { Failed } from "../../parts/small.tsx";
 import { CommandDialog, type CommandProps } from "./command-dialog.tsx";
@@ -22,12 +21,7 @@ export function MessageDialog(props: CommandProps) {
   };
   const others = useQuery({
     queryKey: ["changing", "subscriptions", filter],
-    queryFn: ({ signal }) =>
-      post<Found<unknown>>(
-        "/v2/message-subscriptions/search",
-        { filter, page: { limit: 1 } },
-        signal,
-      ),
+    queryFn: ({ signal }) => findFirst("message-subscriptions", { filter }, 1, signal),
   });
   const { totalItems = 0, hasMoreTotalItems } = others.data?.page ?? {};
   return (

@@ -7,6 +7,7 @@ import { get } from "../../api/client.ts";
 import type { ElementInstance, ProcessInstance } from "../../api/types.ts";
 import { errorCatchers } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
+import { TextField } from "../../parts/form.tsx";
 import { Failed, Time } from "../../parts/small.tsx";
 import { isActivated } from "../jobs.ts";
 import { CommandDialog, type CommandProps } from "./command-dialog.tsx";
@@ -77,24 +78,6 @@ export function ThrowDialog(props: CommandProps) {
       />
       <TextField label="Error message" value={message} onInput={setMessage} />
     </CommandDialog>
-  );
-}
-
-function TextField(props: {
-  label: string;
-  value: string;
-  required?: boolean;
-  onInput: (text: string) => void;
-}) {
-  return (
-    <label class="field">
-      {props.label}
-      <input
-        value={props.value}
-        required={props.required ?? false}
-        onInput={(event) => props.onInput(event.currentTarget.value)}
-      />
-    </label>
   );
 }
 

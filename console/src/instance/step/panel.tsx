@@ -11,7 +11,7 @@ import type { InstancePage, WaitState } from "../../api/types.ts";
 import { moment } from "../../format.ts";
 import { elementsIn, nameOf } from "../../model/elements.ts";
 import type { Model } from "../../model/model.ts";
-import { More, MorePages } from "../../parts/more.tsx";
+import { MorePages, useFirstRows } from "../../parts/more.tsx";
 import { Failed, Loading } from "../../parts/small.tsx";
 import { incidentKeys, stateAfter } from "../../repair/outcome.ts";
 import { OutcomeLine } from "../../repair/outcome-line.tsx";
@@ -190,11 +190,11 @@ function Result(
 
 /** A call activity has no wait state of its own; its instance has. */
 function CalledInstances({ page }: { page: InstancePage }) {
-  const [shown, setShown] = useState(PAGE);
   const running = page.called.items.filter((it) => it.endDate === null);
+  const [shown, more] = useFirstRows(running, PAGE, "called instances");
   return (
     <>
-      {running.slice(0, shown).map((it) => (
+      {shown.map((it) => (
         <p key={it.processInstanceKey}>
           Continue in the called instance{" "}
           <a href={address(["instances", it.processInstanceKey], { mode: "step" })}>
@@ -202,12 +202,7 @@ function CalledInstances({ page }: { page: InstancePage }) {
           </a>
         </p>
       ))}
-      <More
-        shown={shown}
-        page={{ totalItems: running.length }}
-        what="called instances"
-        onMore={() => setShown(shown + PAGE)}
-      />
+      {more}
     </>
   );
 }
