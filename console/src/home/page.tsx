@@ -6,6 +6,7 @@ import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
 import { tenantColumns } from "../access/tenants.tsx";
 import { address } from "../address.ts";
+import { activeCount } from "../api/ask.ts";
 import { useLive } from "../api/live.ts";
 import { searchAll } from "../api/paging.ts";
 import type { ProcessCount } from "../api/types.ts";
@@ -16,7 +17,6 @@ import { type Column, Table } from "../parts/table.tsx";
 import { Errors } from "./errors.tsx";
 import { Rates } from "./rates.tsx";
 import "./home.css";
-import { activeCount } from "../api/ask.ts";
 
 /** The statistics read every open incident, so under load the page refreshes at most this often. */
 const PAUSE_MS = 3_000;

@@ -7,8 +7,10 @@ import { lacking, permissionText } from "../access/denial.ts";
 import { address } from "../address.ts";
 import { useModel, versionLabel } from "../api/ask.ts";
 import { findAll } from "../api/paging.ts";
+import { sortBy } from "../api/parameters.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
+import { SelectField } from "../parts/form.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { ProcessInput } from "../parts/process-input.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
@@ -21,8 +23,6 @@ import { isJoin, labelOf, nodesOf } from "./migration-nodes.ts";
 import { definitionOf } from "./source-version.tsx";
 import { JOINS_CHECKED_MAX, useStanding, useStatistics, useWaitingJoins } from "./standing.ts";
 import "./migration.css";
-import { sortBy } from "../api/parameters.ts";
-import { SelectField } from "../parts/form.tsx";
 
 interface Props {
   /** Instances of one definition. */

@@ -7,11 +7,11 @@ import { address, change, changed, usePlace } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { parameter } from "../api/parameters.ts";
 import { READ_DEFINITION, useDecisionDefinitions } from "../decisions/queries.ts";
+import { SelectField } from "../parts/form.tsx";
 import { LoadingOrFailed, Nothing } from "../parts/small.tsx";
 import { DecisionDiff } from "./decision-diff.tsx";
 import { ProcessDiff } from "./process-diff.tsx";
 import "./versions.css";
-import { SelectField } from "../parts/form.tsx";
 
 const READ_PROCESS = "PROCESS_DEFINITION:READ_PROCESS_DEFINITION";
 
