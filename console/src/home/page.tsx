@@ -6,6 +6,7 @@ import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
 import { tenantColumns } from "../access/tenants.tsx";
 import { address } from "../address.ts";
+import { activeCount } from "../api/ask.ts";
 import { useLive } from "../api/live.ts";
 import { searchAll } from "../api/paging.ts";
 import type { ProcessCount } from "../api/types.ts";
@@ -46,10 +47,7 @@ export function HomePage() {
   const canBegin = access.can("RESOURCE:CREATE") || access.canProcess("CREATE_PROCESS_INSTANCE");
   const processes = counts.data?.items ?? [];
   const failing = processes.reduce((sum, it) => sum + it.activeInstancesWithIncidentCount, 0);
-  const running = processes.reduce(
-    (sum, it) => sum + it.activeInstancesWithoutIncidentCount,
-    failing,
-  );
+  const running = processes.reduce((sum, it) => sum + activeCount(it), 0);
   return (
     <>
       <h1 class="skip">Start page</h1>
@@ -114,8 +112,7 @@ const processColumns = (access: Access): Column<ProcessCount>[] => [
   {
     title: "Active",
     kind: "number",
-    cell: (it) =>
-      count(it.activeInstancesWithoutIncidentCount + it.activeInstancesWithIncidentCount),
+    cell: (it) => count(activeCount(it)),
   },
   {
     title: "Incidents",
