@@ -14,16 +14,15 @@ use skep_terminal::failure::Failure;
 
 use crate::backup::BackupConfig;
 use crate::common::CommonConfig;
-use crate::contact_points;
 use crate::declaration::{Declaration, Role};
 use crate::exporters::{self, ExporterSettings};
 use crate::flags::ServerOptions;
 use crate::limits::{MEMORY_BYTES_MIN, MEMORY_LIMIT_SHARE, PARTITIONS_MAX};
-use crate::node_id;
-use crate::report::{Problem, Source};
+use crate::report::Source;
 use crate::resolver::Resolver;
 use crate::settings::*;
 use crate::values::WhenFull;
+use crate::{contact_points, node_id};
 
 /// The configuration of `skep serve`.
 #[derive(Debug, Clone, PartialEq)]
@@ -169,14 +168,13 @@ pub(crate) fn fit_memory(resolver: &mut Resolver, limit_bytes: Option<u64>) {
         None if fitting < budget => {
             resolver.fall_back(&MEMORY, Source::Default, format!("{}MB", fitting >> 20));
         }
-        Some(origin) if budget > fitting.max(limit / 2) => {
+        Some(_) if budget > fitting.max(limit / 2) => {
             let message = format!(
                 "is more than half of the cgroup's memory limit of {}MB, so the broker may be OOM-killed under \
                  load; remove this setting, or raise the limit",
                 limit >> 20
             );
-            let warning = Problem::at(origin, message);
-            resolver.report.warnings.push(warning);
+            resolver.warn_if_set(&MEMORY, message);
         }
         _ => {}
     }

@@ -126,9 +126,8 @@ fn base_path(resolver: &mut Resolver) -> BasePath {
         (Some(path), _) | (None, Ok(path)) => path,
         // Such a URL still works for logins, as it did in releases without a base path.
         (None, Err(error)) => {
-            let origin = resolver.origin(&PUBLIC_URL).cloned();
-            let message = format!("the console does not work under this path: {error}");
-            resolver.report.warnings.push(Problem { origin, message });
+            resolver
+                .warn(&PUBLIC_URL, format!("the console does not work under this path: {error}"));
             BasePath::default()
         }
     }

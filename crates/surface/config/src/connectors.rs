@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use skep_connectors::{Allowlist, Settings};
+use skep_connectors::Settings;
 use skep_gateway::management::LogLevel;
 use skep_http::Endpoint;
 use skep_http::tls::Roots;
@@ -14,7 +14,7 @@ use crate::declaration::Declaration;
 use crate::flags::ConnectorOptions;
 use crate::resolver::Resolver;
 use crate::settings::*;
-use crate::values::{LogFormat, Value};
+use crate::values::LogFormat;
 
 /// The settings that `skep connectors` shares with servers.
 pub(crate) const CONNECTOR_SETTINGS: [&Declaration; 10] = [
@@ -29,12 +29,6 @@ pub(crate) const CONNECTOR_SETTINGS: [&Declaration; 10] = [
     &LOG_FORMAT.declaration,
     &LOG_LEVEL.declaration,
 ];
-
-impl Value for Allowlist {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
-    }
-}
 
 /// The configuration of `skep connectors`.
 #[derive(Debug)]

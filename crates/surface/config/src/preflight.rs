@@ -11,7 +11,7 @@ use crate::broker::{ServerConfig, reject};
 use crate::declaration::Role;
 use crate::flags::AnyOptions;
 use crate::gateway::GatewaySettings;
-use crate::report::{Problem, Report};
+use crate::report::Report;
 use crate::resolver::Resolver;
 use crate::settings::*;
 
@@ -113,7 +113,6 @@ fn check_data_folder(resolver: &mut Resolver, config: &ServerConfig) {
             "the data folder has {} {value}, which applies; remove this setting",
             setting.key
         );
-        let origin = resolver.origin(setting).cloned();
-        resolver.report.warnings.push(Problem { origin, message });
+        resolver.warn(setting, message);
     }
 }

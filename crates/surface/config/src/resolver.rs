@@ -292,6 +292,18 @@ impl Resolver {
         }
     }
 
+    /// Records a warning about a setting, with its origin unless it has the declared default.
+    pub(crate) fn warn(&mut self, setting: &Declaration, message: impl Display) {
+        let origin = self.origin(setting).cloned();
+        self.report.warnings.push(Problem { origin, message: message.to_string() });
+    }
+
+    /// Records a warning about a setting if it is set.
+    pub(crate) fn warn_if_set(&mut self, setting: &Declaration, message: impl Display) {
+        let warning = self.origin(setting).map(|origin| Problem::at(origin, message));
+        self.report.warnings.extend(warning);
+    }
+
     /// Reports the properties that nothing has read, and lists the effective values.
     pub(crate) fn finish(mut self) -> Report {
         self.report_undeclared();

@@ -10,9 +10,12 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use skep_broker_api::{FeatureLevel, Zone};
+use skep_connectors::Allowlist;
 use skep_gateway::TenantRateLimits;
+use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
+use skep_object_storage::StoreUrl;
 use skep_view::{History, VariableHistory};
 
 use crate::limits::HISTORY_PERIODS_MAX;
@@ -72,12 +75,12 @@ impl<T: Value> Value for Vec<T> {
     }
 }
 
-/// Implements [`Value`] with `FromStr` and a description of the valid values.
+/// Implements [`Value`] with `FromStr`. A description of the valid values replaces the type's own error.
 macro_rules! from_str {
-    ($($type:ty: $expected:literal,)*) => {$(
+    ($($type:ty $(: $expected:literal)?,)*) => {$(
         impl Value for $type {
             fn parse(text: &str) -> Result<Self, String> {
-                text.parse().map_err(|_| format!("'{text}' is not {}", $expected))
+                text.parse()$(.map_err(|_| format!("'{text}' is not {}", $expected)))?
             }
         }
     )*};
@@ -89,6 +92,8 @@ from_str! {
     u32: "a number from 0 to 4294967295",
     NonZeroU32: "a number from 1 to 4294967295",
     LogLevel: "a log level: off, error, warn, info, debug or trace",
+    Allowlist, BasePath, Claim, HttpUrl, RedirectUri, SignatureAlgorithm, StoreUrl,
+    TenantRateLimits, VariableHistory, Zone,
 }
 
 impl Value for FeatureLevel {
@@ -107,12 +112,6 @@ impl Value for bool {
             "false" | "f" | "off" | "no" | "n" | "0" => Ok(false),
             _ => Err(format!("'{text}' is neither true nor false")),
         }
-    }
-}
-
-impl Value for Zone {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
     }
 }
 
@@ -149,18 +148,6 @@ impl Value for Duration {
     }
 }
 
-impl Value for TenantRateLimits {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
-    }
-}
-
-impl Value for BasePath {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
-    }
-}
-
 impl Value for TrustedHosts {
     fn parse(text: &str) -> Result<Self, String> {
         Self::new(items(text))
@@ -170,12 +157,6 @@ impl Value for TrustedHosts {
 impl Value for CorsOrigins {
     fn parse(text: &str) -> Result<Self, String> {
         Self::new(items(text))
-    }
-}
-
-impl Value for VariableHistory {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
     }
 }
 

@@ -13,7 +13,7 @@ use skep_gateway::authentication::{AuthenticationSettings, OidcProvider};
 
 pub(crate) use self::camunda::unsupported;
 pub use self::oidc::{ClientAuthentication, ClockSkew};
-use crate::report::{Problem, Source};
+use crate::report::Source;
 use crate::resolver::Resolver;
 use crate::settings::*;
 use crate::tls::TlsConfig;
@@ -120,9 +120,7 @@ fn providers(resolver: &mut Resolver, auth: Auth) -> Vec<OidcProvider> {
         if resolver.origin(&AUTH).is_none() {
             resolver.reject(&[setting, &AUTH], format!("--{} needs --auth oidc", setting.key));
         } else {
-            let origin = resolver.origin(setting).cloned();
-            let message = "ignored, because the authentication method is not oidc".to_owned();
-            resolver.report.warnings.push(Problem { origin, message });
+            resolver.warn(setting, "ignored, because the authentication method is not oidc");
         }
     }
     Vec::new()

@@ -4,10 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use skep_gateway::authentication::{
-    Claim, ClaimMapping, ClientSecret, HttpUrl, OidcLogin, OidcProvider, RedirectUri,
-    SignatureAlgorithm,
-};
+use skep_gateway::authentication::{ClaimMapping, ClientSecret, HttpUrl, OidcLogin, OidcProvider};
 use skep_terminal::variables;
 
 use crate::declaration::{Declaration, Setting};
@@ -36,18 +33,6 @@ const INHERITED: [&str; 7] = [
     "oidc-idp-logout-enabled",
     "oidc-ca-file",
 ];
-
-macro_rules! from_str {
-    ($($type:ty),*) => {$(
-        impl Value for $type {
-            fn parse(text: &str) -> Result<Self, String> {
-                text.parse()
-            }
-        }
-    )*};
-}
-
-from_str!(HttpUrl, RedirectUri, Claim, SignatureAlgorithm);
 
 /// A duration, also as Spring Boot writes it: `60S` or `PT1M`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -74,21 +74,23 @@ impl BackupConfig {
                 resolver.reject(&[setting, &BACKUP_URL, &BACKUP_DIR], message);
             } else {
                 // Earlier releases started with this Camunda setting.
-                warn(resolver, setting, message);
+                resolver.warn_if_set(setting, message);
             }
         }
         // Earlier releases ignored Camunda's retention, so alone it must not start to delete manual backups.
         let is_inert = schedule.is_none() && !is_own(resolver, &BACKUP_RETENTION);
         if is_inert && location.is_some() {
-            warn(resolver, &BACKUP_RETENTION, "ignored without a schedule; set --backup-retention");
+            resolver.warn_if_set(
+                &BACKUP_RETENTION,
+                "ignored without a schedule; set --backup-retention",
+            );
         }
         let interval = resolver.get(&BACKUP_CHECKPOINT_INTERVAL).0;
         let archiving = Some(Archiving { interval, is_continuous });
         let archiving =
             archiving.filter(|_| (is_incremental || is_continuous) && location.is_some());
         if archiving.is_none() {
-            warn(
-                resolver,
+            resolver.warn_if_set(
                 &BACKUP_CHECKPOINT_INTERVAL,
                 "ignored without --backup-continuous or --backup-incremental",
             );
@@ -111,14 +113,14 @@ fn lenient_location(resolver: &mut Resolver) -> Option<BackupLocation> {
     let has_own_url = is_own(resolver, &BACKUP_URL);
     if !has_own_url && matches!(location, Some(BackupLocation::Bucket(_))) {
         if resolver.get(&IN_MEMORY) {
-            warn(resolver, &BACKUP_URL, "ignored with --in-memory");
+            resolver.warn_if_set(&BACKUP_URL, "ignored with --in-memory");
         }
         if resolver.get(&IN_MEMORY) || resolver.report.errors.len() > before {
             location = resolver.get(&BACKUP_DIR).map(BackupLocation::Folder);
         }
     }
     if resolver.get(&IN_MEMORY) && !is_own(resolver, &BACKUP_DIR) {
-        warn(resolver, &BACKUP_DIR, "ignored with --in-memory");
+        resolver.warn_if_set(&BACKUP_DIR, "ignored with --in-memory");
         location.take_if(|it| matches!(it, BackupLocation::Folder(_)));
     }
     for (index, mut problem) in std::mem::take(&mut resolver.report.errors).into_iter().enumerate()
@@ -191,12 +193,11 @@ impl BackupLocation {
                 return Some(Self::Folder(folder));
             }
             (Some(folder), Some(_)) if prefers_folder => {
-                warn(resolver, &BACKUP_URL, "ignored, because --backup-dir overrides it");
+                resolver.warn_if_set(&BACKUP_URL, "ignored, because --backup-dir overrides it");
                 return Some(Self::Folder(folder));
             }
             (Some(_), Some(url)) => {
-                warn(
-                    resolver,
+                resolver.warn_if_set(
                     &BACKUP_DIR,
                     format_args!("ignored, because the backups go to {url}"),
                 );
@@ -211,7 +212,7 @@ impl BackupLocation {
                     );
                 }
                 for setting in &STORE_SETTINGS[2..] {
-                    warn(resolver, setting, "ignored without --backup-url");
+                    resolver.warn_if_set(setting, "ignored without --backup-url");
                 }
                 return folder.map(Self::Folder);
             }
@@ -239,8 +240,8 @@ fn check(resolver: &mut Resolver, config: &StoreConfig) {
         resolver.report.errors.push(Problem::general(error));
     }
     if config.url.provider != Provider::S3 {
-        warn(resolver, &BACKUP_REGION, "ignored: only S3 has this setting");
-        warn(resolver, &BACKUP_PATH_STYLE, "ignored: only S3 has this setting");
+        resolver.warn_if_set(&BACKUP_REGION, "ignored: only S3 has this setting");
+        resolver.warn_if_set(&BACKUP_PATH_STYLE, "ignored: only S3 has this setting");
     } else if config.variables.get("AWS_ACCESS_KEY_ID").is_none() {
         for name in ["AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE"] {
             let warning = format!(
@@ -257,10 +258,4 @@ fn check(resolver: &mut Resolver, config: &StoreConfig) {
 /// Whether a setting is set under Skep's name for it.
 fn is_own(resolver: &Resolver, setting: &Declaration) -> bool {
     resolver.origin(setting).is_some_and(|it| !zeebe::owns(&it.name))
-}
-
-/// Warns about a setting if it is set.
-fn warn(resolver: &mut Resolver, setting: &Declaration, message: impl std::fmt::Display) {
-    let warning = resolver.origin(setting).map(|origin| Problem::at(origin, message));
-    resolver.report.warnings.extend(warning);
 }

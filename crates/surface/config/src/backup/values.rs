@@ -5,15 +5,8 @@ use std::time::Duration;
 
 use skep_broker_api::limits::BACKUP_SCHEDULE_POLL;
 use skep_broker_api::{Retention, Schedule};
-use skep_object_storage::StoreUrl;
 
 use crate::values::Value;
-
-impl Value for StoreUrl {
-    fn parse(text: &str) -> Result<Self, String> {
-        text.parse()
-    }
-}
 
 /// A duration as `6h`, or in ISO 8601 as `PT6H` or `P7D`.
 fn duration(text: &str) -> Option<Duration> {

@@ -237,9 +237,7 @@ fn awaits_switch(resolver: &mut Resolver, certificate: &Declaration, key: &Decla
         [certificate, key].into_iter().filter(|it| resolver.origin(it).is_some()).collect();
     let awaits = !set.is_empty() && set.iter().all(is_foreign);
     if awaits {
-        let message = "has no effect until `enabled` of the same section is true";
-        let origin = resolver.origin(set[0]).cloned();
-        resolver.report.warnings.push(Problem { origin, message: message.to_owned() });
+        resolver.warn(set[0], "has no effect until `enabled` of the same section is true");
     }
     awaits
 }
