@@ -17,12 +17,15 @@ pub(crate) fn lint() -> Outcome {
     )
 }
 
-/// Lints it, and tests the crates that depend on the platform directly.
+/// Lints it, tests the crates that depend on the platform directly, and checks that it has the commands of `deploy/`.
 pub(crate) fn run() -> Outcome {
     lint()?;
+    test(&["--package", "skep-env", "--package", "skep-storage"])?;
+    test(&["--package", "skep-commands", "--package", "skep-env", "tests::deployed"])
+}
+
+fn test(arguments: &[&str]) -> Outcome {
     shell::run(
-        shell::cargo(&workspace::root())
-            .args(["test", "--lib", "--package", "skep-env", "--package", "skep-storage"])
-            .args(PORTABLE),
+        shell::cargo(&workspace::root()).args(["test", "--lib"]).args(PORTABLE).args(arguments),
     )
 }

@@ -6,6 +6,7 @@
 mod flags;
 mod management;
 mod official;
+mod rest;
 mod settings;
 mod source;
 #[cfg(test)]
@@ -25,12 +26,14 @@ use crate::server::Server;
 use crate::{duration, note};
 pub use flags::HEADING as SECURITY_HEADING;
 use flags::SecurityFlags;
+pub use management::{FolderArgs, MANAGEMENT_DEFAULT, ManagementArgs};
+pub use rest::RestArgs;
 use settings::{Key, Settings};
 pub use source::SourceConnectionArgs;
 
-/// The host and the ports of a gateway unless said otherwise.
+/// The default gRPC port of a gateway.
+pub const GRPC_PORT_DEFAULT: u16 = 26_500;
 const HOST_DEFAULT: &str = "127.0.0.1";
-const GRPC_PORT_DEFAULT: u16 = 26_500;
 const REST_PORT_DEFAULT: u16 = 8080;
 
 /// The `SKEP_` variables of clients, which a server in the same environment ignores.
@@ -48,24 +51,12 @@ pub struct ConnectionArgs {
     address: Option<String>,
 
     /// Host of the gateway, instead of --address
-    #[arg(
-        id = "gateway_host",
-        long = "host",
-        global = true,
-        value_name = "HOST",
-        conflicts_with = "address"
-    )]
-    host: Option<String>,
+    #[arg(long = "host", global = true, value_name = "HOST", conflicts_with = "address")]
+    gateway_host: Option<String>,
 
     /// gRPC port of the gateway, instead of --address
-    #[arg(
-        id = "gateway_port",
-        long = "port",
-        global = true,
-        value_name = "PORT",
-        conflicts_with = "address"
-    )]
-    port: Option<u16>,
+    #[arg(long = "port", global = true, value_name = "PORT", conflicts_with = "address")]
+    gateway_port: Option<u16>,
 
     /// Timeout of each request
     #[arg(long, global = true, alias = "requestTimeout", value_name = "DURATION", default_value = "20s",
@@ -114,8 +105,8 @@ impl ConnectionArgs {
     pub fn anonymous() -> Self {
         Self {
             address: None,
-            host: None,
-            port: None,
+            gateway_host: None,
+            gateway_port: None,
             request_timeout: Options::default().request_timeout,
             security: SecurityFlags::default(),
             variables: Variables::default(),
@@ -139,7 +130,8 @@ impl ConnectionArgs {
     /// The address on the command line, if there is one.
     pub fn address_flag(&self) -> Option<String> {
         let flag = self.address.clone().filter(|address| !address.is_empty());
-        flag.or_else(|| join(self.host.as_deref(), self.port.map(|it| it.to_string()).as_deref()))
+        let port = self.gateway_port.map(|it| it.to_string());
+        flag.or_else(|| join(self.gateway_host.as_deref(), port.as_deref()))
     }
 
     fn own_address(&self) -> Option<String> {
@@ -299,7 +291,8 @@ impl ConnectionArgs {
 
     /// Fails if a flag could be mistaken for a setting of the server that the command starts.
     pub fn reject_client_flags(&self) -> Result<(), Failure> {
-        let flags = [(self.host.is_some(), "--host"), (self.port.is_some(), "--port")];
+        let flags =
+            [(self.gateway_host.is_some(), "--host"), (self.gateway_port.is_some(), "--port")];
         let flag = flags.into_iter().find_map(|(is_given, flag)| is_given.then_some(flag));
         let Some(flag) = flag.or_else(|| self.security.first_new_flag()) else { return Ok(()) };
         Err(Failure::Usage(format!(

@@ -1,4 +1,4 @@
-//! Durations as people type them: `250ms`, `30s`, `5m`, `2h`, `1d`.
+//! Parses durations such as `250ms`, `30s`, `5m`, `2h` and `1d`.
 //!
 //! `humantime` rejects `.5s`, which releases accept, and silently reads `5M` as five months.
 

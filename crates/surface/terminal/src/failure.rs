@@ -1,4 +1,4 @@
-//! Why a command did not do what it was asked, what to do next, and the exit code for it.
+//! The error of a command: its cause, its remedy and its exit code.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -10,13 +10,13 @@ use skep_client::ErrorKind;
 pub enum Failure {
     /// The call or its input is wrong; nothing was sent. Exit code 2.
     Usage(String),
-    /// The cluster, or the way to it, said no. Exit codes 1 and 3 to 7 by kind.
+    /// A gRPC request was rejected or failed. Exit codes 1 and 3 to 7 by kind.
     Cluster(Box<skep_client::Error>),
-    /// The cluster answered, but the answer says that the input was no good. Exit code 3.
+    /// The response reports invalid input. Exit code 3.
     Answer(String),
     /// The cluster cannot be reached, or not any more. Exit code 7.
     Unreachable(String),
-    /// What was compared is different. Exit code 8.
+    /// A check found differences. Exit code 8.
     Different(String),
     /// A local fault that is not the user's. Exit code 1.
     Local(String),
@@ -24,9 +24,9 @@ pub enum Failure {
     Start(String),
     /// A running server had to stop. Exit code 1.
     Stopped(String),
-    /// Everything was said already; only the exit code is left.
+    /// The command has printed its errors itself; this is only the exit code.
     Said(u8),
-    /// Something with advice of its own, and one of the documented exit codes.
+    /// An error with its own remedy, and one of the documented exit codes.
     Guided {
         /// The exit code.
         code: u8,
@@ -48,23 +48,18 @@ impl Failure {
         Self::Guided { code, message, advice: advice.to_owned() }
     }
 
-    /// Whether its message has these words: for what other programs say.
+    /// Whether the message contains this text; for errors of other programs.
     pub fn is_about(&self, words: &str) -> bool {
         self.message().contains(words)
     }
 
-    /// What kind of failure it is, in one word for programs.
+    /// The machine-readable kind of the failure.
     pub fn kind(&self) -> &'static str {
         match self {
-            Self::Usage(_) => "usage",
-            Self::Answer(_) => ErrorKind::Invalid.as_str(),
-            Self::Different(_) => "different",
-            Self::Unreachable(_) => ErrorKind::Unavailable.as_str(),
             Self::Cluster(error) => error.kind().as_str(),
-            Self::Local(_) => ErrorKind::Internal.as_str(),
             Self::Start(_) | Self::Stopped(_) => ErrorKind::Unavailable.as_str(),
             Self::Said(_) => "said",
-            Self::Guided { code, .. } => match code {
+            _ => match self.exit_code() {
                 2 => "usage",
                 3 => ErrorKind::Invalid.as_str(),
                 4 => ErrorKind::NotFound.as_str(),
@@ -82,7 +77,7 @@ impl Failure {
         self.message().trim().replace('\n', " ")
     }
 
-    /// What is wrong, as it was said.
+    /// The unmodified message.
     pub fn message(&self) -> &str {
         match self {
             Self::Usage(message)

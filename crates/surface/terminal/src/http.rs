@@ -1,16 +1,18 @@
 //! Blocking requests to a node's management or REST port. They never use a proxy.
 
+mod client;
+
 use std::net::{SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
 use futures::StreamExt;
-use serde_json::Value;
 use skep_client::{AccessProblem, Credentials};
 pub use skep_http::Response;
 use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use skep_http::tls::Problem;
 use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, StatusCode};
 
+pub use self::client::{Advice, ApiClient, NO_SUCH_PATH, ask, read_answer, typed, usual_advice};
 use crate::access;
 use crate::failure::Failure;
 use crate::limits::{POLL_TIMEOUT_MS, RESPONSE_BYTES_MAX};
@@ -30,22 +32,7 @@ pub fn request(
     body: Option<&str>,
     timeout: Duration,
 ) -> Option<(u16, String)> {
-    request_as(None, address, (method, path), body, timeout)
-}
-
-/// Like [`request`], with a bearer token.
-pub fn request_as(
-    token: Option<&str>,
-    address: SocketAddr,
-    (method, path): (&str, &str),
-    body: Option<&str>,
-    timeout: Duration,
-) -> Option<(u16, String)> {
-    let credentials = token.map(Credentials::bearer).transpose().ok()?.unwrap_or_default();
-    Server::from(address)
-        .with_credentials(credentials)
-        .request((method, path), body, timeout)
-        .ok()?
+    Server::from(address).request((method, path), body, timeout).ok()?
 }
 
 /// Why a server did not respond.
@@ -97,8 +84,7 @@ impl Server {
         Ok(response.map(|response| (response.status.as_u16(), response.text().into_owned())))
     }
 
-    /// Sends a request with a JSON body, and once more with a new token after a 401. It runs on a thread of its own,
-    /// because the caller may be inside a runtime.
+    /// Sends a request with a JSON body, and once more with a new token after a 401.
     ///
     /// # Errors
     /// When the TLS handshake is rejected, or no token can be obtained.
@@ -114,12 +100,8 @@ impl Server {
         };
         let client = Client::new(self.http_options(timeout)).map_err(|error| local(&error))?;
         let credentials = self.credentials.clone();
-        let thread = skep_env::task::spawn_thread("http", move || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            runtime.map(|it| it.block_on(exchange(&client, &credentials, &request)))
-        });
-        let joined = thread.map_err(|error| local(&error))?.join();
-        let outcome = joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let outcome =
+            block_on_thread(async move || exchange(&client, &credentials, &request).await);
         match outcome.map_err(|error| local(&error))?? {
             Ok(response) => Ok(Ok(response)),
             Err(error) => match error.tls_problem() {
@@ -145,21 +127,16 @@ impl Server {
         }
         let Ok(client) = Client::new(self.http_options(timeout)) else { return Vec::new() };
         let credentials = self.credentials.clone();
-        let thread = skep_env::task::spawn_thread("http", move || {
+        let collect = async move || {
             let exchanges = futures::stream::iter(&requests)
                 .map(|request| exchange(&client, &credentials, request));
-            let collect = async {
-                let (mut exchanges, mut responses) = (exchanges.buffered(connections), Vec::new());
-                while let Some(Ok(Ok(response))) = exchanges.next().await {
-                    responses.push(response);
-                }
-                responses
-            };
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            runtime.map(|it| it.block_on(collect)).unwrap_or_default()
-        });
-        let Ok(thread) = thread else { return Vec::new() };
-        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            let (mut exchanges, mut responses) = (exchanges.buffered(connections), Vec::new());
+            while let Some(Ok(Ok(response))) = exchanges.next().await {
+                responses.push(response);
+            }
+            responses
+        };
+        block_on_thread(collect).unwrap_or_default()
     }
 
     /// Fails if this is a plaintext address of a port that performs a TLS handshake. It sends no credentials.
@@ -222,73 +199,15 @@ impl Server {
     }
 }
 
-/// How the REST port responds to a management path.
-pub const NO_SUCH_PATH: &str = "No endpoint has this path";
-
-/// How a management port responds until its node has started. It has not routed the request.
-const STARTING: &str = "This node is starting";
-
-/// The remedy for an error response with this status.
-pub type Advice = fn(u16) -> &'static str;
-
-/// Tries the management ports in order until one responds. Only a GET fails over once it may have been received.
-///
-/// # Errors
-/// When none responds, or one responds with an error: with the exit code for that error.
-pub fn ask(
-    servers: &[Server],
-    (method, path): (&str, &str),
-    body: Option<&Value>,
-    timeout: Duration,
-    advice: Advice,
-) -> Result<Value, Failure> {
-    let body = body.map(Value::to_string);
-    let mut errors = Vec::new();
-    for (index, server) in servers.iter().enumerate() {
-        match server.send((method, path), body.as_deref(), timeout)? {
-            Ok(response) => {
-                let (status, text) = (response.status.as_u16(), response.text());
-                access::check(status, &text)?;
-                let is_last = index + 1 == servers.len();
-                if is_last || status != 503 || !text.contains(STARTING) {
-                    return read_answer(status, &text, advice);
-                }
-                errors.push(STARTING.to_owned());
-            }
-            Err(error) if method == "GET" || error.is_unsent() => errors.push(error.to_string()),
-            Err(error) => {
-                return Err(Failure::guided(
-                    7,
-                    format!("the request was sent, but its outcome is unknown: {error}"),
-                    "It may have been applied: check the cluster's state before you retry.",
-                ));
-            }
-        }
-    }
-    let errors = errors.join("; ");
-    Err(Failure::Unreachable(format!("no management port is reachable: {errors}")))
-}
-
-/// The JSON of a successful response, or the failure with the exit code for its status.
-pub fn read_answer(status: u16, text: &str, advice: Advice) -> Result<Value, Failure> {
-    let json: Value = serde_json::from_str(text).unwrap_or(Value::Null);
-    if (200..300).contains(&status) {
-        return Ok(json);
-    }
-    let detail = json["detail"].as_str().unwrap_or(text).to_owned();
-    let code = match status {
-        400 | 401 | 501 => 3,
-        404 => 4,
-        409 => 5,
-        503 => 7,
-        _ => 1,
-    };
-    let advice = if detail.starts_with(NO_SUCH_PATH) {
-        "This is not the management port, which is 9600 by default."
-    } else {
-        advice(status)
-    };
-    Err(Failure::guided(code, detail, advice))
+/// Runs a future on a thread and runtime of its own, because the caller may be inside a runtime.
+fn block_on_thread<T: Send + 'static>(
+    work: impl AsyncFnOnce() -> T + Send + 'static,
+) -> std::io::Result<T> {
+    let thread = skep_env::task::spawn_thread("http", move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.map(|it| it.block_on(work()))
+    })?;
+    thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 #[cfg(test)]
@@ -307,8 +226,8 @@ mod tests {
             stream.write_all(b"HTTP/1.1 503 X\r\ncontent-length: 2\r\n\r\n{}").unwrap();
             head
         });
-        let response =
-            request_as(Some("t"), address, ("POST", "/a?b=c"), None, Duration::from_secs(60));
+        let node = Server::from(address).with_credentials(Credentials::bearer("t").unwrap());
+        let response = node.request(("POST", "/a?b=c"), None, Duration::from_secs(60)).unwrap();
         assert_eq!(response, Some((503, "{}".to_owned())));
         let head = server.join().unwrap();
         for line in ["POST /a?b=c HTTP/1.1", "authorization: Bearer t", "content-length: 0"] {
@@ -350,9 +269,9 @@ mod tests {
         let silent = listener.local_addr().unwrap();
         let closed = skep_ports::address().unwrap().into();
         let ask = |method| {
-            let (nodes, patience) =
+            let (nodes, timeout) =
                 ([closed, silent, silent].map(Server::from), Duration::from_millis(500));
-            ask(&nodes, (method, "/"), None, patience, |_| "").unwrap_err()
+            ask(&nodes, (method, "/"), None, timeout, |_| "").unwrap_err()
         };
         let calls = || {
             listener.set_nonblocking(true).unwrap();

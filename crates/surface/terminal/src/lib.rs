@@ -1,10 +1,9 @@
 //! Input and output shared by all commands, those of `skep_commands` and of `skep_lab`: connection options, parsers for
-//! variables and durations, blocking requests to a REST or management port, lines and tables, shutdown signals, and
+//! variables and durations, the REST and management client [`http::ApiClient`], tables, shutdown signals, and
 //! [`failure::Failure`], which carries a remedy and the exit code.
 //!
 //! Never: a command.
-// This surface talks to a person at a terminal: it may look at the clock and the environment, which the rest of Skep
-// takes as inputs.
+// A command-line tool may read the clock and the environment, which the rest of Skep takes as inputs.
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! Limits of what is taken, with unit and reason.
+//! Limits of inputs and responses, with unit and reason.
 
 /// Largest input read from a file or from standard input, bytes: four times what a cluster takes
 /// in one request by default, so that the cluster's own limit decides.

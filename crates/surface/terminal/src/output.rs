@@ -33,7 +33,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// Prints one thing: its fields, one a line, or the JSON object.
+    /// Prints one object: a field on each line, or JSON.
     pub fn record(self, json: &Value) -> Result<(), Failure> {
         match self {
             Self::Json => self.json(json),
@@ -41,8 +41,7 @@ impl Format {
         }
     }
 
-    /// Prints many things of one kind: a row each, or a JSON array. `columns` are the field names
-    /// that the table shows.
+    /// Prints a list: a table of the fields in `columns`, or a JSON array.
     pub fn list(self, columns: &[&str], rows: &[Value]) -> Result<(), Failure> {
         match self {
             Self::Json => self.json(&Value::Array(rows.to_vec())),
@@ -58,7 +57,7 @@ impl Format {
         }
     }
 
-    /// Prints why a command failed on stderr, and answers its exit code.
+    /// Prints a failure on stderr, and returns its exit code.
     pub fn failed(self, failure: &Failure) -> ExitCode {
         let message = placed(failure.message().trim_end());
         let advice = placed(failure.advice());

@@ -1,4 +1,4 @@
-//! Lines for whoever is still there to read them.
+//! Writes lines to stdout and stderr, and tolerates closed pipes and terminals.
 
 use std::io::Write;
 
@@ -27,15 +27,15 @@ pub fn printable(text: &str) -> String {
     printable
 }
 
-/// Whether nobody reads any more: the next program of a pipe has ended (`| head`), or the terminal is closed.
+/// Whether the reader is gone: the next program of a pipe has exited (`| head`), or the terminal is closed.
 pub fn is_gone(error: &std::io::Error) -> bool {
-    /// What a terminal answers that is no longer there.
+    /// The error of a write to a closed terminal.
     const EIO: i32 = 5;
     error.kind() == std::io::ErrorKind::BrokenPipe || error.raw_os_error() == Some(EIO)
 }
 
-/// Writes a line to stderr, for whoever is still there: unlike `eprintln!` it does not end a program whose terminal was
-/// closed, which may have a cluster to stop or a fault to undo.
+/// Writes a line to stderr. Unlike `eprintln!`, it does not panic on a closed terminal: the program may still have to
+/// stop a cluster or clear a fault.
 #[macro_export]
 macro_rules! note {
     ($($text:tt)*) => {{

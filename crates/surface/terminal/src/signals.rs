@@ -1,20 +1,20 @@
-//! Signals that ask this process to end in order: SIGTERM, ctrl-c, and SIGHUP, which comes when the terminal is closed.
+//! The signals for a graceful shutdown: SIGTERM, SIGINT, and SIGHUP, which a closed terminal sends.
 
 use skep_env::is_hangup_ignored;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::failure::Failure;
 
-/// Hears of them, once it is made.
+/// The handlers of these signals.
 pub struct StopSignals {
     terminate: Signal,
     interrupt: Signal,
-    /// None under `nohup`: the program goes on without its terminal.
+    /// `None` under `nohup`, so that the program outlives its terminal.
     hangup: Option<Signal>,
 }
 
 impl StopSignals {
-    /// Hears of them from this moment.
+    /// Installs the handlers.
     pub fn new() -> Result<Self, Failure> {
         let listen = |kind| {
             signal(kind)
@@ -42,8 +42,8 @@ impl StopSignals {
         }
     }
 
-    /// Resolves when somebody asks once more, and so does not want to wait. A terminal that is closed does not count: the
-    /// shell and the kernel both tell of it.
+    /// Resolves at a further signal, which requests an immediate exit. SIGHUP does not count: both the shell and the
+    /// kernel send it.
     pub async fn again(&mut self) {
         tokio::select! {
             _ = self.terminate.recv() => {}

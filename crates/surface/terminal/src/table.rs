@@ -1,4 +1,4 @@
-//! Tables of what the JSON of a result has, for people.
+//! Renders JSON results as tables.
 
 use comfy_table::{ContentArrangement, Table, presets};
 use console::{Term, measure_text_width, truncate_str};
@@ -15,8 +15,8 @@ pub fn fields_as_table(json: &Value) -> String {
     table.trim_fmt()
 }
 
-/// Rows under a heading, as text. On a terminal that is too narrow for them each row is a block of its own: what is
-/// copied from there, keys above all, must not be broken.
+/// Rows under a header. On a terminal that is too narrow, each row becomes a block, so that keys are not wrapped and
+/// can be copied.
 pub fn rows_as_table(columns: &[&str], rows: &[Value]) -> String {
     let terminal = Term::stdout();
     let width = terminal.is_term().then(|| usize::from(terminal.size().1));
@@ -30,7 +30,7 @@ pub fn rows_as_cut_table(columns: &[&str], rows: &[Value]) -> String {
     cut_table_within(width, columns, rows)
 }
 
-/// Least width of a column whose texts are cut: where there is less room, they go on in the next line of the terminal.
+/// Minimum width of a truncated column. With less room, its text wraps to the next line.
 const CUT_WIDTH_MIN: usize = 40;
 
 fn cut_table_within(width: Option<usize>, columns: &[&str], rows: &[Value]) -> String {

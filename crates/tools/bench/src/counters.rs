@@ -1,11 +1,11 @@
 //! The server's own counters of log bytes and fsyncs, from its management port.
 
 use bytes::Bytes;
-
-use super::rest::RestPool;
 use skep_terminal::failure::Failure;
 use skep_terminal::note;
 use skep_terminal::server::Server;
+
+use super::rest::RestPool;
 
 /// Where the counters are read.
 pub(crate) struct Counters {
@@ -13,7 +13,7 @@ pub(crate) struct Counters {
     path: &'static str,
 }
 
-/// What the log of a server has done so far.
+/// The cumulative journal counters of a server.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(crate) struct Journal {
     pub bytes: Option<f64>,
@@ -27,7 +27,7 @@ impl Counters {
         Ok(Self { pool: RestPool::new(server, 1)?, path })
     }
 
-    /// Reads the counters. A server without them, or none at all, gives none.
+    /// Reads the counters. They are `None` if the server lacks them or is unreachable.
     pub(crate) async fn journal(&self) -> Journal {
         let text = self.pool.get(self.path).await.unwrap_or_else(|refusal| {
             note!(

@@ -12,12 +12,12 @@ use h2::client::SendRequest;
 use h2::{RecvStream, client};
 use http::header::{AUTHORIZATION, CONTENT_TYPE, TE};
 use http::{HeaderMap, HeaderValue, Method, Request, Uri, Version};
+use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
 use super::refusal::{Refusal, is_unauthenticated};
 use super::wire;
 use crate::limits::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
-use skep_terminal::failure::Failure;
 
 /// One connection to a gateway. Must be used inside a `LocalSet`.
 #[derive(Clone)]
@@ -71,16 +71,16 @@ impl GrpcConnection {
         })
     }
 
-    /// Why the connection is of no use any more, if it is.
+    /// Why the connection has ended, if it has.
     pub(crate) fn broken(&self) -> Option<String> {
         self.broken.borrow().clone()
     }
 
-    /// Calls a unary RPC with an already framed message and answers the response message.
+    /// Calls a unary RPC with a framed message, and returns the response message.
     pub(crate) async fn unary(&self, rpc: &Rpc, frame: Bytes) -> Result<Bytes, Refusal> {
         let mut stream = self.call(rpc, frame).await?;
         let message = stream.next().await?;
-        // The end of the call, not its first message, says that it succeeded.
+        // Only the trailers confirm the success.
         match message {
             Some(message) => {
                 stream.finish().await?;
@@ -90,8 +90,7 @@ impl GrpcConnection {
         }
     }
 
-    /// Calls an RPC whose answer is a stream. Waits for the response head, which servers may hold
-    /// back until the first message.
+    /// Calls a server-streaming RPC. Waits for the response headers, which a server may delay until the first message.
     pub(crate) async fn call(&self, rpc: &Rpc, frame: Bytes) -> Result<GrpcStream, Refusal> {
         let send = |authorization| self.call_as(authorization, rpc, frame.clone());
         self.server.credentials().authorize(send, is_unauthenticated).await?
@@ -121,14 +120,14 @@ impl GrpcConnection {
     }
 }
 
-/// The messages of an answer.
+/// The messages of a response stream.
 pub(crate) struct GrpcStream {
     body: RecvStream,
     received: BytesMut,
 }
 
 impl GrpcStream {
-    /// The next message; `None` when the call has ended well.
+    /// The next message; `None` after a successful end.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Refusal> {
         loop {
             if let Some(message) = wire::take_message(&mut self.received) {
@@ -137,7 +136,7 @@ impl GrpcStream {
             match self.body.data().await {
                 Some(data) => {
                     let data = data?;
-                    // The window is opened again at once: the generator never falls behind.
+                    // Release the flow-control window at once: the generator always keeps up.
                     let _ = self.body.flow_control().release_capacity(data.len());
                     self.received.extend_from_slice(&data);
                 }

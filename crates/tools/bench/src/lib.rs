@@ -1,4 +1,4 @@
-//! The load generator behind `skep bench`: it makes the load, measures it, and reports.
+//! The load generator behind `skep bench`: generates load, measures it, and reports the results.
 //!
 //! It shares its machine with the server that it measures, so it is built to cost little: one
 //! thread, prepared requests over few connections, and no decoding beyond the keys of jobs.
@@ -39,3 +39,8 @@ pub use report::{Report, probe_table};
 pub use run::{Api, Delivery, RunOptions, run, run_on_null_server};
 pub use sizes::{Size, measure as measure_sizes};
 pub use workload::Workload;
+
+/// The name of a value on the command line.
+fn name(value: &impl clap::ValueEnum) -> String {
+    value.to_possible_value().map(|it| it.get_name().to_owned()).unwrap_or_default()
+}

@@ -1,5 +1,5 @@
-//! The loops that make the load: starting instances in a closed or an open loop, and working on
-//! their jobs as they are pushed or polled. All of it runs on one thread.
+//! The load loops: they start instances in a closed or open loop, and complete pushed or polled jobs, all on one
+//! thread.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -18,12 +18,12 @@ use crate::limits::{BACKLOG_POLL_INTERVAL, OPEN_IN_FLIGHT_MAX, POLLERS, REFUSED_
 /// When instances are started.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Pace {
-    /// As soon as another has finished: so many are in flight all the time.
+    /// Closed loop: when another one completes, so that the number in flight is constant.
     Closed {
         /// Concurrent instances.
         in_flight: usize,
     },
-    /// By the clock, whatever the cluster does: so many a second.
+    /// Open loop: at a fixed rate, regardless of the cluster's responses.
     Open {
         /// Instances per second.
         rate: f64,
@@ -33,32 +33,30 @@ pub enum Pace {
 /// A run in progress.
 pub(crate) struct Load {
     target: Target,
-    workload: Workload,
-    pace: Pace,
-    is_pushed: bool,
-    work_time: Duration,
+    options: LoadOptions,
     /// Instances that may still be started, when their number is given.
     instances_left: Cell<Option<u64>>,
     tracker: RefCell<Tracker>,
     /// A permit is an instance that may be in flight.
     slots: Semaphore,
     in_flight_max: usize,
-    /// Told when every instance that may be started is complete.
+    /// Notified when the last of a limited number of instances is complete.
     done: Notify,
     is_stopped: Cell<bool>,
     sequence: Cell<i64>,
     origin: Instant,
 }
 
-/// How a run is made.
+/// The parameters of the load.
+#[derive(Clone, Copy)]
 pub(crate) struct LoadOptions {
     pub workload: Workload,
     pub pace: Pace,
     pub is_pushed: bool,
     pub work_time: Duration,
     pub instances: Option<u64>,
-    /// Number of the first instance, different in each run: a message of another run must not be
-    /// taken for one of this.
+    /// Sequence number of the first instance. It differs between runs, so that their messages do not correlate with
+    /// each other.
     pub first_sequence: i64,
 }
 
@@ -70,10 +68,7 @@ impl Load {
         };
         Rc::new(Self {
             target,
-            workload: options.workload,
-            pace: options.pace,
-            is_pushed: options.is_pushed,
-            work_time: options.work_time,
+            options: *options,
             instances_left: Cell::new(options.instances),
             tracker: RefCell::new(Tracker::new(options.workload.jobs_per_instance())),
             slots: Semaphore::new(in_flight_max),
@@ -87,38 +82,31 @@ impl Load {
 
     /// Starts all loops. Must be called inside a `LocalSet`.
     pub(crate) fn begin(self: &Rc<Self>) {
-        if self.workload.jobs_per_instance() > 0 {
+        if self.options.workload.jobs_per_instance() > 0 {
             self.begin_work();
         }
-        match self.pace {
+        match self.options.pace {
             Pace::Closed { in_flight } => {
                 for _ in 0..in_flight {
-                    let load = Rc::clone(self);
-                    spawn_local(async move { load.start_whenever_there_is_room().await });
+                    spawn_local(Rc::clone(self).closed_loop());
                 }
             }
-            Pace::Open { rate } => {
-                let load = Rc::clone(self);
-                spawn_local(async move { load.start_by_the_clock(rate).await });
-            }
+            Pace::Open { rate } => drop(spawn_local(Rc::clone(self).open_loop(rate))),
         }
     }
 
     fn begin_work(self: &Rc<Self>) {
-        if self.is_pushed {
-            let load = Rc::clone(self);
-            spawn_local(async move { load.take_pushed_jobs().await });
-            let load = Rc::clone(self);
-            spawn_local(async move { load.poll_for_jobs(false).await });
+        if self.options.is_pushed {
+            spawn_local(Rc::clone(self).take_pushed_jobs());
+            spawn_local(Rc::clone(self).poll_for_jobs(false));
         } else {
             for _ in 0..POLLERS {
-                let load = Rc::clone(self);
-                spawn_local(async move { load.poll_for_jobs(true).await });
+                spawn_local(Rc::clone(self).poll_for_jobs(true));
             }
         }
     }
 
-    /// Starts no more instances; work goes on.
+    /// Stops starting instances; jobs are still completed.
     pub(crate) fn stop(&self) {
         self.is_stopped.set(true);
     }
@@ -133,7 +121,7 @@ impl Load {
         self.in_flight() == 0
     }
 
-    /// Instances that were sent for and are not complete.
+    /// Instances that were requested and are not complete.
     pub(crate) fn in_flight(&self) -> usize {
         self.in_flight_max - self.slots.available_permits().min(self.in_flight_max)
     }
@@ -154,25 +142,25 @@ impl Load {
         self.target.broken()
     }
 
-    /// Microseconds since the run was made.
+    /// Microseconds since the load was created.
     pub(crate) fn now_us(&self) -> u64 {
         self.origin.elapsed().as_micros() as u64
     }
 
-    async fn start_whenever_there_is_room(&self) {
+    async fn closed_loop(self: Rc<Self>) {
         while let Some(()) = self.take_slot().await {
             self.start_one(self.now_us()).await;
         }
     }
 
-    async fn start_by_the_clock(self: Rc<Self>, rate: f64) {
+    async fn open_loop(self: Rc<Self>, rate: f64) {
         let period_us = 1_000_000.0 / rate;
         let mut count: u64 = 0;
         loop {
             let intended_us = (count as f64 * period_us) as u64;
             let due = self.origin + Duration::from_micros(intended_us);
             if due > Instant::now() {
-                // Timers tick by the millisecond: whatever is due then starts together.
+                // Timers have a resolution of one millisecond, so the starts within it form a burst.
                 tokio::time::sleep_until(due.into()).await;
             }
             let Some(()) = self.take_slot().await else { return };
@@ -182,7 +170,7 @@ impl Load {
         }
     }
 
-    /// Waits until an instance may be started; `None` when no more shall be.
+    /// Waits for a free slot; `None` once no further instance is to be started.
     async fn take_slot(&self) -> Option<()> {
         let slot = self.slots.acquire().await.ok()?;
         if self.is_stopped.get() {
@@ -202,15 +190,15 @@ impl Load {
         self.sequence.set(sequence);
         match self.target.start(sequence).await {
             Ok(instance) => {
-                let is_end = self.workload.start() == Start::CreateWithResult;
+                let is_end = self.options.workload.start() == Start::CreateWithResult;
                 let now_us = self.now_us();
                 let mut tracker = self.tracker.borrow_mut();
                 self.proceed(&tracker.started(instance, intended_us, now_us, is_end));
             }
             Err(refusal) => {
                 self.tracker.borrow_mut().measured.refused("start", &refusal);
-                // An open loop does not come back to what was refused; a closed one tries again.
-                if matches!(self.pace, Pace::Closed { .. }) {
+                // A closed loop retries a rejected start; an open loop does not.
+                if matches!(self.options.pace, Pace::Closed { .. }) {
                     if let Some(left) = self.instances_left.get() {
                         self.instances_left.set(Some(left + 1));
                     }
@@ -230,7 +218,7 @@ impl Load {
         }
     }
 
-    async fn take_pushed_jobs(self: &Rc<Self>) {
+    async fn take_pushed_jobs(self: Rc<Self>) {
         loop {
             let outcome = self.take_from_one_stream().await;
             if let Err(refusal) = outcome {
@@ -252,8 +240,8 @@ impl Load {
         Ok(())
     }
 
-    /// Polls on and on: waiting when it is the only source, now and then beside a stream.
-    async fn poll_for_jobs(self: &Rc<Self>, is_only_source: bool) {
+    /// Polls forever: with long polling if it is the only source of jobs, and periodically beside a stream.
+    async fn poll_for_jobs(self: Rc<Self>, is_only_source: bool) {
         loop {
             match self.target.activate(is_only_source).await {
                 Ok(jobs) => {
@@ -277,8 +265,8 @@ impl Load {
         self.tracker.borrow_mut().arrived(job.instance, self.now_us());
         let load = Rc::clone(self);
         spawn_local(async move {
-            if !load.work_time.is_zero() {
-                tokio::time::sleep(load.work_time).await;
+            if !load.options.work_time.is_zero() {
+                tokio::time::sleep(load.options.work_time).await;
             }
             load.complete(job).await;
         });

@@ -1,4 +1,4 @@
-//! What is measured: latencies, counts, and how both develop second by second.
+//! The measurements: latencies, counts, and their time series.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::refusal::Refusal;
 
-/// Longest latency that is told apart, microseconds: ten minutes.
+/// Upper bound of the latency histograms, microseconds: ten minutes.
 const LATENCY_US_MAX: u64 = 600_000_000;
 
 /// Latencies of one kind of event.
@@ -16,7 +16,7 @@ pub(crate) struct Latency {
     second: Histogram<u32>,
 }
 
-/// Latencies in a few numbers, milliseconds.
+/// Latency percentiles, milliseconds.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Summary {
@@ -28,13 +28,15 @@ pub struct Summary {
     pub max_ms: f64,
 }
 
-impl Latency {
-    fn new() -> Self {
+impl Default for Latency {
+    fn default() -> Self {
         let histogram =
             || Histogram::new_with_bounds(1, LATENCY_US_MAX, 3).expect("these bounds are in order");
         Self { whole: histogram(), second: histogram() }
     }
+}
 
+impl Latency {
     fn record(&mut self, latency_us: u64) {
         self.whole.saturating_record(latency_us);
         self.second.saturating_record(latency_us);
@@ -78,13 +80,14 @@ pub struct Second {
     pub is_warm_up: bool,
 }
 
-/// All that is counted and timed.
+/// All counters and latencies of a run.
+#[derive(Default)]
 pub(crate) struct Measurements {
-    /// From the intended start to the answer.
+    /// From the scheduled start to the response.
     pub create: Latency,
-    /// From the answer that made a job available to its arrival at the worker.
+    /// From the response that made a job available to its arrival at the worker.
     pub delivery: Latency,
-    /// From the intended start to the answer to the last completion.
+    /// From the scheduled start to the response to the last job completion.
     pub instance: Latency,
     pub started: u64,
     pub completed: u64,
@@ -98,23 +101,7 @@ pub(crate) struct Measurements {
 }
 
 impl Measurements {
-    pub(crate) fn new() -> Self {
-        Self {
-            create: Latency::new(),
-            delivery: Latency::new(),
-            instance: Latency::new(),
-            started: 0,
-            completed: 0,
-            completed_total: 0,
-            refusals: BTreeMap::new(),
-            first_refusal: None,
-            seconds: Vec::new(),
-            last_counts: (0, 0, 0),
-            last_at_s: 0.0,
-        }
-    }
-
-    /// An instance was started; `latency_us` is `None` when the answer came only with its end.
+    /// Counts a start; `latency_us` is `None` if the response waited for the instance's result.
     pub(crate) fn started(&mut self, latency_us: Option<u64>) {
         self.started += 1;
         if let Some(latency_us) = latency_us {
@@ -132,7 +119,7 @@ impl Measurements {
         self.instance.record(latency_us);
     }
 
-    /// A call that did not succeed; `doing` tells which.
+    /// Counts a failed call; `doing` names the operation.
     pub(crate) fn refused(&mut self, doing: &str, refusal: &Refusal) {
         *self.refusals.entry(format!("{doing} {}", refusal.code)).or_default() += 1;
         self.first_refusal.get_or_insert_with(|| format!("{doing}: {}", refusal.message));
@@ -142,7 +129,7 @@ impl Measurements {
         self.refusals.values().sum()
     }
 
-    /// Ends the current second and answers it.
+    /// Ends the current second of the time series and returns it.
     pub(crate) fn end_second(&mut self, at_s: f64, is_warm_up: bool) -> &Second {
         let counts = (self.started, self.completed, self.refused_count());
         let length_s = (at_s - self.last_at_s).max(1e-6);
@@ -164,11 +151,11 @@ impl Measurements {
         self.seconds.last().expect("one was pushed just now")
     }
 
-    /// Forgets what the warm-up brought, except its seconds and the total.
+    /// Discards the warm-up's measurements, except for the time series and the total.
     pub(crate) fn end_warm_up(&mut self) {
         let seconds = std::mem::take(&mut self.seconds);
         let Self { completed_total, last_at_s, .. } = *self;
-        *self = Self { completed_total, seconds, last_at_s, ..Self::new() };
+        *self = Self { completed_total, seconds, last_at_s, ..Self::default() };
     }
 }
 
@@ -178,7 +165,7 @@ mod tests {
 
     #[test]
     fn summaries_are_milliseconds_of_what_was_recorded() {
-        let mut latency = Latency::new();
+        let mut latency = Latency::default();
         assert_eq!(latency.summary(), None);
         for latency_us in 1..=1_000 {
             latency.record(latency_us * 1_000);
@@ -192,7 +179,7 @@ mod tests {
 
     #[test]
     fn seconds_are_differences_and_the_warm_up_is_forgotten() {
-        let mut measured = Measurements::new();
+        let mut measured = Measurements::default();
         measured.started(Some(10));
         measured.completed(20);
         assert_eq!(measured.end_second(0.5, true).completed_per_s, 2.0);

@@ -24,11 +24,11 @@ pub(crate) const POSITIONS: u32 = 50;
 /// Variables of the wide payload.
 const WIDE_VARIABLES: u64 = 770;
 
-/// Bytes of the typical payload, the size used by published benchmarks of the field.
+/// Size of the typical payload, as in published benchmarks of process engines.
 #[cfg(test)]
 const TYPICAL_BYTES: usize = 538;
 
-/// Bytes of the big payload, the size used by published benchmarks of the field.
+/// Size of the big payload, as in published benchmarks of process engines.
 const BIG_BYTES: usize = 46_924;
 
 impl Payload {
@@ -40,17 +40,6 @@ impl Payload {
             Self::Big => big().to_string(),
             Self::Wide => wide().to_string(),
             Self::Realistic => realistic().to_string(),
-        }
-    }
-
-    /// Its name on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Typical => "typical",
-            Self::Big => "big",
-            Self::Wide => "wide",
-            Self::Realistic => "realistic",
         }
     }
 }
@@ -66,7 +55,7 @@ fn typical() -> Value {
     })
 }
 
-/// Something that looks like a UUID and is the same in every run.
+/// A deterministic string in the form of a UUID.
 fn identifier(seed: u64) -> String {
     let a = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     let b = a.rotate_left(29).wrapping_mul(0xBF58_476D_1CE4_E5B9);

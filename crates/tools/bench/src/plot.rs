@@ -1,4 +1,4 @@
-//! A picture of a run: throughput and latency over time, as a small SVG.
+//! Plots the throughput and latency of a run over time, as SVG.
 
 use std::fmt::Write;
 

@@ -1,5 +1,5 @@
-//! What the machine itself can do, measured right before a run: figures of machines, or of the
-//! same machine on two days, can only be compared beside these.
+//! Baseline measurements of the machine, taken right before a run. They make results comparable between machines and
+//! days.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -8,10 +8,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
+use skep_terminal::failure::Failure;
 
 use super::Api;
 use super::null_server::{NullServer, calls_per_s};
-use skep_terminal::failure::Failure;
 
 /// How long each probe runs.
 const PROBE_TIME: Duration = Duration::from_millis(700);
@@ -28,22 +28,21 @@ const COPY_BYTES: usize = 128 * 1024 * 1024;
 /// Bytes of a message of the TCP probe.
 const MESSAGE_BYTES: usize = 200;
 
-/// What the machine can do.
+/// The baseline measurements.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Probes {
-    /// fdatasync after a write of 4 KB into a file that has its blocks already.
+    /// `fdatasync` calls per second, each after a write of 4 KB into a preallocated file.
     pub fdatasync_per_s: f64,
     /// Median latency of `fdatasync`.
     pub fdatasync_p50_ms: f64,
     /// Its 99th percentile.
     pub fdatasync_p99_ms: f64,
-    /// Copying of memory, read and write counted once.
+    /// Memory bandwidth; a copied byte counts once.
     pub memory_copy_gb_per_s: f64,
     /// Round trips of 200 B over loopback TCP, one at a time.
     pub tcp_round_trips_per_s: f64,
-    /// Unary gRPC calls over loopback to a server that does nothing, 64 in flight, with the client
-    /// that makes the load.
+    /// Unary gRPC calls of the generator's client to a null server over loopback, with 64 in flight.
     pub grpc_calls_per_s: f64,
 }
 
@@ -85,7 +84,7 @@ fn fdatasyncs(directory: &Path) -> Result<Vec<u64>, Failure> {
         file.sync_all()?;
         flush_blocks(&mut file)
     })();
-    // It may never have come into being.
+    // The file may not exist.
     let _ = fs::remove_file(&path);
     outcome.map_err(|error: std::io::Error| Failure::file("write and fsync", &path, error))
 }

@@ -1,4 +1,4 @@
-//! What a process uses, from `/proc`.
+//! CPU time and memory of processes, from `/proc`.
 
 pub(crate) use skep_env::usage::Usage;
 use skep_terminal::failure::Failure;
@@ -31,7 +31,7 @@ pub(crate) fn usage(all: &[Measured]) -> Result<Usage, Failure> {
     Ok(sum)
 }
 
-/// The processor time of this thread, which makes all the load, and the memory of its process.
+/// The CPU time of this thread, which generates all the load, and the memory of its process.
 pub(crate) fn own_usage() -> Usage {
     Usage::of("thread-self").unwrap_or_default()
 }

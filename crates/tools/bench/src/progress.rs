@@ -1,11 +1,11 @@
-//! Shows how a run goes: one changing line on a terminal, a plain line now and then elsewhere.
+//! The progress of a run: one updating line on a terminal, periodic lines elsewhere.
 
 use std::io::IsTerminal;
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
+use skep_terminal::print::note;
 
 use super::measure::Second;
-use skep_terminal::print::note;
 
 /// Seconds between plain lines.
 const PLAIN_INTERVAL_S: f64 = 5.0;
@@ -18,13 +18,7 @@ pub(crate) struct Progress {
 
 impl Progress {
     pub(crate) fn new() -> Self {
-        let bar = std::io::stderr().is_terminal().then(|| {
-            let bar = ProgressBar::new_spinner();
-            if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
-                bar.set_style(style);
-            }
-            bar
-        });
+        let bar = std::io::stderr().is_terminal().then(ProgressBar::new_spinner);
         Self { bar, last_plain_s: 0.0 }
     }
 

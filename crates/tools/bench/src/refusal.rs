@@ -1,6 +1,7 @@
-//! Why a call of the generator did not succeed, short enough to count.
+//! Failed calls of the generator, classified by status.
 
 use http::{HeaderMap, StatusCode};
+use percent_encoding::percent_decode;
 use skep_client::AccessProblem;
 use skep_terminal::access;
 use skep_terminal::failure::Failure;
@@ -10,9 +11,9 @@ use skep_terminal::failure::Failure;
 pub(crate) struct Refusal {
     /// What it is counted as, e.g. `RESOURCE_EXHAUSTED` or `503`.
     pub code: String,
-    /// The server's words.
+    /// The server's error message.
     pub message: String,
-    /// Whether the server asks for less load.
+    /// Whether it signals backpressure.
     pub is_backpressure: bool,
 }
 
@@ -46,10 +47,10 @@ impl Refusal {
         }
         let number = status.to_str().ok().and_then(|text| text.parse::<usize>().ok());
         let code = number.and_then(|number| CODE_NAMES.get(number)).copied().unwrap_or("UNKNOWN");
-        let message = headers.get("grpc-message").map(|text| unescaped(text.as_bytes()));
+        let message = headers.get("grpc-message").map(|text| percent_decode(text.as_bytes()));
         Err(Self {
             code: code.into(),
-            message: message.unwrap_or_default(),
+            message: message.map(|it| it.decode_utf8_lossy().into_owned()).unwrap_or_default(),
             is_backpressure: code == "RESOURCE_EXHAUSTED",
         })
     }
@@ -103,24 +104,6 @@ impl From<skep_client::Error> for Refusal {
 /// Whether the server rejected the credentials, over gRPC or REST.
 pub(crate) fn is_unauthenticated<T>(outcome: &Result<T, Refusal>) -> bool {
     outcome.as_ref().is_err_and(|refusal| matches!(&*refusal.code, "UNAUTHENTICATED" | "401"))
-}
-
-/// A gRPC message header as text: it percent-encodes what is not plain ASCII.
-fn unescaped(text: &[u8]) -> String {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text;
-    while let [first, tail @ ..] = rest {
-        rest = tail;
-        let escape = tail.get(..2).and_then(|hex| std::str::from_utf8(hex).ok());
-        match (first, escape.and_then(|hex| u8::from_str_radix(hex, 16).ok())) {
-            (b'%', Some(byte)) => {
-                bytes.push(byte);
-                rest = &tail[2..];
-            }
-            (byte, _) => bytes.push(*byte),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What a run found, as JSON and as a table.
+//! The results of a run, as JSON and as a table.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -8,17 +8,17 @@ use serde::Serialize;
 use super::measure::{Second, Summary};
 use super::probe::Probes;
 
-/// A share of one core above which the generator, not the cluster, may set the limit.
+/// CPU share of one core above which the generator may be the bottleneck.
 const GENERATOR_CPU_PERCENT_MAX: f64 = 90.0;
 
-/// Everything that a run found. The JSON form only ever gains fields.
+/// The results of a run. JSON fields are only ever added.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
     /// Name of the workload.
-    pub workload: &'static str,
+    pub workload: String,
     /// Name of the payload.
-    pub payload: &'static str,
+    pub payload: String,
     /// Size of the payload as JSON.
     pub payload_bytes: usize,
     /// gRPC or REST.
@@ -63,7 +63,7 @@ pub struct Report {
     pub seconds: Vec<Second>,
 }
 
-/// What the server processes used.
+/// Resource usage of the server processes.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ServerUsage {
@@ -73,7 +73,7 @@ pub struct ServerUsage {
     pub rss_peak_mb: f64,
 }
 
-/// What the generator itself used.
+/// Resource usage of the generator.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct GeneratorUsage {
@@ -81,7 +81,7 @@ pub struct GeneratorUsage {
     pub cpu_percent: f64,
 }
 
-/// What the log of the server took for each instance.
+/// Journal writes per instance.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct JournalUse {
@@ -90,7 +90,7 @@ pub struct JournalUse {
 }
 
 impl Report {
-    /// The report for people.
+    /// The report as a table.
     pub fn table(&self) -> String {
         let mut text = String::new();
         let mut row = |name: &str, value: String| {
@@ -133,7 +133,7 @@ impl Report {
         text
     }
 
-    /// What a reader has to know before believing the figures.
+    /// Caveats about the validity of the results.
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         if self.generator.cpu_percent > GENERATOR_CPU_PERCENT_MAX {
@@ -148,7 +148,7 @@ impl Report {
     }
 }
 
-/// The probes for people.
+/// The baseline measurements as one line.
 pub fn probe_table(probes: &Probes) -> String {
     format!(
         "machine: fdatasync 4 KB {:.0}/s (p50 {:.2} ms, p99 {:.2} ms), memory copy {:.1} GB/s, \

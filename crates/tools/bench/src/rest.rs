@@ -11,11 +11,11 @@ use http::{HeaderMap, HeaderValue, Method, Request};
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
+use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 use tokio::sync::Semaphore;
 
 use super::refusal::{Refusal, is_unauthenticated};
-use skep_terminal::failure::Failure;
 
 /// Connections to one server. Must be used inside a `LocalSet`.
 pub(crate) struct RestPool {
@@ -28,7 +28,7 @@ pub(crate) struct RestPool {
     failures_in_a_row: Cell<u32>,
 }
 
-/// Failed connections in a row after which the server counts as gone.
+/// Consecutive connection failures after which the server counts as down.
 const FAILURES_IN_A_ROW_MAX: u32 = 100;
 
 impl RestPool {
@@ -56,17 +56,17 @@ impl RestPool {
         self
     }
 
-    /// Why the server is of no use any more, if it is.
+    /// Why the server counts as down, if it does.
     pub(crate) fn broken(&self) -> Option<String> {
         self.broken.borrow().clone()
     }
 
-    /// Posts a body and answers the response body of a success.
+    /// Sends a POST, and returns the body of a successful response.
     pub(crate) async fn post(&self, path: &str, body: Bytes) -> Result<Bytes, Refusal> {
         self.send(Method::POST, path, body).await
     }
 
-    /// Gets a text.
+    /// The same for a GET.
     pub(crate) async fn get(&self, path: &str) -> Result<Bytes, Refusal> {
         self.send(Method::GET, path, Bytes::new()).await
     }

@@ -1,12 +1,15 @@
 //! One run from its preparation to its report.
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
 use skep_client::Client;
+use skep_env::{Clock, SystemClock};
+use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
+use skep_terminal::signals::StopSignals;
 
 use super::counters::{Counters, Journal};
-use super::deploy;
 use super::grpc::GrpcConnection;
 use super::load::{Load, LoadOptions, Pace};
 use super::null_server::NullServer;
@@ -15,11 +18,8 @@ use super::progress::Progress;
 use super::report::{GeneratorUsage, JournalUse, Report, ServerUsage};
 use super::rest::RestPool;
 use super::target::{GrpcTarget, Plan, RestTarget, Target};
-use super::{Payload, Workload};
+use super::{Payload, Workload, deploy};
 use crate::limits::{DRAIN_MAX, POLLERS};
-use skep_terminal::failure::Failure;
-use skep_terminal::server::Server;
-use skep_terminal::signals::StopSignals;
 
 /// The protocol that makes the load.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -72,7 +72,7 @@ pub struct RunOptions {
     pub pids: Vec<u32>,
 }
 
-/// What was used up to one moment.
+/// The cumulative resource usage at one time.
 struct Snapshot {
     at: Instant,
     /// `None` if no server is measured.
@@ -114,9 +114,9 @@ async fn generate_load(
     servers: &[Measured],
     process_definition_key: i64,
 ) -> Result<Report, Failure> {
-    // A wrong process id shall not be found out at the end.
+    // Fail early on a wrong process ID.
     process::usage(servers)?;
-    let started_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+    let started_ms = SystemClock.now_ms();
     let (variables, result) = options.workload.payloads(options.payload, options.result);
     let plan = Plan {
         start: options.workload.start(),
@@ -135,7 +135,7 @@ async fn generate_load(
             is_pushed: options.delivery == Delivery::Push,
             work_time: options.work_time,
             instances: options.instances,
-            first_sequence: i64::try_from(started_ms).unwrap_or(0) * 1_000,
+            first_sequence: started_ms * 1_000,
         },
     );
     load.begin();
@@ -178,8 +178,7 @@ async fn target(options: &RunOptions, plan: &Plan) -> Result<Target, Failure> {
     }
 }
 
-/// Lets the load run for a while, a second at a time, or until all instances are done or the user
-/// interrupts.
+/// Runs the load for a duration, or until all instances are done or a signal arrives. It samples once a second.
 async fn pass(
     load: &Load,
     length: Duration,
@@ -247,8 +246,8 @@ fn report(
     let has_work = options.workload.jobs_per_instance() > 0;
     let (payload, _) = options.workload.payloads(options.payload, options.result);
     Report {
-        workload: options.workload.name(),
-        payload: payload.name(),
+        workload: crate::name(&options.workload),
+        payload: crate::name(&payload),
         payload_bytes: match payload {
             Payload::None => 0,
             _ => plan.variables.len(),

@@ -1,4 +1,4 @@
-//! What the generator asks of a cluster, over gRPC or REST, with everything prepared beforehand.
+//! The generator's requests over gRPC and REST, encoded in advance.
 
 use std::cell::Cell;
 
@@ -10,6 +10,7 @@ use skep_client::proto::{
     ActivateJobsRequest, CompleteJobRequest, CreateProcessInstanceRequest,
     CreateProcessInstanceWithResultRequest, PublishMessageRequest, StreamActivatedJobsRequest,
 };
+use skep_terminal::failure::Failure;
 
 use super::grpc::{GrpcConnection, GrpcStream, Rpc};
 use super::refusal::Refusal;
@@ -17,15 +18,14 @@ use super::rest::RestPool;
 use super::wire::{self, Job, SEQUENCE_VARIABLE};
 use super::workload::{JOB_TYPE, MESSAGE_NAME, REPLY_NAME, Start};
 use crate::limits::{JOB_TIMEOUT, JOBS_PER_POLL, POLL_WAIT, REPLY_TIME_TO_LIVE, RESULT_WAIT};
-use skep_terminal::failure::Failure;
 
-/// Name under which the generator works on jobs.
+/// The generator's worker name.
 const WORKER_NAME: &str = "skep-bench";
 
-/// What instances are made of.
+/// The parameters of the requests.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
-    /// How they start.
+    /// How instances start.
     pub start: Start,
     /// The deployed definition.
     pub process_definition_key: i64,
@@ -33,7 +33,7 @@ pub(crate) struct Plan {
     pub variables: String,
     /// Variables of each job's result.
     pub result: String,
-    /// Tells the messages of this run from those of others.
+    /// Distinguishes the correlation keys of this run from those of others.
     pub run_id: String,
     /// The tenant of instances, messages and jobs.
     pub tenant: Option<String>,
@@ -47,8 +47,7 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    /// Starts an instance. The answer is what [`Job::instance`] will say: its key, or `sequence`
-    /// when instances are numbered.
+    /// Starts an instance. Returns the [`Job::instance`] of its jobs: its key, or `sequence` if instances are numbered.
     pub(crate) async fn start(&self, sequence: i64) -> Result<i64, Refusal> {
         match self {
             Self::Grpc(target) => target.start(sequence).await,
@@ -94,7 +93,7 @@ impl Target {
         }
     }
 
-    /// Polls for jobs; waits for some time when there are none and `wait` is set.
+    /// Polls for jobs, with long polling if `wait` is set.
     pub(crate) async fn activate(&self, wait: bool) -> Result<Vec<Job>, Refusal> {
         match self {
             Self::Grpc(target) => target.activate(wait).await,
@@ -127,18 +126,16 @@ impl Target {
     }
 }
 
-/// A cluster spoken to over gRPC.
+/// The gRPC connections and requests.
 pub(crate) struct GrpcTarget {
     connections: Vec<GrpcConnection>,
     next: Cell<usize>,
-    start: Start,
+    plan: Plan,
     start_rpc: Rpc,
-    /// The whole request, or for messages what follows the correlation key and the variables.
+    /// The whole request; unused if each instance has a number of its own.
     start_frame: Bytes,
     create: CreateProcessInstanceRequest,
     publish_rpc: Rpc,
-    variables: String,
-    run_id: String,
     tenant: String,
     complete_rpc: Rpc,
     complete_rest: Vec<u8>,
@@ -176,13 +173,11 @@ impl GrpcTarget {
             .with_tenants(tenants);
         let complete = CompleteJobRequest::new(0).with_variables(&plan.result);
         Ok(Self {
-            start: plan.start,
+            plan: plan.clone(),
             start_rpc: first.rpc(rpc_name)?,
             start_frame,
             create,
             publish_rpc: first.rpc("PublishMessage")?,
-            variables: plan.variables.clone(),
-            run_id: plan.run_id.clone(),
             tenant,
             complete_rpc: first.rpc("CompleteJob")?,
             complete_rest: complete.encode_to_vec(),
@@ -197,10 +192,10 @@ impl GrpcTarget {
     }
 
     fn by_variable(&self) -> bool {
-        self.start.is_numbered()
+        self.plan.start.is_numbered()
     }
 
-    /// The next connection in turn.
+    /// The next connection, round-robin.
     fn connection(&self) -> &GrpcConnection {
         let next = (self.next.get() + 1) % self.connections.len();
         self.next.set(next);
@@ -210,44 +205,41 @@ impl GrpcTarget {
     async fn start(&self, sequence: i64) -> Result<i64, Refusal> {
         /// Number of the instance key in `CreateProcessInstanceResponse`.
         const INSTANCE_KEY_FIELD: u64 = 4;
-        let frame = match self.start {
+        let frame = match self.plan.start {
             Start::Publish => wire::framed(&self.message(sequence)),
             Start::CreateNumbered => wire::framed(
-                &self.create.clone().with_variables(numbered(&self.variables, sequence)),
+                &self.create.clone().with_variables(numbered(&self.plan.variables, sequence)),
             ),
             Start::Create | Start::CreateWithResult => self.start_frame.clone(),
         };
-        let answer = self.connection().unary(&self.start_rpc, frame).await?;
-        Ok(if self.by_variable() { sequence } else { wire::number(&answer, INSTANCE_KEY_FIELD) })
+        let response = self.connection().unary(&self.start_rpc, frame).await?;
+        Ok(if self.by_variable() { sequence } else { wire::number(&response, INSTANCE_KEY_FIELD) })
     }
 
     fn message(&self, sequence: i64) -> PublishMessageRequest {
-        PublishMessageRequest::new(MESSAGE_NAME, format!("{}-{sequence}", self.run_id))
+        PublishMessageRequest::new(MESSAGE_NAME, format!("{}-{sequence}", self.plan.run_id))
             .with_tenant(&self.tenant)
-            .with_variables(numbered(&self.variables, sequence))
+            .with_variables(numbered(&self.plan.variables, sequence))
     }
 
     async fn activate(&self, wait: bool) -> Result<Vec<Job>, Refusal> {
         let frame = if wait { &self.activate_waiting_frame } else { &self.activate_frame };
-        let mut answer = self.connection().call(&self.activate_rpc, frame.clone()).await?;
+        let mut response = self.connection().call(&self.activate_rpc, frame.clone()).await?;
         let mut jobs = Vec::new();
-        while let Some(message) = answer.next().await? {
+        while let Some(message) = response.next().await? {
             jobs.append(&mut wire::jobs(&message, self.by_variable()));
         }
         Ok(jobs)
     }
 }
 
-/// A cluster spoken to over REST.
+/// The REST connections and requests.
 pub(crate) struct RestTarget {
     calls: RestPool,
-    /// Polls wait for long: they have connections of their own.
+    /// Long polls have their own connections, so that they block no other request.
     polls: RestPool,
-    start: Start,
+    plan: Plan,
     start_body: Bytes,
-    process_definition_key: i64,
-    variables: String,
-    run_id: String,
     /// The JSON member with its leading comma, or nothing.
     tenant: String,
     complete_body: Bytes,
@@ -284,14 +276,11 @@ impl RestTarget {
             ))
         };
         Self {
-            start: plan.start,
+            plan: plan.clone(),
             start_body: start_body.into(),
-            process_definition_key: plan.process_definition_key,
             complete_body: format!(r#"{{"variables":{}}}"#, plan.result).into(),
             activate_waiting_body: activate(POLL_WAIT.as_millis() as i64),
             activate_body: activate(-1),
-            variables: variables.clone(),
-            run_id: plan.run_id.clone(),
             tenant,
             calls,
             polls,
@@ -299,32 +288,32 @@ impl RestTarget {
     }
 
     async fn start(&self, sequence: i64) -> Result<i64, Refusal> {
-        if self.start == Start::Publish {
+        if self.plan.start == Start::Publish {
             let body = format!(
                 r#"{{"name":"{MESSAGE_NAME}","correlationKey":"{}-{sequence}","timeToLive":0,"variables":{}{}}}"#,
-                self.run_id,
-                numbered(&self.variables, sequence),
+                self.plan.run_id,
+                numbered(&self.plan.variables, sequence),
                 self.tenant
             );
             self.calls.post("/v2/messages/publication", body.into()).await?;
             return Ok(sequence);
         }
-        if self.start == Start::CreateNumbered {
-            let variables = numbered(&self.variables, sequence);
-            let body = creation_body(self.process_definition_key, &variables, &self.tenant);
+        if self.plan.start == Start::CreateNumbered {
+            let variables = numbered(&self.plan.variables, sequence);
+            let body = creation_body(self.plan.process_definition_key, &variables, &self.tenant);
             self.calls.post("/v2/process-instances", body.into()).await?;
             return Ok(sequence);
         }
-        let answer = self.calls.post("/v2/process-instances", self.start_body.clone()).await?;
-        let started: StartedInstance = parsed(&answer)?;
+        let response = self.calls.post("/v2/process-instances", self.start_body.clone()).await?;
+        let started: StartedInstance = parsed(&response)?;
         Ok(started.process_instance_key.0)
     }
 
     async fn activate(&self, wait: bool) -> Result<Vec<Job>, Refusal> {
         let body = if wait { &self.activate_waiting_body } else { &self.activate_body };
-        let answer = self.polls.post("/v2/jobs/activation", body.clone()).await?;
-        let activated: ActivatedJobs = parsed(&answer)?;
-        let by_variable = self.start.is_numbered();
+        let response = self.polls.post("/v2/jobs/activation", body.clone()).await?;
+        let activated: ActivatedJobs = parsed(&response)?;
+        let by_variable = self.plan.start.is_numbered();
         Ok(activated
             .jobs
             .into_iter()

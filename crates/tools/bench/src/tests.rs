@@ -1,4 +1,4 @@
-//! The generator against a server in this process that only answers.
+//! The generator against the null server.
 
 use std::time::Duration;
 

@@ -4,12 +4,11 @@ use std::collections::HashMap;
 
 use super::measure::Measurements;
 
-/// What is known of one instance in flight.
+/// The state of one instance in flight.
 struct Instance {
-    /// When it was meant to start, microseconds; unknown until its start is answered. Jobs may
-    /// arrive before that.
+    /// Its scheduled start, microseconds; `None` until the response to its start, which jobs may overtake.
     intended_us: Option<u64>,
-    /// When its next job became available as far as the generator can know, microseconds.
+    /// When its next job became available, as observed by the generator, microseconds.
     available_us: Option<u64>,
     jobs_left: u32,
 }
@@ -21,21 +20,21 @@ pub(crate) struct Tracker {
     pub measured: Measurements,
 }
 
-/// What an event meant for the load.
+/// The state of an instance after an event.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
-    /// The instance goes on.
+    /// The instance is still running.
     Running,
-    /// The instance is complete: another may take its place.
+    /// The instance is complete, and its slot is free.
     Complete,
 }
 
 impl Tracker {
     pub(crate) fn new(jobs_per_instance: u32) -> Self {
-        Self { jobs_per_instance, instances: HashMap::new(), measured: Measurements::new() }
+        Self { jobs_per_instance, instances: HashMap::new(), measured: Measurements::default() }
     }
 
-    /// The start of an instance was answered. With `is_end`, that answer was its result.
+    /// Records the response to a start. With `is_end`, the response was the instance's result.
     pub(crate) fn started(
         &mut self,
         instance: i64,
@@ -61,14 +60,14 @@ impl Tracker {
     /// A job arrived at the worker.
     pub(crate) fn arrived(&mut self, instance: i64, now_us: u64) {
         let known = self.known(instance);
-        // It came before the answer that made it available: no time was lost at all.
+        // A job that overtakes the response that made it available has a latency of 0.
         let available_us = known.available_us.replace(u64::MAX).unwrap_or(now_us);
         if available_us != u64::MAX {
             self.measured.delivered(now_us.saturating_sub(available_us));
         }
     }
 
-    /// The completion of a job was answered.
+    /// Records the response to a job completion.
     pub(crate) fn job_completed(&mut self, instance: i64, now_us: u64) -> Progress {
         let known = self.known(instance);
         known.jobs_left = known.jobs_left.saturating_sub(1);

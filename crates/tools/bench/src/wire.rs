@@ -11,7 +11,7 @@ use prost::encoding::{decode_varint, encode_varint};
 /// Length of the prefix of a gRPC message: one flag byte and four bytes of length.
 const PREFIX_BYTES: usize = 5;
 
-/// What the generator needs to know of a job.
+/// The fields of a job that the generator uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Job {
     /// Key for completing it.
@@ -47,7 +47,7 @@ fn put_prefix(frame: &mut BytesMut, length: usize) {
     frame.put_u32(length as u32);
 }
 
-/// Takes the next whole message out of what was received, or nothing yet.
+/// Removes the next complete message from the buffer; `None` if it is incomplete.
 pub(crate) fn take_message(received: &mut BytesMut) -> Option<Bytes> {
     let length = u32::from_be_bytes(received.get(1..PREFIX_BYTES)?.try_into().ok()?) as usize;
     if received.len() < PREFIX_BYTES + length {
@@ -63,7 +63,7 @@ enum Field<'a> {
     Bytes(&'a [u8]),
 }
 
-/// Walks over the fields of a message. Ends early at bytes that are no protobuf.
+/// Iterates over the fields of a message. It stops at invalid protobuf.
 struct Fields<'a>(&'a [u8]);
 
 impl<'a> Iterator for Fields<'a> {
@@ -166,8 +166,9 @@ mod tests {
         let bytes = example(key).encode_to_vec();
         assert_eq!(job(&bytes, false), Job { key, instance: key + 1, reply: None });
         assert_eq!(job(&bytes, true), Job { key, instance: 77, reply: Some(3) });
-        let answer = ActivateJobsResponse { jobs: vec![example(1), example(5)] };
-        let keys: Vec<_> = jobs(&answer.encode_to_vec(), false).iter().map(|job| job.key).collect();
+        let response = ActivateJobsResponse { jobs: vec![example(1), example(5)] };
+        let keys: Vec<_> =
+            jobs(&response.encode_to_vec(), false).iter().map(|job| job.key).collect();
         assert_eq!(keys, [1, 5]);
     }
 

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 use crate::payload::{POSITIONS, Payload};
 
-/// A process and what makes its instances finish.
+/// A benchmark process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "snake_case")]
 pub enum Workload {
@@ -24,7 +24,7 @@ pub enum Workload {
     Realistic,
 }
 
-/// How an instance comes to be.
+/// How an instance is started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
     /// By creating it.
@@ -65,7 +65,11 @@ impl Workload {
 
     /// The id of the process that is started.
     pub(crate) fn process_id(self) -> String {
-        format!("bench_{}", if self == Self::CreateOnly { "waiting" } else { self.name() })
+        if self == Self::CreateOnly {
+            "bench_waiting".to_owned()
+        } else {
+            format!("bench_{}", crate::name(&self))
+        }
     }
 
     /// The variables of a new instance and of a job's result, when the user has chosen these.
@@ -96,19 +100,6 @@ impl Workload {
             Self::SimpleProcess | Self::TimerProcess | Self::CreateOnly => 0,
         }
     }
-
-    /// Its name on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::OneTask => "one_task",
-            Self::SimpleProcess => "simple_process",
-            Self::TimerProcess => "timer_process",
-            Self::MsgOneTask => "msg_one_task",
-            Self::TenTasks => "ten_tasks",
-            Self::CreateOnly => "create_only",
-            Self::Realistic => "realistic",
-        }
-    }
 }
 
 /// Type of the jobs that the generator works on.
@@ -137,7 +128,7 @@ mod tests {
             let published = workload.start() == Start::Publish;
             assert_eq!(xml.contains(MESSAGE_NAME), published, "{file}");
             let named = workload.to_possible_value().expect("a visible value");
-            assert_eq!(named.get_name(), workload.name());
+            assert_eq!(named.get_name(), crate::name(workload));
         }
     }
 }

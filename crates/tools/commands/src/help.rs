@@ -1,4 +1,4 @@
-//! Help output: commands grouped by topic, and examples that are never wrapped.
+//! Help output: commands grouped by task, and examples that are never wrapped.
 //!
 //! clap wraps lines at spaces. Example lines get no-break spaces instead, which are turned back when the help is
 //! printed, so that they can be copied from a narrow terminal.
@@ -14,49 +14,30 @@ use crate::connection::SECURITY_HEADING;
 
 const NO_BREAK_SPACE: char = '\u{a0}';
 
-/// The top-level commands by topic. clap has only one heading for all subcommands.
-const GROUPS: [(&str, &[&str]); 7] = [
-    ("Servers", &["demo", "serve", "gateway", "connectors", "config"]),
-    ("Models", &["lint", "deploy", "evaluate", "delete"]),
+/// A heading with its subcommands. clap has only one heading for all of them.
+type Group = (&'static str, &'static [&'static str]);
+
+/// The top-level commands by task, the daily ones first.
+const GROUPS: &[Group] = &[
+    ("Run processes", &["lint", "deploy", "create", "worker", "publish", "broadcast"]),
+    ("Inspect", &["status", "list", "show", "explain", "evaluate", "can"]),
+    ("Repair and change", &["resolve", "update", "set", "fire", "modify", "migrate"]),
+    ("Stop and resume", &["suspend", "pause", "resume", "cancel", "delete"]),
+    ("Work on jobs and user tasks", &["activate", "complete", "fail", "throw", "assign"]),
+    ("Run servers", &["demo", "serve", "gateway", "connectors", "config", "health"]),
     (
-        "Process instances",
-        &[
-            "create",
-            "list",
-            "show",
-            "set",
-            "publish",
-            "broadcast",
-            "explain",
-            "fire",
-            "resolve",
-            "suspend",
-            "resume",
-            "modify",
-            "migrate",
-            "cancel",
-        ],
+        "Operate a cluster",
+        &["cluster", "exporters", "backup", "restore", "recover", "export", "import"],
     ),
-    (
-        "Jobs and user tasks",
-        &["worker", "activate", "complete", "fail", "throw", "update", "job-limits", "assign"],
-    ),
-    (
-        "Operations",
-        &[
-            "status",
-            "health",
-            "can",
-            "exporters",
-            "backup",
-            "restore",
-            "recover",
-            "export",
-            "import",
-        ],
-    ),
-    ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
-    ("Shell", &["completion", "man"]),
+    ("Test", &["bench", "compat", "chaos", "zbchaos", "testbench"]),
+    ("Set up the shell", &["completion", "man"]),
+];
+
+/// The subcommands of `skep cluster`.
+const CLUSTER_GROUPS: &[Group] = &[
+    ("Any cluster", &["scale", "rebalance", "changes", "certificates"]),
+    ("Run a local cluster", &["start", "status", "logs", "add", "remove", "stop"]),
+    ("Inject faults into it", &["restart", "kill", "pause", "resume", "wipe", "net"]),
 ];
 
 /// Parses the arguments; prints help or a usage error and exits where clap would.
@@ -97,14 +78,19 @@ fn without_client_flags(root: Command, subcommand: Option<&OsStr>) -> Command {
     })
 }
 
-/// Each heading with those of its commands that this build has.
-pub(crate) fn groups(root: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
-    GROUPS.iter().map(|(heading, names)| {
-        (*heading, names.iter().filter_map(|name| root.find_subcommand(name)).collect())
-    })
+/// Each heading with those of its subcommands that this build has.
+pub(crate) fn groups(parent: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
+    let groups = if parent.get_name() == "cluster" { CLUSTER_GROUPS } else { GROUPS };
+    let find =
+        |names: &[&str]| Vec::from_iter(names.iter().filter_map(|it| parent.find_subcommand(it)));
+    groups.iter().map(move |(heading, names)| (*heading, find(names))).filter(|it| !it.1.is_empty())
 }
 
 fn with_groups(root: Command) -> Command {
+    grouped(root).mut_subcommands(|it| if it.get_name() == "cluster" { grouped(it) } else { it })
+}
+
+fn grouped(root: Command) -> Command {
     let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
     let width = root.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
@@ -159,11 +145,18 @@ mod tests {
 
     #[test]
     fn the_help_lists_every_command_once() {
-        let help = with_groups(Cli::command()).render_help().to_string();
-        for command in Cli::command().get_subcommands() {
-            let name = command.get_name();
-            let lines = help.lines().filter(|line| line.starts_with(&format!("  {name} ")));
-            assert_eq!(lines.count(), 1, "add {name} to one of GROUPS");
+        let root = with_groups(Cli::command());
+        for parent in [root.find_subcommand("cluster").unwrap().clone(), root] {
+            let help = parent.clone().render_help().to_string();
+            for command in parent.get_subcommands() {
+                let name = command.get_name();
+                let lines = help.lines().filter(|line| line.starts_with(&format!("  {name} ")));
+                assert_eq!(
+                    lines.count(),
+                    usize::from(!command.is_hide_set()),
+                    "add {name} to one of GROUPS"
+                );
+            }
         }
     }
 }

@@ -1,15 +1,15 @@
-//! Commands that messages recommend, between backquotes: each works as it stands there. Whoever named a cluster or a
-//! node in this call finds it named in the recommended one too.
+//! Completes the commands that messages recommend in backquotes with the connection options of this call, so that they
+//! can be copied and reach the same cluster.
 
 use clap::CommandFactory;
 pub(crate) use skep_terminal::output::quoted;
 
 use crate::Cli;
 
-/// Options that say which cluster a command is for.
-const PLACES: [&str; 4] = ["dir", "management", "address", "rest-address"];
+/// Options that select a cluster.
+const TARGETS: [&str; 4] = ["dir", "management", "address", "rest-address"];
 
-/// Global options that say how to connect; none is a secret.
+/// Global connection options; none is a secret.
 const GLOBALS: [&str; 16] = [
     "host",
     "port",
@@ -29,10 +29,10 @@ const GLOBALS: [&str; 16] = [
     "tenant",
 ];
 
-/// Global switches that say how to connect.
+/// Global connection switches.
 const SWITCHES: [&str; 2] = ["tls", "camunda-env"];
 
-/// Commands that do not ask a gateway, although every command takes `--address`.
+/// Commands that use no gateway, although every command accepts `--address`.
 const WITHOUT_ADDRESS: [&str; 10] = [
     "serve",
     "gateway",
@@ -46,24 +46,24 @@ const WITHOUT_ADDRESS: [&str; 10] = [
     "config",
 ];
 
-/// The text, with the places of this call in each recommended command.
-pub(crate) fn placed(text: &str) -> String {
+/// The text, with the connection options of this call in each recommended command.
+pub(crate) fn with_connection(text: &str) -> String {
     if !text.contains("`skep ") {
         return text.to_owned();
     }
-    let places = given(std::env::args().skip(1));
+    let options = given(std::env::args().skip(1));
     let parts: Vec<String> = text
         .split('`')
         .enumerate()
         .map(|(index, part)| match part.strip_prefix("skep ") {
-            Some(command) if index % 2 == 1 => format!("{part}{}", missing(command, &places)),
+            Some(command) if index % 2 == 1 => format!("{part}{}", missing(command, &options)),
             _ => part.to_owned(),
         })
         .collect();
     parts.join("`")
 }
 
-/// The places that a call names.
+/// The connection options among these arguments.
 fn given(arguments: impl Iterator<Item = String>) -> Vec<(&'static str, String)> {
     let arguments: Vec<String> = arguments.take_while(|argument| argument != "--").collect();
     let value = |name: &str| {
@@ -75,14 +75,14 @@ fn given(arguments: impl Iterator<Item = String>) -> Vec<(&'static str, String)>
             }
         })
     };
-    let options = PLACES.iter().chain(&GLOBALS).filter_map(|name| Some((*name, value(name)?)));
+    let options = TARGETS.iter().chain(&GLOBALS).filter_map(|name| Some((*name, value(name)?)));
     let switches = SWITCHES.iter().filter(|name| arguments.contains(&format!("--{name}")));
     options.chain(switches.map(|name| (*name, String::new()))).collect()
 }
 
-/// What a recommended command lacks.
-fn missing(command: &str, places: &[(&str, String)]) -> String {
-    places
+/// The options to append to a recommended command.
+fn missing(command: &str, options: &[(&str, String)]) -> String {
+    options
         .iter()
         .filter(|(name, _)| takes(command, name) && !command.contains(&format!("--{name}")))
         .map(|(name, value)| match SWITCHES.contains(name) {
@@ -114,16 +114,16 @@ mod tests {
     #[test]
     fn a_recommended_command_is_for_the_same_cluster() {
         let call = ["cluster", "kill", "broker-0", "--dir", "/tmp/my cluster", "--management=a:1"];
-        let places = given(call.iter().map(ToString::to_string));
-        assert_eq!(missing("cluster restart broker-0", &places), " --dir '/tmp/my cluster'");
-        assert_eq!(missing("cluster restart broker-0 --dir x", &places), "");
-        assert_eq!(missing("backup list", &places), " --management a:1");
-        let places = given(["status", "--address", "b:2"].iter().map(ToString::to_string));
-        assert_eq!(missing("status", &places), " --address b:2");
-        assert_eq!(missing("cluster status", &places), "");
+        let options = given(call.iter().map(ToString::to_string));
+        assert_eq!(missing("cluster restart broker-0", &options), " --dir '/tmp/my cluster'");
+        assert_eq!(missing("cluster restart broker-0 --dir x", &options), "");
+        assert_eq!(missing("backup list", &options), " --management a:1");
+        let options = given(["status", "--address", "b:2"].iter().map(ToString::to_string));
+        assert_eq!(missing("status", &options), " --address b:2");
+        assert_eq!(missing("cluster status", &options), "");
         let call = ["status", "--tls", "--username", "ada", "--token", "s3cret"];
-        let places = given(call.iter().map(ToString::to_string));
-        assert_eq!(missing("backup list", &places), " --username ada --tls");
-        assert_eq!(missing("serve", &places), "");
+        let options = given(call.iter().map(ToString::to_string));
+        assert_eq!(missing("backup list", &options), " --username ada --tls");
+        assert_eq!(missing("serve", &options), "");
     }
 }

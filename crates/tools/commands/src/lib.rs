@@ -2,13 +2,13 @@
 //! `skep-bench`, and local clusters and chaos experiments are `skep-lab` (feature `lab`, Linux only).
 //!
 //! [`run`] only parses, runs one command and turns its outcome into an exit code.
-// This surface talks to a person at a terminal: it may look at the clock and the environment,
-// which the rest of Skep takes as inputs.
+// A command-line tool may read the clock and the environment, which the rest of Skep takes as inputs.
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 
 mod command;
 mod compat;
+mod context;
 mod help;
 mod hints;
 mod limits;
@@ -16,7 +16,6 @@ mod models;
 mod output;
 #[cfg(all(test, feature = "lab", target_os = "linux"))]
 mod reference;
-mod rest;
 mod search;
 mod spelling;
 
@@ -25,8 +24,9 @@ use std::process::ExitCode;
 use clap::Parser;
 use skep_terminal::{connection, duration, failure, signals, variables};
 
-use command::Command;
+use command::tree::Command;
 use connection::ConnectionArgs;
+use context::Context;
 use output::Format;
 
 /// What the user typed: the options of every command, and one command.
@@ -51,6 +51,10 @@ struct Cli {
 }
 
 const AFTER_HELP: &str = "\
+A command is a verb and then a noun, as in `skep create instance`. The noun is left out if the arguments
+name the object (`skep deploy`), and the verb if the noun has only one (`skep status`, `skep worker`).
+Commands that administer or test the installation begin with their subsystem, as in `skep backup create`.
+
 Exit codes: 0 success; 1 internal error, or lint errors; 2 wrong usage or unreadable input; 3 rejected
 as invalid, unauthenticated (401) or forbidden (403); 4 not found; 5 conflict with the current state;
 6 backpressure, nothing was accepted; 7 unavailable, or the outcome is unknown; 8 a check found
@@ -64,11 +68,12 @@ Examples:
 /// Runs the command in the arguments of this process.
 #[must_use]
 pub fn run() -> ExitCode {
-    skep_terminal::output::set_hint_rewriter(hints::placed);
-    let cli = help::parse();
-    match cli.command.run(&cli.connection, cli.output) {
+    skep_terminal::output::set_hint_rewriter(hints::with_connection);
+    let Cli { connection, output: format, command } = help::parse();
+    let cx = Context { connection, format };
+    match command.run(&cx) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => cli.output.failed(&cli.connection.explain(failure)),
+        Err(failure) => format.failed(&cx.connection.explain(failure)),
     }
 }
 

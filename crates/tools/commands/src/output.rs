@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 pub(crate) use skep_terminal::output::Format;
-pub(crate) use skep_terminal::print::{is_gone, note, print_line, printable};
+pub(crate) use skep_terminal::print::{note, print_line, printable};
 pub(crate) use skep_terminal::table::{rows_as_cut_table, rows_as_table};
 
 /// An optional field of a response as text.

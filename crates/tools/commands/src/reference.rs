@@ -65,13 +65,14 @@ impl Page {
     fn introduction(&mut self, root: &Command) {
         self.text += &format!(
             "# Command-line reference\n\n<!-- Generated; do not edit. Regenerate with: {REGENERATE} -->\n\n\
-             `--help` shows more examples for each command.\n\n| topic | commands |\n|---|---|\n"
+             `--help` shows more examples for each command.\n\n| task | commands |\n|---|---|\n"
         );
         for (heading, commands) in groups(root) {
             let names: Vec<_> = commands.iter().map(|it| format!("`{}`", it.get_name())).collect();
             let anchor = heading.to_lowercase().replace(' ', "-");
             self.text += &format!("| [{heading}](#{anchor}) | {} |\n", names.join(", "));
         }
+        self.text += "\n## Grammar and exit codes\n";
         self.notes(root);
         self.text += "\n## Global options\n";
         self.list(&arguments(root).map(item).collect::<Vec<_>>());

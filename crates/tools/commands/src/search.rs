@@ -6,13 +6,13 @@ use skep_client::Client;
 use skep_client::search_proto::{MissingPartition, SearchRequest};
 use skep_rest_model::Key;
 use skep_rest_model::search::{ElementInstance, SearchResult, WaitState};
+use skep_terminal::http::typed;
 
 use crate::failure::Failure;
 use crate::limits::SEARCH_PAGE_MAX;
 use crate::output::note;
-use crate::rest::typed;
 
-/// Active elements that are looked at for those that keep their ids; an instance with more has them in few elements.
+/// Most active elements that are read for their IDs: further ones are usually instances of the same few elements.
 const ELEMENTS_MAX: usize = 10_000;
 
 /// Why a result may lack rows, although all partitions have responded.
@@ -22,20 +22,20 @@ struct Warnings {
     warnings: Vec<String>,
 }
 
-/// What a search found.
+/// The result of a search.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     pub(crate) items: Vec<Value>,
-    /// How many there are, as far as they are counted.
+    /// The number of matches, up to the server's count limit.
     pub(crate) total: usize,
-    /// There are more than that.
+    /// Whether the count reached that limit.
     pub(crate) has_more: bool,
-    /// The partitions that did not answer.
+    /// The partitions that did not respond.
     pub(crate) missing: Vec<MissingPartition>,
 }
 
-/// Searches in what exists, in the words of the REST API, and gives so many at most. What the others know helps also
-/// while a partition is away.
+/// Searches the current state with a filter of the REST API, and returns at most `max` items. The result is partial
+/// while a partition is unavailable.
 pub(crate) async fn search(
     client: &Client,
     entity: &str,
@@ -46,7 +46,7 @@ pub(crate) async fn search(
     pages(client, entity, filter, json!([{ "field": sort }]), max, false).await
 }
 
-/// The same in all that happened: what has ended is there, too.
+/// Like [`search`], in the history, which includes ended entities.
 pub(crate) async fn search_history(
     client: &Client,
     entity: &str,
@@ -67,7 +67,7 @@ async fn pages(
 ) -> Result<Found, Failure> {
     let mut found = Found::default();
     let mut after = None::<String>;
-    // One answer has no room for many long texts: the others are on further pages.
+    // A response has a size limit, so a page may have fewer items than requested.
     loop {
         let query = json!({
             "filter": filter,
@@ -77,7 +77,7 @@ async fn pages(
         let (entity, query) = (entity.to_owned(), query.to_string());
         let request = SearchRequest { entity, query, partial: true, history };
         let page = client.search(request).await?;
-        let answer: SearchResult = serde_json::from_str(&page.answer).map_err(|error| {
+        let result: SearchResult = serde_json::from_str(&page.answer).map_err(|error| {
             Failure::Local(format!("the response is no search result: {error}"))
         })?;
         let before = found.items.len();
@@ -85,9 +85,9 @@ async fn pages(
             let Warnings { warnings } = serde_json::from_str(&page.answer).unwrap_or_default();
             warnings.iter().for_each(|it| note!("warning: {it}"));
         }
-        found.items.extend(answer.items);
-        found.total = usize::try_from(answer.page.total_items).unwrap_or_default();
-        found.has_more = answer.page.has_more_total_items;
+        found.items.extend(result.items);
+        found.total = usize::try_from(result.page.total_items).unwrap_or_default();
+        found.has_more = result.page.has_more_total_items;
         found.missing = page.missing;
         let is_all = found.items.len() >= max || !found.is_truncated();
         if is_all {
@@ -97,11 +97,11 @@ async fn pages(
             // The last page gives the exact total, also beyond the server's count limit.
             return Ok(Found { total: before, has_more: false, ..found });
         }
-        after = answer.page.end_cursor;
+        after = result.page.end_cursor;
     }
 }
 
-/// Ids of the elements at which an instance stands, joins with waiting tokens among them; only Skep tells.
+/// IDs of the active elements of an instance, including joins with waiting tokens. Only Skep supports this query.
 pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<String>, Failure> {
     let filter = json!({"processInstanceKey": key.to_string(), "state": "ACTIVE"});
     let found =
@@ -112,7 +112,7 @@ pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<Str
     Ok(ids.map(String::from).collect())
 }
 
-/// The wait states of the gateways at which tokens of an instance wait; none when the partition does not answer.
+/// The wait states of the joins at which tokens of an instance wait; empty if the partition does not respond.
 pub(crate) async fn search_joins(client: &Client, instance_key: Key, max: usize) -> Found {
     let gateways = json!({"$in": ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"]});
     let filter = json!({"processInstanceKey": instance_key, "elementType": gateways});
@@ -120,13 +120,13 @@ pub(crate) async fn search_joins(client: &Client, instance_key: Key, max: usize)
     Found { missing: Vec::new(), ..found.unwrap_or_default() }
 }
 
-/// An element as people know it: its id, with its name when it has one of its own.
+/// An element's ID, with its name if that differs.
 pub(crate) fn named(id: &str, name: &str) -> String {
     if name.is_empty() || name == id { id.to_owned() } else { format!("{id} ({name})") }
 }
 
-/// As many as one search may ask for.
-pub(crate) fn most(text: &str) -> Result<usize, String> {
+/// Parses `--max`, which is limited to one page.
+pub(crate) fn parse_max(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| (1..=SEARCH_PAGE_MAX).contains(number));
     number.ok_or_else(|| format!("expected a number from 1 to {SEARCH_PAGE_MAX}"))
 }
@@ -137,7 +137,7 @@ impl Found {
         self.items.iter().map(typed).collect()
     }
 
-    /// The same, when what it was searched by lacks these partitions, too.
+    /// Adds the missing partitions of a search that this one's filter depends on.
     pub(crate) fn also_missing(mut self, missing: Vec<MissingPartition>) -> Self {
         for one in missing {
             if self.missing.iter().all(|known| known.partition_id != one.partition_id) {
@@ -166,8 +166,8 @@ impl Found {
         })
     }
 
-    /// A list that lacks something is told, and the exit code says so too.
-    pub(crate) fn unless_missing(&self, what: &str) -> Result<(), Failure> {
+    /// Reports the partitions that did not respond, and fails if there are any.
+    pub(crate) fn fail_if_missing(&self, what: &str) -> Result<(), Failure> {
         for MissingPartition { partition_id, reason } in &self.missing {
             note!("the {what} of partition {partition_id} are missing: {reason}");
         }
@@ -184,11 +184,11 @@ mod tests {
 
     #[test]
     fn what_is_missing_is_a_failure() {
-        assert!(Found::default().unless_missing("incidents").is_ok());
+        assert!(Found::default().fail_if_missing("incidents").is_ok());
         let missing = vec![MissingPartition { partition_id: 2, reason: "nobody leads it".into() }];
         let found = Found { missing, ..Found::default() };
         assert_eq!(
-            found.unless_missing("incidents").map_err(|failure| failure.exit_code()),
+            found.fail_if_missing("incidents").map_err(|failure| failure.exit_code()),
             Err(7)
         );
     }

@@ -135,7 +135,7 @@ impl MovedJobLimit {
             }
         }
         let warning =
-            format!("the job type '{}' is paused, until `skep job-limits resume`", self.job_type);
+            format!("the job type '{}' is paused, until `skep resume jobs`", self.job_type);
         warned(
             if is_dry_run { Status::Valid } else { Status::Imported },
             self.paused.then_some(warning),

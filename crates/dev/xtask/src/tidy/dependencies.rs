@@ -123,7 +123,7 @@ const LAW: &[(&str, &[&str])] = &[
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
-    ("terminal", &["text", "http", "client", "env"]),
+    ("terminal", &["text", "http", "client", "env", "rest-model"]),
     ("bench", &["text", "env", "client", "terminal"]),
     (
         "import",
@@ -178,7 +178,6 @@ const LAW: &[(&str, &[&str])] = &[
         &[
             "ports",
             "text",
-            "tls",
             "http",
             "terminal",
             "protocol",
@@ -213,6 +212,7 @@ const LAW: &[(&str, &[&str])] = &[
             "rest-model",
             "config",
             "server",
+            "tls",
             "http",
             "object-storage",
             "connectors",

@@ -1,4 +1,4 @@
-//! One command's hold on a cluster: its folder, locked, and what can be done to its nodes.
+//! Exclusive access to a local cluster: locks its folder, and starts, stops and deletes its nodes.
 
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use skep_env::process::{ProcessState, Signal};
 use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
 
 use super::faults::token;
 use super::layout::{NodeKind, free_ports};
@@ -14,10 +15,10 @@ use super::state::{ClusterState, Node, NodeState, Phase};
 use super::{launch, network, routes};
 use crate::lock_file;
 
-/// The file whose lock says that a command is at work.
+/// The lock file that serializes the commands on a cluster.
 const LOCK: &str = "cluster.lock";
 
-/// What chaos commands remember of a cluster; it goes with it.
+/// The state of the zbchaos commands; it is deleted with the cluster.
 pub const MEMORY: &str = "zbchaos.json";
 
 /// Locked while [`MEMORY`] changes.
@@ -26,33 +27,33 @@ pub const MEMORY_LOCK: &str = "zbchaos.lock";
 /// Locked while an experiment runs.
 pub const CHAOS_LOCK: &str = "chaos.lock";
 
-/// What brokers committed, life by life.
+/// The folder of the entries that brokers have committed, recorded separately for each run of a process.
 pub const EVIDENCE: &str = "evidence";
 
-/// How long another command may be at work before this one gives up: stopping takes its grace.
+/// Lock timeout: long enough for another command's graceful shutdown.
 const LOCK_MAX: Duration = Duration::from_secs(60);
 
-/// Pause between two looks at something that takes a moment.
+/// Poll interval of short waits.
 pub const LOOK_PAUSE: Duration = Duration::from_millis(10);
 
-/// A cluster in the hands of one command.
+/// A local cluster whose folder this process has locked.
 pub struct Admin {
     /// Its folder.
     pub folder: PathBuf,
-    /// What there is, as the folder has it.
+    /// The content of `cluster.json`.
     pub state: ClusterState,
     /// Held until the command is done.
     lock: File,
 }
 
-/// The folder as everything that is started from it has to see it.
+/// The absolute, canonical path, which child processes need.
 pub fn full_path(folder: &Path) -> Result<PathBuf, Failure> {
     let path = std::path::absolute(folder).map_err(|error| Failure::file("find", folder, error))?;
     // The same folder by another name has the same processes and the same network.
     Ok(path.canonicalize().unwrap_or(path))
 }
 
-/// Waits until no other command is at work in the folder, which has to be there.
+/// Locks an existing folder, and waits while another command holds the lock.
 pub fn lock(folder: &Path) -> Result<File, Failure> {
     let path = folder.join(LOCK);
     let failed = |error| Failure::file("lock", &path, error);
@@ -88,7 +89,13 @@ pub fn existing(folder: &Path) -> Result<ClusterState, Failure> {
     })
 }
 
-/// Ends a cluster and removes its folder, also what experiments put there. One that is gone is no failure.
+/// The management ports of the running nodes.
+pub fn management_ports(cluster: &ClusterState) -> Vec<Server> {
+    let running = cluster.nodes.iter().filter(|node| node.state() == NodeState::Running);
+    running.map(|node| node.addresses.management.into()).collect()
+}
+
+/// Stops a cluster and deletes its folder, including the files of experiments. A missing cluster is no error.
 pub fn destroy(folder: &Path, grace: Duration) -> Result<(), Failure> {
     if ClusterState::load(folder)?.is_some() {
         let mut admin = Admin::open(folder)?;
@@ -104,7 +111,7 @@ pub fn destroy(folder: &Path, grace: Duration) -> Result<(), Failure> {
 }
 
 impl Admin {
-    /// Takes the cluster of a folder into hand.
+    /// Locks and loads the cluster of a folder.
     pub fn open(folder: &Path) -> Result<Self, Failure> {
         let folder = full_path(folder)?;
         // Without this the lock would make a file where no cluster is.
@@ -116,8 +123,8 @@ impl Admin {
         Ok(admin)
     }
 
-    /// Takes a cluster into hand whose folder is locked, and finds the processes that a launcher
-    /// started and did not live to write down.
+    /// Wraps a cluster whose folder is locked. Adopts the processes that a launcher started but did not record before
+    /// it died.
     pub fn with(folder: PathBuf, mut state: ClusterState, lock: File) -> Result<Self, Failure> {
         let lost: Vec<_> = state
             .nodes
@@ -132,13 +139,13 @@ impl Admin {
         Ok(Self { folder, state, lock })
     }
 
-    /// Lets other commands at the cluster.
+    /// Releases the lock.
     pub fn release(self) -> (PathBuf, ClusterState) {
         drop(self.lock);
         (self.folder, self.state)
     }
 
-    /// Writes down what there is.
+    /// Writes `cluster.json`.
     pub fn save(&self) -> Result<(), Failure> {
         self.state.save(&self.folder)
     }
@@ -170,8 +177,7 @@ impl Admin {
         })
     }
 
-    /// Ends these nodes: asks, and after `grace` does not ask any more. Answers the nodes that had to
-    /// be killed.
+    /// Sends SIGTERM to these nodes, and SIGKILL after `grace`. Returns those that had to be killed.
     pub fn stop_nodes(
         &mut self,
         names: &[String],
@@ -181,7 +187,7 @@ impl Admin {
             if !grace.is_zero() {
                 self.signal(name, Signal::Terminate)?;
             }
-            // A paused process hears nothing before it goes on.
+            // A stopped process handles no signal until it is resumed.
             self.signal(name, Signal::Resume)?;
         }
         let began = Instant::now();
@@ -195,7 +201,7 @@ impl Admin {
         Ok(stubborn)
     }
 
-    /// Ends a node at once. `false` when it has no process.
+    /// Kills a node. `false` if it has no process.
     pub fn kill_node(&self, name: &str) -> Result<bool, Failure> {
         let was_there = self.signal(name, Signal::Kill)?;
         let process = self.state.node(name)?.process;
@@ -220,8 +226,8 @@ impl Admin {
         self.state.of_kind(kind).map(|node| node.name.clone()).collect()
     }
 
-    /// Ends every process and removes the network. Gateways go first, so that no client is told of
-    /// brokers that are leaving. Answers the nodes that had to be killed.
+    /// Stops every process and removes the network. Gateways stop first, so that no client sees the brokers leave.
+    /// Returns the nodes that had to be killed.
     pub fn stop_everything(&mut self, grace: Duration) -> Result<Vec<String>, Failure> {
         let mut killed = self.stop_nodes(&self.names(NodeKind::Gateway), grace)?;
         killed.extend(self.stop_nodes(&self.names(NodeKind::Broker), grace)?);
@@ -240,15 +246,14 @@ impl Admin {
         Ok(killed)
     }
 
-    /// Makes the network anew, if the cluster has one.
+    /// Recreates the network namespaces, if the cluster has any.
     pub fn make_network(&mut self) -> Result<(), Failure> {
         let Some(place) = &self.state.network else { return Ok(()) };
         let seats: Vec<_> = self.state.nodes.iter().map(Node::seat).collect();
         network::make(place, &seats)
     }
 
-    /// Gives the cluster a further node, with a process, and answers its name. What a broker is to
-    /// do is decided by the cluster itself.
+    /// Adds and starts a node, and returns its name. The cluster itself assigns replicas to a broker.
     pub fn add_node(&mut self, kind: NodeKind) -> Result<String, Failure> {
         let seat = self.state.next_seat(kind);
         let addresses = match &self.state.network {
@@ -263,7 +268,7 @@ impl Admin {
         };
         let place = self.state.network.clone();
         let node = Node::new(&self.folder, seat, addresses, place.as_ref());
-        // A gateway finds the brokers by itself, whenever it comes.
+        // A gateway discovers the brokers, so it does not join.
         let node = Node { joins: kind == NodeKind::Broker, ..node };
         let name = node.name.clone();
         if let Some(place) = &place {
@@ -274,7 +279,7 @@ impl Admin {
         Ok(name)
     }
 
-    /// Ends a node for good, with its data, its log and its network.
+    /// Stops a node, and deletes its data, its log and its network namespace.
     pub fn remove_node(&mut self, name: &str, grace: Duration) -> Result<(), Failure> {
         self.stop_nodes(&[name.to_owned()], grace)?;
         let node = self.state.node(name)?.clone();

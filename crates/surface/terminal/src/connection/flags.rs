@@ -1,7 +1,7 @@
 //! Flags for TLS, credentials and the tenant. The aliases in camel case are those of zbctl and zbchaos.
 //!
-//! clap does not read their variables, because a flag must hide the variables of other credentials. The IDs have a prefix
-//! because a global argument shares its value with a subcommand's argument of the same ID.
+//! clap does not read their variables, because a flag must hide the variables of other credentials. The fields have a
+//! prefix because a global argument shares its value with a subcommand's argument of the same name.
 
 use clap::Args;
 
@@ -16,107 +16,78 @@ pub const HEADING: &str = "TLS, credentials and tenant";
 #[command(next_help_heading = HEADING)]
 pub(super) struct SecurityFlags {
     /// Use TLS for addresses without a scheme [env: SKEP_CLIENT_TLS]
-    #[arg(id = "connection_tls", long = "tls", global = true)]
-    tls: bool,
+    #[arg(long = "tls", global = true)]
+    connection_tls: bool,
 
     /// Use plaintext for addresses without a scheme (the default)
     #[arg(long, global = true, conflicts_with = "connection_tls")]
     insecure: bool,
 
     /// PEM file with the CA of the server, or its self-signed certificate; implies --tls [env: SKEP_CA_CERT]
-    #[arg(
-        id = "connection_ca_cert",
-        long = "ca-cert",
-        alias = "certPath",
-        global = true,
-        value_name = "FILE"
-    )]
-    ca_cert: Option<String>,
+    #[arg(long = "ca-cert", alias = "certPath", global = true, value_name = "FILE")]
+    connection_ca_cert: Option<String>,
 
     /// PEM file with a client certificate; implies --tls [env: SKEP_CLIENT_CERT]
-    #[arg(id = "connection_client_cert", long = "client-cert", global = true, value_name = "FILE")]
-    client_cert: Option<String>,
+    #[arg(long = "client-cert", global = true, value_name = "FILE")]
+    connection_client_cert: Option<String>,
 
     /// PEM file with its private key [env: SKEP_CLIENT_KEY]
-    #[arg(id = "connection_client_key", long = "client-key", global = true, value_name = "FILE")]
-    client_key: Option<String>,
+    #[arg(long = "client-key", global = true, value_name = "FILE")]
+    connection_client_key: Option<String>,
 
     /// Name in the server's certificate, if it is not the host [env: SKEP_SERVER_NAME]
-    #[arg(
-        id = "connection_server_name",
-        long = "server-name",
-        alias = "authority",
-        global = true,
-        value_name = "NAME"
-    )]
-    server_name: Option<String>,
+    #[arg(long = "server-name", alias = "authority", global = true, value_name = "NAME")]
+    connection_server_name: Option<String>,
 
     /// User for basic authentication [env: SKEP_USERNAME]
-    #[arg(id = "connection_username", long = "username", global = true, value_name = "NAME")]
-    username: Option<String>,
+    #[arg(long = "username", global = true, value_name = "NAME")]
+    connection_username: Option<String>,
 
     /// File with the password, instead of SKEP_PASSWORD [env: SKEP_PASSWORD_FILE]
-    #[arg(
-        id = "connection_password_file",
-        long = "password-file",
-        global = true,
-        value_name = "FILE"
-    )]
-    password_file: Option<String>,
+    #[arg(long = "password-file", global = true, value_name = "FILE")]
+    connection_password_file: Option<String>,
 
     /// Bearer token; prefer the variable or --token-file [env: SKEP_TOKEN]
-    #[arg(id = "connection_token", long = "token", global = true, value_name = "TOKEN")]
-    token: Option<String>,
+    #[arg(long = "token", global = true, value_name = "TOKEN")]
+    connection_token: Option<String>,
 
     /// File with a bearer token; it is read again when the token is rejected [env: SKEP_TOKEN_FILE]
-    #[arg(id = "connection_token_file", long = "token-file", global = true, value_name = "FILE")]
-    token_file: Option<String>,
+    #[arg(long = "token-file", global = true, value_name = "FILE")]
+    connection_token_file: Option<String>,
 
     /// OAuth client ID [env: SKEP_CLIENT_ID]
-    #[arg(
-        id = "connection_client_id",
-        long = "client-id",
-        alias = "clientId",
-        global = true,
-        value_name = "ID"
-    )]
-    client_id: Option<String>,
+    #[arg(long = "client-id", alias = "clientId", global = true, value_name = "ID")]
+    connection_client_id: Option<String>,
 
     /// File with the client secret, instead of SKEP_CLIENT_SECRET [env: SKEP_CLIENT_SECRET_FILE]
-    #[arg(
-        id = "connection_client_secret_file",
-        long = "client-secret-file",
-        global = true,
-        value_name = "FILE"
-    )]
-    client_secret_file: Option<String>,
+    #[arg(long = "client-secret-file", global = true, value_name = "FILE")]
+    connection_client_secret_file: Option<String>,
 
     /// For zbctl compatibility: other users can read arguments
     #[arg(
-        id = "connection_client_secret",
         long = "clientSecret",
         alias = "client-secret",
         global = true,
         value_name = "SECRET",
         hide = true
     )]
-    client_secret: Option<String>,
+    connection_client_secret: Option<String>,
 
     /// Token endpoint of the identity provider [env: SKEP_TOKEN_URL]
-    #[arg(id = "connection_token_url", long = "token-url", aliases = ["authzUrl", "authServer"], global = true, value_name = "URL")]
-    token_url: Option<String>,
+    #[arg(long = "token-url", aliases = ["authzUrl", "authServer"], global = true, value_name = "URL")]
+    connection_token_url: Option<String>,
 
     /// Audience of the token [env: SKEP_TOKEN_AUDIENCE]
-    #[arg(id = "connection_audience", long = "audience", global = true, value_name = "AUDIENCE")]
-    audience: Option<String>,
+    #[arg(long = "audience", global = true, value_name = "AUDIENCE")]
+    connection_audience: Option<String>,
 
     /// Scopes of the token [env: SKEP_TOKEN_SCOPE]
-    #[arg(id = "connection_scope", long = "scope", global = true, value_name = "SCOPES")]
-    scope: Option<String>,
+    #[arg(long = "scope", global = true, value_name = "SCOPES")]
+    connection_scope: Option<String>,
 
     /// Resource of the token [env: SKEP_TOKEN_RESOURCE]
-    #[arg(id = "connection_resource", long = "token-resource", global = true, value_name = "URI")]
-    resource: Option<String>,
+    #[arg(long = "token-resource", global = true, value_name = "URI")]
+    connection_resource: Option<String>,
 
     /// Tenant of commands and workers, and a filter of lists [env: SKEP_TENANT]
     #[arg(long = "tenant", global = true, value_name = "ID")]
@@ -134,22 +105,22 @@ pub(super) struct SecurityFlags {
 impl SecurityFlags {
     pub(super) fn settings(&self) -> Settings {
         Settings::from_fn(|key| match key {
-            Key::Tls => self.tls.then_some("true").or(self.insecure.then_some("false")),
-            Key::CaCert => self.ca_cert.as_deref(),
-            Key::ClientCert => self.client_cert.as_deref(),
-            Key::ClientKey => self.client_key.as_deref(),
-            Key::ServerName => self.server_name.as_deref(),
-            Key::Username => self.username.as_deref(),
-            Key::PasswordFile => self.password_file.as_deref(),
-            Key::Token => self.token.as_deref(),
-            Key::TokenFile => self.token_file.as_deref(),
-            Key::ClientId => self.client_id.as_deref(),
-            Key::ClientSecretFile => self.client_secret_file.as_deref(),
-            Key::ClientSecret => self.client_secret.as_deref(),
-            Key::TokenUrl => self.token_url.as_deref(),
-            Key::Audience => self.audience.as_deref(),
-            Key::Scope => self.scope.as_deref(),
-            Key::Resource => self.resource.as_deref(),
+            Key::Tls => self.connection_tls.then_some("true").or(self.insecure.then_some("false")),
+            Key::CaCert => self.connection_ca_cert.as_deref(),
+            Key::ClientCert => self.connection_client_cert.as_deref(),
+            Key::ClientKey => self.connection_client_key.as_deref(),
+            Key::ServerName => self.connection_server_name.as_deref(),
+            Key::Username => self.connection_username.as_deref(),
+            Key::PasswordFile => self.connection_password_file.as_deref(),
+            Key::Token => self.connection_token.as_deref(),
+            Key::TokenFile => self.connection_token_file.as_deref(),
+            Key::ClientId => self.connection_client_id.as_deref(),
+            Key::ClientSecretFile => self.connection_client_secret_file.as_deref(),
+            Key::ClientSecret => self.connection_client_secret.as_deref(),
+            Key::TokenUrl => self.connection_token_url.as_deref(),
+            Key::Audience => self.connection_audience.as_deref(),
+            Key::Scope => self.connection_scope.as_deref(),
+            Key::Resource => self.connection_resource.as_deref(),
             Key::Tenant => self.tenant.as_deref(),
             Key::CamundaEnv => self.camunda_env.then_some("true"),
             Key::Password => None,
@@ -178,7 +149,7 @@ impl SecurityFlags {
 
     /// A given flag other than `--insecure` and `--token`, which servers have always accepted.
     pub(super) fn first_new_flag(&self) -> Option<&'static str> {
-        let flags = Self { insecure: false, token: None, ..self.clone() }.settings();
+        let flags = Self { insecure: false, connection_token: None, ..self.clone() }.settings();
         Key::ALL.iter().find(|key| flags.has(**key)).map(|key| key.flag())
     }
 }

@@ -1,7 +1,7 @@
 //! The null server's gRPC API. A job is pushed at once.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -11,33 +11,21 @@ use h2::SendStream;
 use h2::server::{self, SendResponse};
 use http::{HeaderMap, HeaderValue, Request, Response};
 use skep_client::proto::{ActivatedJob, CreateProcessInstanceResponse};
-use tokio::net::TcpStream;
-use tokio::sync::{Mutex, mpsc};
-
-use super::JOBS_WAITING_MAX;
-use crate::grpc::GrpcConnection;
-use crate::wire;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
+use tokio::net::TcpStream;
+
+use super::JobQueue;
+use crate::grpc::GrpcConnection;
+use crate::wire;
 
 /// Calls that the probe keeps in flight.
 const CALLS_IN_FLIGHT: usize = 64;
 
-/// The jobs of all instances, on their way to whichever stream is open.
-pub(super) struct Jobs {
-    send: mpsc::Sender<Bytes>,
-    receive: Mutex<mpsc::Receiver<Bytes>>,
-    next_key: AtomicI64,
-}
+/// The encoded jobs that no stream has taken yet.
+type Jobs = JobQueue<Bytes>;
 
-impl Default for Jobs {
-    fn default() -> Self {
-        let (send, receive) = mpsc::channel(JOBS_WAITING_MAX);
-        Self { send, receive: Mutex::new(receive), next_key: AtomicI64::new(1) }
-    }
-}
-
-/// Unary calls a second that a null server and the generator's client manage together.
+/// The throughput of unary calls between the generator's client and a null server, per second.
 pub(crate) async fn calls_per_s(server: &Server, time: Duration) -> Result<f64, Failure> {
     let connection = GrpcConnection::open(server).await?;
     let rpc = connection.rpc("CompleteJob")?;
@@ -62,13 +50,13 @@ pub(super) async fn serve(stream: TcpStream, jobs: Arc<Jobs>) {
     while let Some(Ok((request, respond))) = connection.accept().await {
         let jobs = Arc::clone(&jobs);
         tokio::spawn(async move {
-            // A client that has gone away needs no answer.
-            let _ = answer(request, respond, &jobs).await;
+            // A disconnected client needs no response.
+            let _ = handle(request, respond, &jobs).await;
         });
     }
 }
 
-async fn answer(
+async fn handle(
     request: Request<h2::RecvStream>,
     mut respond: SendResponse<Bytes>,
     jobs: &Jobs,
@@ -93,7 +81,7 @@ async fn answer(
 fn create(jobs: &Jobs) -> Bytes {
     let key = jobs.next_key.fetch_add(2, Ordering::Relaxed);
     let job = ActivatedJob { key: key + 1, process_instance_key: key, ..Default::default() };
-    // Without a stream nobody takes jobs.
+    // Without a stream the queue fills up, and jobs are dropped.
     let _ = jobs.send.try_send(wire::framed(&job));
     let created = CreateProcessInstanceResponse { process_instance_key: key, ..Default::default() };
     wire::framed(&created)

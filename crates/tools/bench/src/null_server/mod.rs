@@ -8,9 +8,11 @@ mod rest;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::AtomicI64;
 
 use skep_terminal::server::Server;
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Mutex, mpsc};
 
 pub(crate) use self::grpc::calls_per_s;
 use crate::Api;
@@ -18,6 +20,20 @@ use crate::process::Measured;
 
 /// Jobs that may wait for a worker.
 const JOBS_WAITING_MAX: usize = 100_000;
+
+/// The jobs that wait for a worker.
+struct JobQueue<T> {
+    send: mpsc::Sender<T>,
+    receive: Mutex<mpsc::Receiver<T>>,
+    next_key: AtomicI64,
+}
+
+impl<T> Default for JobQueue<T> {
+    fn default() -> Self {
+        let (send, receive) = mpsc::channel(JOBS_WAITING_MAX);
+        Self { send, receive: Mutex::new(receive), next_key: AtomicI64::new(1) }
+    }
+}
 
 /// The server, on a thread of its own. It ends with the process.
 pub(crate) struct NullServer {

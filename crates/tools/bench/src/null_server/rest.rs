@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::io::Write;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
@@ -14,24 +14,12 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
-use tokio::sync::{Mutex, mpsc};
 
-use super::JOBS_WAITING_MAX;
+use super::JobQueue;
 use crate::limits::JOBS_PER_POLL;
 
 /// The keys and variables of the instances whose job no poll has taken yet.
-pub(super) struct Jobs {
-    send: mpsc::Sender<(i64, Bytes)>,
-    receive: Mutex<mpsc::Receiver<(i64, Bytes)>>,
-    next_key: AtomicI64,
-}
-
-impl Default for Jobs {
-    fn default() -> Self {
-        let (send, receive) = mpsc::channel(JOBS_WAITING_MAX);
-        Self { send, receive: Mutex::new(receive), next_key: AtomicI64::new(1) }
-    }
-}
+type Jobs = JobQueue<(i64, Bytes)>;
 
 pub(super) async fn serve(stream: TcpStream, jobs: Arc<Jobs>) {
     let service =

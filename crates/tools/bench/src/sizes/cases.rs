@@ -1,7 +1,6 @@
-//! Each size: what is prepared, and what is measured.
+//! The preparation and the measured operation of each size.
 
-use std::future::Future;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use futures::{StreamExt, TryStreamExt, stream};
 use serde_json::json;
@@ -10,22 +9,23 @@ use skep_client::proto::{
     PublishMessageRequest, SetVariablesRequest,
 };
 use skep_client::{Client, Error, ErrorKind};
-
-use super::Size;
-use super::neighbour::{Neighbour, Waited};
+use skep_env::{Clock, SystemClock};
 use skep_terminal::failure::Failure;
 
-/// How long anything may take.
-const PATIENCE: Duration = Duration::from_secs(600);
+use super::Size;
+use super::neighbour::{Latencies, Neighbour};
 
-/// Requests on their way while something is prepared.
+/// Timeout of each operation.
+const TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Concurrent requests during the preparation.
 const IN_FLIGHT: usize = 256;
 
-/// Instances that are awaited: the last of all on each of so many partitions.
+/// Instances whose result is awaited: the last one on each of up to this many partitions.
 const AWAITED: u32 = 16;
 
-/// Between two looks whether something has ended.
-const LOOK_PAUSE: Duration = Duration::from_millis(20);
+/// Poll interval while an operation runs.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Longest text in a request of at most 4 MB.
 const TEXT_BYTES: usize = 3_900_000;
@@ -34,13 +34,13 @@ pub(super) async fn run(
     client: &Client,
     size: Size,
     items: u32,
-) -> Result<(Duration, Waited), Failure> {
+) -> Result<(Duration, Latencies), Failure> {
     match size {
         Size::MultiInstance => {
             let variables = json!({ "items": items });
             let many = CreateProcessInstanceRequest::latest("bench_many").with_variables(variables);
-            let many = many.awaiting_result(PATIENCE, vec!["items".to_owned()]);
-            beside(client, async {
+            let many = many.awaiting_result(TIMEOUT, vec!["items".to_owned()]);
+            measure(client, async {
                 client.create_process_instance_with_result(many).await.map(drop)
             })
             .await
@@ -51,11 +51,11 @@ pub(super) async fn run(
         Size::Messages => messages(client, items).await,
         Size::Variables => {
             let variables = json!({ "text": "x".repeat(TEXT_BYTES) }).to_string();
-            beside(client, async {
+            measure(client, async {
                 for _ in 0..items {
                     let one = CreateProcessInstanceRequest::latest("bench_document")
                         .with_variables(&variables)
-                        .awaiting_result(PATIENCE, vec!["length".to_owned()]);
+                        .awaiting_result(TIMEOUT, vec!["length".to_owned()]);
                     client.create_process_instance_with_result(one).await?;
                 }
                 Ok(())
@@ -65,11 +65,11 @@ pub(super) async fn run(
     }
 }
 
-/// Measures something, and the neighbour beside it.
-async fn beside(
+/// Measures the duration of an operation, and the latency of a concurrent client.
+async fn measure(
     client: &Client,
     work: impl Future<Output = Result<(), Error>>,
-) -> Result<(Duration, Waited), Failure> {
+) -> Result<(Duration, Latencies), Failure> {
     let neighbour = Neighbour::start(client);
     let begun = Instant::now();
     work.await?;
@@ -77,7 +77,7 @@ async fn beside(
     Ok((took, neighbour.stop().await?))
 }
 
-/// So many requests, some at a time.
+/// Sends `count` requests with bounded concurrency.
 async fn all<F, T>(count: u32, request: impl Fn(u32) -> F) -> Result<(), Error>
 where
     F: Future<Output = Result<T, Error>>,
@@ -89,7 +89,7 @@ where
     requests.buffer_unordered(IN_FLIGHT).try_collect::<()>().await
 }
 
-async fn cancel(client: &Client, items: u32) -> Result<(Duration, Waited), Failure> {
+async fn cancel(client: &Client, items: u32) -> Result<(Duration, Latencies), Failure> {
     let full = format!("full-{}", now_ms());
     let variables = json!({ "signal": full });
     let watcher = CreateProcessInstanceRequest::latest("bench_signal").with_variables(variables);
@@ -97,9 +97,9 @@ async fn cancel(client: &Client, items: u32) -> Result<(Duration, Waited), Failu
     let variables = json!({ "items": items, "full": full });
     let tree = CreateProcessInstanceRequest::latest("bench_tree").with_variables(variables);
     let tree = client.create_process_instance(tree).await?.process_instance_key;
-    // The last branch says that it is there.
+    // The last branch broadcasts a signal when it is active.
     until_gone(client, watcher).await?;
-    beside(client, async {
+    measure(client, async {
         client.cancel_process_instance(CancelProcessInstanceRequest::new(tree)).await?;
         until_gone(client, tree).await
     })
@@ -109,16 +109,16 @@ async fn cancel(client: &Client, items: u32) -> Result<(Duration, Waited), Failu
 async fn until_gone(client: &Client, process_instance_key: i64) -> Result<(), Error> {
     let begun = Instant::now();
     loop {
-        let look = SetVariablesRequest::new(process_instance_key, json!({ "looked": true }));
-        match client.set_variables(look.locally()).await {
+        let probe = SetVariablesRequest::new(process_instance_key, json!({ "looked": true }));
+        match client.set_variables(probe.locally()).await {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-            Err(error) if begun.elapsed() > PATIENCE => return Err(error),
-            _ => tokio::time::sleep(LOOK_PAUSE).await,
+            Err(error) if begun.elapsed() > TIMEOUT => return Err(error),
+            _ => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }
 }
 
-/// Instances of a process that wait, the last ones with somebody who awaits their end.
+/// Creates waiting instances, and returns the tasks that await the results of the last ones.
 async fn waiting(
     client: &Client,
     process_id: &str,
@@ -128,7 +128,7 @@ async fn waiting(
     let create = || CreateProcessInstanceRequest::latest(process_id).with_variables(variables);
     all(items.saturating_sub(AWAITED), |_| client.create_process_instance(create())).await?;
     let awaited = (0..AWAITED).map(|_| {
-        let (client, last) = (client.clone(), create().awaiting_result(PATIENCE, Vec::new()));
+        let (client, last) = (client.clone(), create().awaiting_result(TIMEOUT, Vec::new()));
         tokio::spawn(
             async move { client.create_process_instance_with_result(last).await.map(drop) },
         )
@@ -145,28 +145,28 @@ async fn ends(awaited: Vec<tokio::task::JoinHandle<Result<(), Error>>>) -> Resul
     Ok(())
 }
 
-async fn signal(client: &Client, items: u32) -> Result<(Duration, Waited), Failure> {
+async fn signal(client: &Client, items: u32) -> Result<(Duration, Latencies), Failure> {
     let name = format!("go-{}", now_ms());
     let awaited =
         waiting(client, "bench_signal", &json!({ "signal": name }).to_string(), items).await?;
-    // What is awaited has to wait before the signal comes.
+    // The awaited instances must subscribe before the signal is broadcast.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    beside(client, async {
+    measure(client, async {
         client.broadcast_signal(BroadcastSignalRequest::new(name)).await?;
         ends(awaited).await
     })
     .await
 }
 
-async fn timers(client: &Client, items: u32) -> Result<(Duration, Waited), Failure> {
+async fn timers(client: &Client, items: u32) -> Result<(Duration, Latencies), Failure> {
     let due_ms = now_ms() + preparation(client, items).await?;
     let due = skep_env::rfc3339(due_ms);
     let awaited = waiting(client, "bench_timer", &json!({ "due": due }).to_string(), items).await?;
     sleep_until(due_ms).await;
-    beside(client, ends(awaited)).await
+    measure(client, ends(awaited)).await
 }
 
-async fn messages(client: &Client, items: u32) -> Result<(Duration, Waited), Failure> {
+async fn messages(client: &Client, items: u32) -> Result<(Duration, Latencies), Failure> {
     let due_ms = now_ms() + preparation(client, items).await?;
     let id = format!("message-{due_ms}");
     let message = |number: u32| {
@@ -177,14 +177,14 @@ async fn messages(client: &Client, items: u32) -> Result<(Duration, Waited), Fai
     };
     all(items, |number| client.publish_message(message(number))).await?;
     sleep_until(due_ms).await;
-    // The same message may come as soon as the first one is forgotten.
-    beside(client, async {
+    // A duplicate is accepted once the original has expired.
+    measure(client, async {
         for number in [0, items / 2, items.saturating_sub(1)] {
             while let Err(error) = client.publish_message(message(number)).await {
                 if error.kind() != ErrorKind::Conflict {
                     return Err(error);
                 }
-                tokio::time::sleep(LOOK_PAUSE).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())
@@ -192,7 +192,7 @@ async fn messages(client: &Client, items: u32) -> Result<(Duration, Waited), Fai
     .await
 }
 
-/// How long it takes to prepare so many things, with a good reserve: from a small part of them.
+/// Estimates the preparation time from a sample, with a wide margin, in milliseconds.
 async fn preparation(client: &Client, items: u32) -> Result<i64, Error> {
     let sample = items.clamp(1, 2_000);
     let begun = Instant::now();
@@ -209,6 +209,5 @@ async fn sleep_until(due_ms: i64) {
 }
 
 fn now_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
+    SystemClock.now_ms()
 }

@@ -1,5 +1,5 @@
-//! `skep bench --sizes`: does one very large thing at a time, and measures how long it takes and how long somebody else
-//! waits meanwhile.
+//! `skep bench --sizes`: runs very large operations one at a time, and measures their duration and their effect on the
+//! latency of a concurrent client.
 
 mod cases;
 mod neighbour;
@@ -12,14 +12,14 @@ use serde::Serialize;
 use skep_client::Client;
 use skep_client::proto::DeployResourceRequest;
 
-use neighbour::{Neighbour, Waited};
+use neighbour::{Latencies, Neighbour};
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
-/// How long the neighbour is measured while nothing else happens.
-const REST: Duration = Duration::from_secs(3);
+/// How long the baseline latency is measured.
+const IDLE_TIME: Duration = Duration::from_secs(3);
 
-/// What there may be very many of.
+/// A very large operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "snake_case")]
 pub enum Size {
@@ -46,33 +46,29 @@ impl Size {
             Self::Variables => 20,
         }
     }
-
-    fn name(self) -> String {
-        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
-    }
 }
 
-/// How one of them went.
+/// The result of one size.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Measured {
     size: String,
     items: u32,
     seconds: f64,
-    /// What the neighbour waited for a new instance meanwhile.
-    neighbour: Waited,
+    /// The creation latency of the concurrent client.
+    neighbour: Latencies,
 }
 
-/// All of them.
+/// The results of all sizes.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct SizeReport {
-    /// The neighbour while nothing else happened.
-    at_rest: Waited,
+    /// The baseline latency.
+    at_rest: Latencies,
     sizes: Vec<Measured>,
 }
 
-/// Measures one after the other; `items` in place of the usual number.
+/// Measures the sizes in sequence. `items` overrides their default number of items.
 pub async fn measure(
     client: &Client,
     sizes: &[Size],
@@ -83,21 +79,21 @@ pub async fn measure(
     client.deploy_resource_everywhere(request).await?;
     note!("measuring the baseline latency of instance creation ...");
     let neighbour = Neighbour::start(client);
-    tokio::time::sleep(REST).await;
+    tokio::time::sleep(IDLE_TIME).await;
     let at_rest = neighbour.stop().await?;
     let mut measured = Vec::new();
     for size in sizes {
         let items = items.unwrap_or(size.items());
-        note!("{} with {items} items ...", size.name());
+        note!("{} with {items} items ...", crate::name(size));
         let (took, neighbour) = cases::run(client, *size, items).await?;
         let seconds = took.as_secs_f64();
-        measured.push(Measured { size: size.name(), items, seconds, neighbour });
+        measured.push(Measured { size: crate::name(size), items, seconds, neighbour });
     }
     Ok(SizeReport { at_rest, sizes: measured })
 }
 
 impl SizeReport {
-    /// The report for people.
+    /// The report as a table.
     pub fn table(&self) -> String {
         let mut text = format!(
             "{:<16} {:>9} {:>10}   concurrent instance creation latency\n",

@@ -1,4 +1,4 @@
-//! Somebody who only wants a small instance now and then, and how long that takes.
+//! A concurrent client that creates a small instance periodically and measures the latency.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,10 +12,10 @@ use tokio::task::JoinHandle;
 
 use skep_terminal::failure::Failure;
 
-/// Between two instances.
+/// Pause between two instances.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// Waits are counted up to an hour, in microseconds.
+/// Upper bound of the latency histogram, microseconds: one hour.
 const LONGEST_US: u64 = 3_600_000_000;
 
 pub(super) struct Neighbour {
@@ -26,7 +26,7 @@ pub(super) struct Neighbour {
 /// How long the creation of an instance took.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Waited {
+pub(super) struct Latencies {
     instances: u64,
     p50_ms: f64,
     p99_ms: f64,
@@ -38,8 +38,7 @@ impl Neighbour {
         let stopped = Arc::new(AtomicBool::new(false));
         let (client, is_stopped) = (client.clone(), Arc::clone(&stopped));
         let task = tokio::spawn(async move {
-            let mut waits = Histogram::new_with_bounds(1, LONGEST_US, 3)
-                .unwrap_or_else(|_| Histogram::new_with_max(LONGEST_US, 1).expect("fixed bounds"));
+            let mut waits = Histogram::new_with_bounds(1, LONGEST_US, 3).expect("fixed bounds");
             while !is_stopped.load(Ordering::Relaxed) {
                 let begun = Instant::now();
                 let request = CreateProcessInstanceRequest::latest("bench_neighbour");
@@ -54,14 +53,14 @@ impl Neighbour {
         Self { stopped, task }
     }
 
-    pub(super) async fn stop(self) -> Result<Waited, Failure> {
+    pub(super) async fn stop(self) -> Result<Latencies, Failure> {
         self.stopped.store(true, Ordering::Relaxed);
         let waits = self
             .task
             .await
             .map_err(|error| Failure::Local(format!("the concurrent client stopped: {error}")))??;
         let ms = |us: u64| us as f64 / 1_000.0;
-        Ok(Waited {
+        Ok(Latencies {
             instances: waits.len(),
             p50_ms: ms(waits.value_at_quantile(0.5)),
             p99_ms: ms(waits.value_at_quantile(0.99)),
@@ -70,7 +69,7 @@ impl Neighbour {
     }
 }
 
-impl std::fmt::Display for Waited {
+impl std::fmt::Display for Latencies {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,

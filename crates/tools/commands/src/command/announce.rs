@@ -1,14 +1,14 @@
 //! The startup banner of a broker or gateway: its endpoints and the next commands to try.
 
-use std::io::Write;
 use std::time::Instant;
 
 use skep_config::{CommonConfig, LogFormat};
 use skep_gateway::server::{BoundAddresses, scheme};
 use skep_server::{Server, reachable};
 
+use crate::connection::GRPC_PORT_DEFAULT;
 use crate::failure::Failure;
-use crate::output::is_gone;
+use crate::output::print_line;
 
 /// The parts of the banner that differ between brokers and gateways.
 pub(super) struct Banner {
@@ -62,15 +62,8 @@ impl Banner {
             );
             return Ok(());
         }
-        let text = self.text(addresses, *has_console, took_ms);
-        let mut out = std::io::stdout().lock();
-        match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
-            // A closed stdout must not stop the server.
-            Err(error) if !is_gone(&error) => {
-                Err(Failure::Local(format!("cannot write to stdout: {error}")))
-            }
-            _ => Ok(()),
-        }
+        // A closed stdout is no error, so it does not stop the server.
+        print_line(&self.text(addresses, *has_console, took_ms))
     }
 
     pub(super) fn text(
@@ -104,13 +97,13 @@ impl Banner {
         } else if is_exposed && is_plaintext {
             text += "\n  Credentials cross the network unencrypted: these ports have no TLS (--tls-cert).\n";
         }
-        let is_default = grpc.port() == 26_500 && !has_tls.grpc;
+        let is_default = grpc.port() == GRPC_PORT_DEFAULT && !has_tls.grpc;
         let address = if is_default { String::new() } else { format!(" --address {grpc_url}") };
         text += "\nNext, in another terminal:\n";
         for command in self.next {
             text += &format!("  skep {command}{address}\n");
         }
-        text + &format!("Ctrl-C shuts the {role} down gracefully.\n")
+        text + &format!("Ctrl-C shuts the {role} down gracefully.")
     }
 }
 

@@ -1,20 +1,21 @@
-//! `skep bench`: loads a cluster and tells what it can do.
+//! `skep bench`: measures the throughput and latency of a cluster.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-
-use crate::connection::ConnectionArgs;
-use crate::duration;
-use crate::failure::Failure;
-use crate::output::{Format, note, print_line};
 use skep_bench::{
     Api, Delivery, Pace, Payload, Probes, Report, RunOptions, Size, Workload, measure_sizes,
     probe_table, run, run_on_null_server, svg,
 };
 
-/// Connections of a REST run unless said otherwise: each carries one request at a time.
+use crate::connection::ConnectionArgs;
+use crate::context::Context;
+use crate::duration;
+use crate::failure::Failure;
+use crate::output::{Format, note, print_line};
+
+/// Default number of REST connections: each carries one request at a time.
 const REST_CONNECTIONS: usize = 64;
 
 #[derive(Debug, Args)]
@@ -138,27 +139,23 @@ fn positive(text: &str) -> Result<f64, String> {
 
 impl BenchArgs {
     /// Runs the benchmark. Must be called on a current-thread runtime.
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        tokio::task::LocalSet::new().run_until(self.run_locally(connection, format)).await
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        tokio::task::LocalSet::new().run_until(self.run_locally(cx)).await
     }
 
-    async fn run_locally(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+    async fn run_locally(self, cx: &Context) -> Result<(), Failure> {
         if let Some(sizes) = &self.sizes {
-            let client = connection.connect().await?;
+            let client = cx.connect().await?;
             let all = Size::value_variants();
             let sizes = if sizes.is_empty() { all } else { sizes };
             let report = measure_sizes(&client, sizes, self.items).await?;
-            return print(&report, || report.table(), format);
+            return print(&report, || report.table(), cx.format);
         }
-        let options = self.options(connection)?;
-        // A wrong address shall be found out before the probes take their time.
+        let options = self.options(&cx.connection)?;
+        // Connect first, so that a wrong address fails before the slow probes.
         let client = match self.null_server || self.api == Api::Rest {
             true => None,
-            false => Some(connection.connect().await?),
+            false => Some(cx.connect().await?),
         };
         let probes = match self.no_probes {
             true => None,
@@ -177,7 +174,7 @@ impl BenchArgs {
             std::fs::write(path, svg(&title, &report.seconds))
                 .map_err(|error| Failure::file("write", path, error))?;
         }
-        print(&report, || report.table(), format)
+        print(&report, || report.table(), cx.format)
     }
 
     fn options(&self, connection: &ConnectionArgs) -> Result<RunOptions, Failure> {

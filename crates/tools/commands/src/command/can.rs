@@ -3,11 +3,11 @@
 use clap::Args;
 use serde_json::json;
 use skep_rest_model::identity::PermissionDecision;
+use skep_terminal::http::typed;
 
-use crate::connection::ConnectionArgs;
+use crate::connection::RestArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
-use crate::rest::{RestArgs, typed};
 
 /// The exit code of a check that fails.
 const EXIT_NO: u8 = 8;
@@ -50,7 +50,7 @@ pub(crate) struct CanArgs {
 }
 
 impl CanArgs {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+    pub(crate) fn run(self, cx: &Context) -> Result<(), Failure> {
         let mut body = json!({
             "permission": self.permission,
             "resourceId": self.resource,
@@ -58,14 +58,13 @@ impl CanArgs {
             "groups": self.groups,
         });
         body[if self.client { "clientId" } else { "username" }] = self.user.into();
-        let request = ("POST", "/v2/authorizations/check");
-        let result = self.rest.call(connection, request, Some(&body.to_string()))?;
+        let result = cx.rest(&self.rest)?.send("POST", "/v2/authorizations/check", Some(&body))?;
         let PermissionDecision { allowed: is_allowed, reasons, .. } = typed(&result)?;
         let mut text = if is_allowed { "yes" } else { "no" }.to_owned();
         for reason in reasons {
             text += &format!("\n  {reason}");
         }
-        format.done(&text, &result)?;
+        cx.format.done(&text, &result)?;
         if is_allowed { Ok(()) } else { Err(Failure::Said(EXIT_NO)) }
     }
 }

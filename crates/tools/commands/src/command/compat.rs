@@ -1,9 +1,9 @@
-//! `skep compat feel`: holds a broker's FEEL against the tables of cases.
+//! `skep compat feel`: checks a broker's FEEL results against tables of test cases.
 
 use std::io::IsTerminal;
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 
@@ -11,16 +11,10 @@ use crate::compat::broker::Broker;
 use crate::compat::run::verdicts;
 use crate::compat::table::{self, Case};
 use crate::compat::verdict::{Verdict, as_json};
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, print_line};
 use crate::variables;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum CompatCommand {
-    /// Evaluate FEEL test cases on a broker and list unexpected results
-    Feel(FeelArgs),
-}
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -48,28 +42,19 @@ Examples:
   skep compat feel --against 127.0.0.1:26500
   skep --output json compat feel --against zeebe:26500 --cases mine.txt | jq .differences";
 
-impl CompatCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let Self::Feel(args) = self;
-        let cases = args.read_cases()?;
-        let connection = match &args.against {
-            Some(address) => connection.to(address),
-            None => connection.clone(),
-        };
+impl FeelArgs {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let cases = self.read_cases()?;
+        let connection =
+            self.against.as_ref().map_or_else(|| cx.connection.clone(), |it| cx.connection.to(it));
         let mut broker = Broker::new(connection.connect().await?);
         let bar = progress(cases.len());
         let outcome = verdicts(&mut broker, &cases, &bar).await;
         bar.finish_and_clear();
-        broker.tidy().await;
-        report(&connection.address(), &cases, &outcome?, format)
+        broker.clean_up().await;
+        report(&connection.address(), &cases, &outcome?, cx.format)
     }
-}
 
-impl FeelArgs {
     fn read_cases(&self) -> Result<Vec<Case>, Failure> {
         let mut cases = Vec::new();
         if self.cases.is_empty() {
@@ -90,7 +75,7 @@ fn progress(cases: usize) -> ProgressBar {
     if !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
-    // Each case is deployed and asked.
+    // Two steps for each case: deployment and evaluation.
     let bar = ProgressBar::new(2 * cases as u64);
     if let Ok(style) = ProgressStyle::with_template("{msg:9} {wide_bar} {percent}%") {
         bar.set_style(style);

@@ -12,13 +12,15 @@ use tokio::net::TcpListener;
 
 use super::serve::{ConfigFile, environment};
 use crate::connection::ConnectionArgs;
+use crate::connection::RestArgs;
 use crate::failure::Failure;
 use crate::output::print_line;
-use crate::rest::RestArgs;
 use crate::signals::StopSignals;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
+The connectors are REST, webhook, send message, e-mail, AI agent and MCP client.
+
 It serves all tenants that its credentials are assigned to, and keeps no local state, so several can run.
 With --rest-address it waits for a cluster that is not up yet. `skep serve --connectors` runs the same
 inside a server. A model's {{secrets.NAME}} is the environment variable SECRET_NAME.

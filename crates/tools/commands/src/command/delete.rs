@@ -1,23 +1,14 @@
-//! `skep delete resource|message KEY`.
+//! `skep delete resource KEY`.
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::json;
 use skep_client::Client;
 use skep_client::proto::DeleteResourceRequest;
 
-use super::buffered_message::DeleteMessageArgs;
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 use crate::search::search_history;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum DeleteCommand {
-    /// Delete a process definition, decision requirements graph or form
-    Resource(ResourceArgs),
-    /// Delete buffered messages
-    Message(DeleteMessageArgs),
-}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep delete resource 2251799813685251")]
@@ -30,28 +21,19 @@ pub(crate) struct ResourceArgs {
     #[arg(long)]
     delete_history: bool,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 }
 
-impl DeleteCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let args = match self {
-            Self::Resource(args) => args,
-            Self::Message(args) => return args.run(connection, format),
-        };
-        let key = args.resource_key;
+impl ResourceArgs {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let key = self.resource_key;
         let request = DeleteResourceRequest {
             resource_key: key,
-            operation_reference: args.operation_reference,
-            delete_history: args.delete_history.then_some(true),
+            operation_reference: self.operation.reference,
+            delete_history: self.delete_history.then_some(true),
         };
-        let client = connection.connect().await?;
+        let client = cx.connect().await?;
         let response = client.delete_resource(request).await?;
         let mut text = format!("deleted resource {key}");
         if has_running_instances(&client, key).await {
@@ -65,7 +47,7 @@ impl DeleteCommand {
             );
             json["batchOperationKey"] = operation.batch_operation_key.into();
         }
-        format.done(&text, &json)
+        cx.format.done(&text, &json)
     }
 }
 

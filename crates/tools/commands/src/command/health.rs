@@ -6,9 +6,9 @@ use skep_config::ManagementPort;
 use skep_terminal::server::Server;
 
 use crate::command::serve::{ConfigFile, environment};
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::limits::HEALTH_TIMEOUT;
-use crate::output::Format;
 
 const AFTER_HELP: &str = "\
 Finds the management port in the server's environment (SKEP_MANAGEMENT_PORT) and file, but cannot see its flags.
@@ -51,7 +51,11 @@ impl Probe {
 }
 
 impl HealthArgs {
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
+    pub(crate) fn run(self, cx: &Context) -> Result<(), Failure> {
+        if cx.connection.address_flag().is_some() {
+            let error = "`skep health` probes the server on this machine, and takes no address; use `skep status` for others";
+            return Err(Failure::Usage(error.to_owned()));
+        }
         let port = ManagementPort::resolve(&environment(), self.file.path())?;
         if port.address.port() == 0 {
             let error = "the management port is 0, so only the server knows it; \
@@ -65,14 +69,14 @@ impl HealthArgs {
         let url = format!("{}://{server}{path}", server.scheme());
         let reason = match server.send(("GET", path), None, HEALTH_TIMEOUT) {
             Ok(Ok(response)) if response.status.is_success() => {
-                return format.done(&format!("UP {url}"), &json!({"status": "UP", "url": url}));
+                return cx.format.done(&format!("UP {url}"), &json!({"status": "UP", "url": url}));
             }
             Ok(Ok(response)) => format!("{} {}", response.status, response.text().trim()),
             Ok(Err(error)) => error.to_string(),
             Err(failure) => failure.text(),
         };
         let result = json!({"status": "DOWN", "url": url, "reason": reason});
-        format.done(&format!("DOWN {url}: {reason}"), &result)?;
+        cx.format.done(&format!("DOWN {url}: {reason}"), &result)?;
         Err(Failure::Said(1))
     }
 }

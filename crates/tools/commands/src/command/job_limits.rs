@@ -1,45 +1,17 @@
-//! `skep job-limits`: limit and pause job types. Only the REST API has these operations.
+//! The commands that limit and pause job types. Only the REST API has these operations.
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::{ArgGroup, Args};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
 use skep_rest_model::Items;
 use skep_rest_model::job_limits::{JobLimit, JobRate};
+use skep_terminal::http::typed;
 
-use crate::connection::ConnectionArgs;
+use crate::connection::RestArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, printable, rows_as_table, with_tenant_column};
-use crate::rest::{RestArgs, typed};
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum JobLimitsCommand {
-    /// List the limited and paused job types, with their active and waiting jobs
-    #[command(after_help = "Example:\n  skep job-limits list")]
-    List(RestArgs),
-    /// Show why the jobs of a type wait, for each header value
-    #[command(after_help = "\
-Exit code 4: the job type has no limit and is not paused.
-
-Example:
-  skep job-limits show payment")]
-    Show(TypeArgs),
-    /// Set or replace the limit of a job type; a pause stays
-    #[command(after_help = "\
-Examples:
-  skep job-limits set payment --max-active 5
-  skep job-limits set send-mail --rate 100/1m --per-header provider")]
-    Set(SetArgs),
-    /// Stop activating the jobs of a type; active ones can finish
-    #[command(after_help = "Example:\n  skep job-limits pause payment")]
-    Pause(TypeArgs),
-    /// Resume a paused job type; its limit stays
-    #[command(after_help = "Example:\n  skep job-limits resume payment")]
-    Resume(TypeArgs),
-    /// Delete the limit of a job type, and its pause
-    #[command(after_help = "Example:\n  skep job-limits delete payment")]
-    Delete(TypeArgs),
-}
 
 #[derive(Debug, Args)]
 pub(crate) struct TypeArgs {
@@ -53,6 +25,10 @@ pub(crate) struct TypeArgs {
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("limit").args(["max_active", "rate"]).required(true).multiple(true)))]
+#[command(after_help = "\
+Examples:
+  skep set job-limit payment --max-active 5
+  skep set job-limit send-mail --rate 100/1m --per-header provider")]
 pub(crate) struct SetArgs {
     /// Jobs that may be active at a time, in the whole cluster
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
@@ -93,28 +69,11 @@ fn rate_text(rate: &JobRate) -> String {
     format!("{}/{}{unit}", rate.count, rate.period_ms / ms)
 }
 
-impl JobLimitsCommand {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        match self {
-            Self::List(rest) => list(&rest, connection, format),
-            Self::Show(args) => args.show(connection, format),
-            Self::Set(SetArgs { max_active, rate, per_header, target }) => {
-                let body = json!({"maxActive": max_active, "rate": rate, "perHeader": per_header});
-                let limit = target.call(connection, "PUT", "", Some(&body.to_string()))?;
-                target.report("limited", &limit, format)
-            }
-            Self::Pause(args) => {
-                args.report("paused", &args.call(connection, "POST", "/pause", None)?, format)
-            }
-            Self::Resume(args) => {
-                args.call(connection, "POST", "/resume", None)?;
-                args.report("resumed", &json!({"jobType": args.job_type}), format)
-            }
-            Self::Delete(args) => {
-                args.call(connection, "DELETE", "", None)?;
-                args.report("deleted the limit of", &json!({"jobType": args.job_type}), format)
-            }
-        }
+impl SetArgs {
+    pub(super) fn run(self, cx: &Context) -> Result<(), Failure> {
+        let Self { max_active, rate, per_header, target } = self;
+        let body = json!({"maxActive": max_active, "rate": rate, "perHeader": per_header});
+        target.report("limited", &target.send(cx, "PUT", "", Some(&body))?, cx.format)
     }
 }
 
@@ -123,19 +82,34 @@ fn encoded(text: &str) -> String {
 }
 
 impl TypeArgs {
-    fn path(&self, connection: &ConnectionArgs, operation: &str) -> Result<String, Failure> {
-        let tenant = encoded(connection.gateway()?.tenant().unwrap_or(DEFAULT_TENANT));
+    pub(super) fn pause(&self, cx: &Context) -> Result<(), Failure> {
+        self.report("paused", &self.send(cx, "POST", "/pause", None)?, cx.format)
+    }
+
+    pub(super) fn resume(&self, cx: &Context) -> Result<(), Failure> {
+        self.send(cx, "POST", "/resume", None)?;
+        self.report("resumed", &json!({"jobType": self.job_type}), cx.format)
+    }
+
+    pub(super) fn delete(&self, cx: &Context) -> Result<(), Failure> {
+        self.send(cx, "DELETE", "", None)?;
+        self.report("deleted the limit of", &json!({"jobType": self.job_type}), cx.format)
+    }
+
+    fn path(&self, cx: &Context, operation: &str) -> Result<String, Failure> {
+        let tenant = encoded(cx.connection.gateway()?.tenant().unwrap_or(DEFAULT_TENANT));
         Ok(format!("/v2/job-limits/{}{operation}?tenantId={tenant}", encoded(&self.job_type)))
     }
 
-    fn call(
+    fn send(
         &self,
-        connection: &ConnectionArgs,
+        cx: &Context,
         method: &str,
         operation: &str,
-        body: Option<&str>,
+        body: Option<&Value>,
     ) -> Result<Value, Failure> {
-        self.rest.call(connection, (method, &self.path(connection, operation)?), body)
+        let path = self.path(cx, operation)?;
+        cx.rest(&self.rest)?.send(method, &path, body)
     }
 
     fn report(&self, outcome: &str, json: &Value, format: Format) -> Result<(), Failure> {
@@ -143,20 +117,20 @@ impl TypeArgs {
         format.done(&format!("{outcome} job type {}", self.job_type), json)
     }
 
-    fn show(&self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        let mut json = self.call(connection, "GET", "", None)?;
+    pub(super) fn explain(&self, cx: &Context) -> Result<(), Failure> {
+        let mut json = self.send(cx, "GET", "", None)?;
         let mut values = Vec::new();
         loop {
             values.append(json["values"].as_array_mut().unwrap_or(&mut Vec::new()));
             let Some(next) = json["nextValue"].as_str() else { break };
-            let path = format!("{}&from={}", self.path(connection, "")?, encoded(next));
-            json = self.rest.call(connection, ("GET", &path), None)?;
+            let path = format!("{}&from={}", self.path(cx, "")?, encoded(next));
+            json = cx.rest(&self.rest)?.get(&path)?;
         }
         let limit: JobLimit = typed(&json)?;
         warn_of_pending(&limit);
-        if format == Format::Json {
+        if cx.format == Format::Json {
             json["values"] = Value::Array(values);
-            return format.record(&json);
+            return cx.format.record(&json);
         }
         print_table(std::slice::from_ref(&limit))?;
         if limit.per_header.is_none() || values.is_empty() {
@@ -170,15 +144,15 @@ impl TypeArgs {
     }
 }
 
-fn list(rest: &RestArgs, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-    let mut json = rest.call(connection, ("GET", "/v2/job-limits"), None)?;
-    if let (Some(tenant), Some(items)) = (connection.tenant(), json["items"].as_array_mut()) {
+pub(super) fn list(rest: &RestArgs, cx: &Context) -> Result<(), Failure> {
+    let mut json = cx.rest(rest)?.get("/v2/job-limits")?;
+    if let (Some(tenant), Some(items)) = (cx.connection.tenant(), json["items"].as_array_mut()) {
         items.retain(|it| it["tenantId"] == tenant);
     }
     let limits = typed::<Items<JobLimit>>(&json)?.items;
     limits.iter().for_each(warn_of_pending);
-    match format {
-        Format::Json => format.record(&json["items"]),
+    match cx.format {
+        Format::Json => cx.format.record(&json["items"]),
         Format::Table if limits.is_empty() => print_line("no job type is limited or paused"),
         Format::Table => print_table(&limits),
     }

@@ -1,4 +1,4 @@
-//! `skep lint FILE|FOLDER...`: what a deployment would say, without a server.
+//! `skep lint`: validates BPMN, DMN and form files offline, as a deployment would.
 
 use std::path::PathBuf;
 

@@ -1,26 +1,20 @@
-//! `skep migrate instance KEY`: goes on with another version of its process, or with another process.
+//! `skep migrate instance`: moves an instance to another version of its process, or to another process.
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::{Value, json};
 use skep_client::proto::MigrateProcessInstanceRequest;
 use skep_client::proto::migrate_process_instance_request::{MappingInstruction, MigrationPlan};
 
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 use crate::search::active_elements;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum MigrateCommand {
-    /// Migrate a running process instance to another version or process
-    Instance(InstanceArgs),
-}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   skep migrate instance 2251799813685251 --to 2251799813685300 --dry-run
   skep migrate instance 2251799813685251 --to 2251799813685300 --map pay:charge")]
-pub(crate) struct InstanceArgs {
+pub(crate) struct MigrateArgs {
     /// Process instance key
     #[arg(value_name = "KEY")]
     process_instance_key: i64,
@@ -37,9 +31,8 @@ pub(crate) struct InstanceArgs {
     #[arg(long)]
     dry_run: bool,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 }
 
 fn mapping(text: &str) -> Result<(String, String), String> {
@@ -49,23 +42,18 @@ fn mapping(text: &str) -> Result<(String, String), String> {
     }
 }
 
-impl MigrateCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let Self::Instance(args) = self;
-        let (key, target) = (args.process_instance_key, args.process_definition_key);
-        let client = connection.connect().await?;
+impl MigrateArgs {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let (key, target) = (self.process_instance_key, self.process_definition_key);
+        let client = cx.connect().await?;
         let active = match active_elements(&client, key).await {
             Ok(active) => active,
-            // It does not know dry runs either, and would migrate the instance.
-            Err(failure) if args.dry_run => return Err(failure),
-            // Whatever is not mapped is refused.
+            // A server without this query also ignores the dry-run flag, and would migrate the instance.
+            Err(failure) if self.dry_run => return Err(failure),
+            // The server rejects the migration if an active element is unmapped.
             Err(_) => Vec::new(),
         };
-        let mappings = completed(args.mappings, active);
+        let mappings = completed(self.mappings, active);
         let mapping_instructions = mappings
             .iter()
             .map(|(old, new)| MappingInstruction {
@@ -79,27 +67,27 @@ impl MigrateCommand {
                 target_process_definition_key: target,
                 mapping_instructions,
             }),
-            operation_reference: args.operation_reference,
+            operation_reference: self.operation.reference,
         };
-        if args.dry_run {
+        if self.dry_run {
             client.check_migration(request).await?;
         } else {
             client.migrate_process_instance(request).await?;
         }
-        let told = if args.dry_run {
+        let text = if self.dry_run {
             format!("process instance {key} can be migrated to {target}; nothing was changed")
         } else {
             format!("migrated process instance {key} to {target}")
         };
         let mappings: serde_json::Map<String, Value> =
             mappings.into_iter().map(|(old, new)| (old, json!(new))).collect();
-        format.done(
-            &told,
+        cx.format.done(
+            &text,
             &json!({
                 "processInstanceKey": key.to_string(),
                 "processDefinitionKey": target.to_string(),
                 "mappings": mappings,
-                "dryRun": args.dry_run,
+                "dryRun": self.dry_run,
             }),
         )
     }

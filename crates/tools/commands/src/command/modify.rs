@@ -1,30 +1,24 @@
-//! `skep modify instance KEY`: moves a running instance to where it should be.
+//! `skep modify instance`: activates, terminates and moves elements of a running instance.
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::{ArgGroup, Args};
 use serde_json::json;
 use skep_client::proto::ModifyProcessInstanceRequest;
 use skep_client::proto::modify_process_instance_request::{
     ActivateInstruction, MoveInstruction, TerminateInstruction, VariableInstruction,
 };
 
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 use crate::search::active_elements;
 use crate::variables;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum ModifyCommand {
-    /// Activate, terminate or move elements of a running process instance, atomically
-    Instance(Box<InstanceArgs>),
-}
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("change").args(["activate", "terminate", "moves"]).required(true).multiple(true))]
 #[command(after_help = "Examples:
   skep modify instance 2251799813685251 --move pay:ship --dry-run
   skep modify instance 2251799813685251 --activate pay --terminate ship --variables '{\"paid\": false}'")]
-pub(crate) struct InstanceArgs {
+pub(crate) struct ModifyArgs {
     /// Process instance key
     #[arg(value_name = "KEY")]
     process_instance_key: i64,
@@ -35,7 +29,7 @@ pub(crate) struct InstanceArgs {
 
     /// Terminate all instances of an element, or one element instance; repeatable
     #[arg(long, value_name = "ELEMENT_ID|KEY")]
-    terminate: Vec<Place>,
+    terminate: Vec<Element>,
 
     /// Terminate one element and activate another instead; repeatable
     #[arg(long = "move", value_name = "FROM:TO")]
@@ -53,19 +47,18 @@ pub(crate) struct InstanceArgs {
     #[arg(long)]
     dry_run: bool,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 }
 
 /// An element, or one instance of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Place {
-    Element(String),
+enum Element {
+    Id(String),
     Instance(i64),
 }
 
-impl std::str::FromStr for Place {
+impl std::str::FromStr for Element {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -77,13 +70,13 @@ impl std::str::FromStr for Place {
             let key = text.parse().map_err(|_| "the number is too large for a key".to_owned())?;
             return Ok(Self::Instance(key));
         }
-        Ok(Self::Element(text.to_owned()))
+        Ok(Self::Id(text.to_owned()))
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Move {
-    from: Place,
+    from: Element,
     to: String,
 }
 
@@ -100,36 +93,30 @@ impl std::str::FromStr for Move {
     }
 }
 
-impl ModifyCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let Self::Instance(args) = self;
-        let key = args.process_instance_key;
-        let request = args.request()?;
-        let client = connection.connect().await?;
-        if args.dry_run {
-            // A server that does not tell where an instance stands does not know dry runs, and would modify it.
+impl ModifyArgs {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let key = self.process_instance_key;
+        let request = self.request()?;
+        let client = cx.connect().await?;
+        if self.dry_run {
+            // A server without this query also ignores the dry-run flag, and would modify the instance.
             active_elements(&client, key).await?;
             client.check_modification(request).await?;
         } else {
             client.modify_process_instance(request).await?;
         }
-        let told = if args.dry_run {
+        let text = if self.dry_run {
             format!("the modification of process instance {key} is valid; nothing was changed")
         } else {
             format!("modified process instance {key}")
         };
-        format.done(&told, &json!({"processInstanceKey": key.to_string(), "dryRun": args.dry_run}))
+        cx.format
+            .done(&text, &json!({"processInstanceKey": key.to_string(), "dryRun": self.dry_run}))
     }
-}
 
-impl InstanceArgs {
     fn request(&self) -> Result<ModifyProcessInstanceRequest, Failure> {
         let variables = variables::read(self.variables.as_deref())?;
-        // Those of the process instance are the same for all elements: the first that begins brings them.
+        // Process variables are shared by all elements, so only the first activation carries them.
         let mut variables: Vec<_> = (!variables.is_empty())
             .then(|| VariableInstruction { variables, scope_id: String::new() })
             .into_iter()
@@ -148,7 +135,8 @@ impl InstanceArgs {
             .moves
             .iter()
             .map(|it| {
-                let TerminateInstruction { element_instance_key, element_id } = ended(&it.from);
+                let TerminateInstruction { element_instance_key, element_id } =
+                    termination(&it.from);
                 MoveInstruction {
                     source_element_instance_key: element_instance_key,
                     source_element_id: element_id,
@@ -167,19 +155,19 @@ impl InstanceArgs {
         Ok(ModifyProcessInstanceRequest {
             process_instance_key: self.process_instance_key,
             activate_instructions,
-            terminate_instructions: self.terminate.iter().map(ended).collect(),
+            terminate_instructions: self.terminate.iter().map(termination).collect(),
             move_instructions,
-            operation_reference: self.operation_reference,
+            operation_reference: self.operation.reference,
         })
     }
 }
 
-fn ended(place: &Place) -> TerminateInstruction {
-    match place {
-        Place::Element(id) => {
+fn termination(element: &Element) -> TerminateInstruction {
+    match element {
+        Element::Id(id) => {
             TerminateInstruction { element_id: id.clone(), ..TerminateInstruction::default() }
         }
-        Place::Instance(key) => {
+        Element::Instance(key) => {
             TerminateInstruction { element_instance_key: *key, ..TerminateInstruction::default() }
         }
     }
@@ -194,10 +182,10 @@ mod tests {
     #[derive(Debug, Parser)]
     struct Harness {
         #[command(flatten)]
-        args: InstanceArgs,
+        args: ModifyArgs,
     }
 
-    fn parsed(arguments: &[&str]) -> Result<InstanceArgs, clap::Error> {
+    fn parsed(arguments: &[&str]) -> Result<ModifyArgs, clap::Error> {
         let arguments = ["modify", "5"].iter().chain(arguments);
         Harness::try_parse_from(arguments).map(|harness| harness.args)
     }

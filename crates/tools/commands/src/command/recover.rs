@@ -9,17 +9,16 @@ use skep_rest_model::management::RecoveryWindow;
 use skep_rest_model::management::cluster::{
     Cluster, ClusterChange, PartitionRecovery, PlannedChange, Recovery,
 };
-use skep_terminal::http;
+use skep_terminal::http::typed;
 
-use crate::connection::GlobalConnection;
+use crate::connection::ManagementArgs;
 use crate::failure::Failure;
 use crate::limits::{RECOVER_POLL, RECOVER_REQUEST_TIMEOUT, RECOVER_WAIT_MAX};
 use crate::output::{Format, print_line};
-use crate::rest::typed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  skep recover --remove 1,3 --dry-run\n  skep recover --remove 1,3\n  skep recover --accept-data-loss   # all brokers run, but most have lost their disks"
+    after_help = "--management or --address must name a surviving node.\n\nExamples:\n  skep recover --remove 1,3 --dry-run\n  skep recover --remove 1,3\n  skep recover --accept-data-loss   # all brokers run, but most have lost their disks"
 )]
 pub(crate) struct RecoverArgs {
     /// Brokers that are lost for good; all others must be running
@@ -34,12 +33,8 @@ pub(crate) struct RecoverArgs {
     #[arg(long)]
     accept_data_loss: bool,
 
-    /// Management address of a surviving node [default: that of the node at --address, else 127.0.0.1:9600]
-    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
-    management: Option<String>,
-
     #[command(flatten)]
-    connection: GlobalConnection,
+    target: ManagementArgs,
 }
 
 impl RecoverArgs {
@@ -114,12 +109,11 @@ impl RecoverArgs {
     }
 
     fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
         let advice = |status| match status {
             503 => "Check /health on the surviving brokers, then retry.",
             _ => "Nothing was changed.",
         };
-        http::ask(&addresses, (method, path), body, RECOVER_REQUEST_TIMEOUT, advice)
+        self.target.client(RECOVER_REQUEST_TIMEOUT, advice)?.send(method, path, body)
     }
 
     fn wait_for_leaders(&self, change: u64) -> Result<(), Failure> {

@@ -1,36 +1,30 @@
 //! `skep resolve incident KEY`.
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::json;
 use skep_client::Client;
 use skep_client::proto::ResolveIncidentRequest;
 
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, note};
 use crate::search::{Found, search, search_history};
 
-/// Incidents of one instance that are resolved at once.
+/// Most incidents of an instance that one call resolves.
 const INCIDENTS_MAX: usize = 1_000;
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum ResolveCommand {
-    /// Resolve an incident, which retries the failed step
-    Incident(IncidentArgs),
-}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Fix the cause first, for example by giving the job retries.\n\nExample:
   skep update retries 2251799813685263 3
   skep resolve incident 2251799813685270")]
-pub(crate) struct IncidentArgs {
+pub(crate) struct ResolveArgs {
     /// Incident key, or a process instance key to resolve all open incidents of the instance and those it called
     #[arg(value_name = "KEY")]
     incident_key: i64,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 }
 
 /// The open incidents of a process instance and of those that it called; none when the key is of something else.
@@ -58,7 +52,7 @@ async fn incidents_of(client: &Client, key: i64) -> Vec<i64> {
     incidents
 }
 
-fn told(format: Format, keys: &[i64]) -> Result<(), Failure> {
+fn print_resolved(format: Format, keys: &[i64]) -> Result<(), Failure> {
     let texts: Vec<String> = keys.iter().map(i64::to_string).collect();
     let mut json = json!({"incidentKey": texts.first()});
     if texts.len() > 1 {
@@ -67,24 +61,19 @@ fn told(format: Format, keys: &[i64]) -> Result<(), Failure> {
     format.done(&format!("resolved incident {}", texts.join(", ")), &json)
 }
 
-impl ResolveCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let Self::Incident(args) = self;
-        let client = connection.connect().await?;
+impl ResolveArgs {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let client = cx.connect().await?;
         let resolve = async |key: i64| {
             let request = ResolveIncidentRequest {
-                operation_reference: args.operation_reference,
+                operation_reference: self.operation.reference,
                 ..ResolveIncidentRequest::new(key)
             };
             client.resolve_incident(request).await
         };
-        let key = args.incident_key;
+        let key = self.incident_key;
         let error = match resolve(key).await {
-            Ok(_) => return told(format, &[key]),
+            Ok(_) => return print_resolved(cx.format, &[key]),
             Err(error) => error,
         };
         let keys = incidents_of(&client, key).await;
@@ -97,6 +86,6 @@ impl ResolveCommand {
         if keys.len() >= INCIDENTS_MAX {
             note!("the instance may have more incidents; repeat the command to resolve them");
         }
-        told(format, &keys)
+        print_resolved(cx.format, &keys)
     }
 }

@@ -9,15 +9,14 @@ use skep_backup::{
     read_manifest, restore_manifest, verify_files,
 };
 use skep_broker_api::{BackupError, BackupStore, Environment, Protection};
-use skep_node::BrokerConfig;
-
+use skep_config::{DocumentOptions, HOST_NAME_VARIABLE, NodeId, Peers};
 use skep_env::rfc3339;
+use skep_node::BrokerConfig;
+use skep_server as server;
 
-use super::backup_store::StoreArgs;
+use super::backup::store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use skep_config::{DocumentLocation, DocumentOptions, HOST_NAME_VARIABLE, NodeId, Peers};
-use skep_server as server;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -150,10 +149,12 @@ impl RestoreArgs {
         };
         let host_name = super::serve::environment().remove(HOST_NAME_VARIABLE);
         let node_id = self.node_id.resolve(host_name.as_deref()).map_err(Failure::Usage)?;
-        let documents = if manifest.has_documents() && !self.without_documents {
-            self.document_target()?
-        } else {
+        let documents = if !manifest.has_documents() || self.without_documents {
             DocumentTarget::Skip
+        } else if let Some(location) = self.store.documents(&self.documents)? {
+            DocumentTarget::Store(server::open_documents(&location)?)
+        } else {
+            DocumentTarget::DataFolder
         };
         let settings = RestoreSettings {
             backup_id: manifest.backup_id,
@@ -186,17 +187,6 @@ impl RestoreArgs {
             outcome["restorePoint"] = at.into();
         }
         format.done(&(sentence + &documents_of(&restored) + protection_of(&data_dir)), &outcome)
-    }
-
-    fn document_target(&self) -> Result<DocumentTarget, Failure> {
-        let location = DocumentLocation::resolve(
-            &self.documents,
-            &super::serve::environment(),
-            self.store.file.path(),
-        )?;
-        location.map_or(Ok(DocumentTarget::DataFolder), |it| {
-            server::open_documents(&it).map(DocumentTarget::Store)
-        })
     }
 }
 

@@ -7,15 +7,15 @@ use serde_json::{Value, json};
 use skep_client::AccessProblem;
 use skep_client::proto::{BrokerInfo, TopologyResponse};
 use skep_rest_model::management::cluster::{Upgrade, Zones};
-use skep_terminal::http;
+use skep_terminal::http::{ApiClient, NO_SUCH_PATH, typed};
 
-use crate::connection::ConnectionArgs;
+use crate::connection::{ConnectionArgs, RestArgs};
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, rows_as_table};
-use crate::rest::{RestArgs, typed};
 
-/// How long the management port may take to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// Timeout of a management request.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Timeout of the optional session request: a firewall that drops the REST port must not stall the command.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -35,18 +35,14 @@ pub(crate) struct StatusArgs {
 }
 
 impl StatusArgs {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let topology = connection.connect().await?.topology().await?;
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let topology = cx.connect().await?.topology().await?;
         let mut json = topology_json(&topology);
         let (size, connected) = (topology.cluster_size, topology.brokers.len());
         if usize::try_from(size).is_ok_and(|size| connected < size) {
             note!("warning: only {connected} of {size} brokers are reachable");
         }
-        let session = self.rest.get_public(connection, "/console/api/session", SESSION_TIMEOUT);
+        let session = self.rest.get_public(&cx.connection, "/console/api/session", SESSION_TIMEOUT);
         if let Some(is_exposed) = session.and_then(|session| session["exposed"].as_bool()) {
             json["exposed"] = is_exposed.into();
             if is_exposed {
@@ -56,12 +52,13 @@ impl StatusArgs {
                 );
             }
         }
-        let field =
-            |name| Ok::<_, Failure>(self.actuator(connection, name)?.map(|it| it[name].clone()));
+        let field = |name| {
+            Ok::<_, Failure>(self.actuator(&cx.connection, name)?.map(|it| it[name].clone()))
+        };
         let (distributions, view) = (field("distributions")?, field("view")?);
-        let zones = match self.actuator(connection, "zones") {
+        let zones = match self.actuator(&cx.connection, "zones") {
             // An earlier release.
-            Err(failure) if failure.is_about(http::NO_SUCH_PATH) => None,
+            Err(failure) if failure.is_about(NO_SUCH_PATH) => None,
             zones => zones?,
         };
         let Zones { zones, warnings } = zones.as_ref().map(typed).transpose()?.unwrap_or_default();
@@ -78,12 +75,12 @@ impl StatusArgs {
         if let Some(view) = &view {
             json["view"] = view.clone();
         }
-        let upgrade = self.actuator(connection, "upgrade")?;
+        let upgrade = self.actuator(&cx.connection, "upgrade")?;
         if let Some(upgrade) = &upgrade {
             json["upgrade"] = upgrade.clone();
         }
-        if format == Format::Json {
-            return format.record(&json);
+        if cx.format == Format::Json {
+            return cx.format.record(&json);
         }
         print_line(&format!(
             "gateway {}, {} broker(s), {} partition(s), replication factor {}\n",
@@ -136,7 +133,7 @@ impl StatusArgs {
     fn actuator(&self, connection: &ConnectionArgs, name: &str) -> Result<Option<Value>, Failure> {
         let Some(address) = &self.management else { return Ok(None) };
         let (nodes, path) = (connection.management(address)?, format!("/actuator/{name}"));
-        match http::ask(&nodes, ("GET", &path), None, PATIENCE, |_| "Check --management.") {
+        match ApiClient::management(nodes, TIMEOUT, |_| "Check --management.").get(&path) {
             Ok(json) => Ok(Some(json)),
             Err(failure) if failure.is(AccessProblem::PermissionDenied) => {
                 note!("warning: {path} is left out: {}", failure.text());

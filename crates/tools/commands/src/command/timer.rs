@@ -2,29 +2,16 @@
 
 use std::time::Duration;
 
-use clap::{ArgGroup, Args, Subcommand};
+use clap::{ArgGroup, Args};
 use serde_json::{Value, json};
 use skep_rest_model::timers::{FiredTimer, UpdatedTimer};
+use skep_terminal::http::typed;
 
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::connection::RestArgs;
+use crate::context::Context;
 use crate::duration;
 use crate::failure::Failure;
-use crate::output::Format;
-use crate::rest::{RestArgs, typed};
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum FireCommand {
-    /// Fire a pending timer now
-    #[command(after_help = "\
-A cycle uses up one repetition, and continues with the one after it.
-
-Exit codes: 4 no pending timer has this key; 5 its instance is suspended, or it has an incident.
-
-Examples:
-  skep list timers --instance 2251799813685251
-  skep fire timer 2251799813685260")]
-    Timer(TimerArgs),
-}
 
 // A doc comment would become that of the command.
 #[derive(Debug, Args)]
@@ -33,9 +20,8 @@ pub(crate) struct TimerArgs {
     #[arg(value_name = "KEY")]
     timer_key: i64,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 
     #[command(flatten)]
     rest: RestArgs,
@@ -63,39 +49,37 @@ pub(crate) struct UpdateTimerArgs {
     timer: TimerArgs,
 }
 
-impl FireCommand {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        let Self::Timer(args) = self;
-        let response = args.send(connection, ("POST", "/firing"), json!({}))?;
-        let FiredTimer { timer_key, process_instance_key } = typed(&response)?;
-        let text = format!("fired timer {timer_key} of process instance {process_instance_key}");
-        format.done(&text, &response)
-    }
-}
-
 impl UpdateTimerArgs {
-    pub(super) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+    pub(super) fn run(self, cx: &Context) -> Result<(), Failure> {
         let body = match self.due_in {
             Some(it) => json!({"dueIn": format!("PT{}.{:03}S", it.as_secs(), it.subsec_millis())}),
             None => json!({"dueDate": self.due}),
         };
-        let response = self.timer.send(connection, ("PATCH", ""), body)?;
+        let response = self.timer.send(cx, "PATCH", "", body)?;
         let UpdatedTimer { timer_key, due_date } = typed(&response)?;
-        format.done(&format!("timer {timer_key} is due at {}", due_date.0), &response)
+        cx.format.done(&format!("timer {timer_key} is due at {}", due_date.0), &response)
     }
 }
 
 impl TimerArgs {
+    pub(super) fn fire(&self, cx: &Context) -> Result<(), Failure> {
+        let response = self.send(cx, "POST", "/firing", json!({}))?;
+        let FiredTimer { timer_key, process_instance_key } = typed(&response)?;
+        let text = format!("fired timer {timer_key} of process instance {process_instance_key}");
+        cx.format.done(&text, &response)
+    }
+
     fn send(
         &self,
-        connection: &ConnectionArgs,
-        (method, suffix): (&str, &str),
+        cx: &Context,
+        method: &str,
+        suffix: &str,
         mut body: Value,
     ) -> Result<Value, Failure> {
-        if let Some(reference) = self.operation_reference {
+        if let Some(reference) = self.operation.reference {
             body["operationReference"] = reference.into();
         }
         let path = format!("/v2/timers/{}{suffix}", self.timer_key);
-        self.rest.call(connection, (method, &path), Some(&body.to_string()))
+        cx.rest(&self.rest)?.send(method, &path, Some(&body))
     }
 }

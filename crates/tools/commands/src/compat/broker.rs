@@ -1,4 +1,4 @@
-//! Deploys probes at a broker and asks them.
+//! Deploys and evaluates probes on a broker.
 
 use std::time::Duration;
 
@@ -12,57 +12,57 @@ use skep_client::proto::{
 use skep_client::{Client, Error, ErrorKind};
 
 use super::model::{id_of, resource};
-use super::probe::{PATIENCE_VARIABLE, Probe, Question, TEXT_VARIABLE, VALUE_VARIABLE};
-use super::verdict::Answer;
+use super::probe::{Probe, Query, TEXT_VARIABLE, TIMEOUT_VARIABLE, VALUE_VARIABLE};
+use super::verdict::Response;
 use crate::limits::{
-    COMPAT_ANSWER_WAIT, COMPAT_IN_FLIGHT, COMPAT_PATIENCE_SECONDS, COMPAT_PATIENCE_SECONDS_ALONE,
-    COMPAT_PROBES_PER_DEPLOYMENT,
+    COMPAT_IN_FLIGHT, COMPAT_PROBES_PER_DEPLOYMENT, COMPAT_RESPONSE_WAIT,
+    COMPAT_RETRY_TIMEOUT_SECONDS, COMPAT_TIMEOUT_SECONDS,
 };
 
-/// A broker that is asked.
+/// The broker under test.
 pub(crate) struct Broker {
     client: Client,
-    /// What was deployed, by key, to be deleted at the end.
+    /// The keys of the deployed resources, which are deleted at the end.
     deployed: Vec<i64>,
 }
 
-/// How the probes of one kind were taken.
+/// The result of deploying the probes of one kind.
 pub(crate) struct Deployed {
-    /// The probes that can be asked.
+    /// The probes that can be evaluated.
     pub(crate) accepted: Vec<Probe>,
     /// The probes that the broker refuses.
     pub(crate) refused: Vec<Probe>,
 }
 
 impl Broker {
-    /// Asks this broker.
+    /// Uses this client.
     pub(crate) fn new(client: Client) -> Self {
         Self { client, deployed: Vec::new() }
     }
 
-    /// Deploys the probes, many at a time. A refused deployment is halved until each refusal is
-    /// of one probe alone. `seen` is told how many more are settled.
+    /// Deploys the probes in batches, and bisects a rejected batch to find the invalid probes. `progress` receives the
+    /// number of newly settled probes.
     pub(crate) async fn deploy(
         &mut self,
         probes: &[Probe],
-        mut seen: impl FnMut(usize),
+        mut progress: impl FnMut(usize),
     ) -> Result<Deployed, Error> {
         let (mut accepted, mut refused) = (Vec::new(), Vec::new());
         let mut open: Vec<&[Probe]> = probes.chunks(COMPAT_PROBES_PER_DEPLOYMENT).rev().collect();
         while let Some(part) = open.pop() {
             let (name, text) = resource(part);
             match self.client.deploy_resource(DeployResourceRequest::new(name, text)).await {
-                Ok(answer) => {
+                Ok(response) => {
                     self.deployed.extend(
-                        answer.deployments.into_iter().filter_map(|it| key_of(it.metadata?)),
+                        response.deployments.into_iter().filter_map(|it| key_of(it.metadata?)),
                     );
                     accepted.extend(part.iter().cloned());
-                    seen(part.len());
+                    progress(part.len());
                 }
                 Err(error) if error.kind() == ErrorKind::Invalid => match part {
                     [one] => {
                         refused.push(one.clone());
-                        seen(1);
+                        progress(1);
                     }
                     many => {
                         let (left, right) = many.split_at(many.len() / 2);
@@ -75,63 +75,63 @@ impl Broker {
         Ok(Deployed { accepted, refused })
     }
 
-    /// Asks all probes, some side by side. `seen` is told of each answer.
-    pub(crate) async fn ask_all(
+    /// Evaluates the probes concurrently. `progress` is called for each response.
+    pub(crate) async fn evaluate_all(
         &self,
         probes: Vec<Probe>,
-        mut seen: impl FnMut(),
-    ) -> Result<Vec<(Probe, Answer)>, Error> {
-        let mut answers = futures::stream::iter(probes)
+        mut progress: impl FnMut(),
+    ) -> Result<Vec<(Probe, Response)>, Error> {
+        let mut responses = futures::stream::iter(probes)
             .map(|probe| async move {
-                let answer = self.ask(&probe, COMPAT_PATIENCE_SECONDS).await;
-                (probe, answer)
+                let response = self.evaluate(&probe, COMPAT_TIMEOUT_SECONDS).await;
+                (probe, response)
             })
             .buffer_unordered(COMPAT_IN_FLIGHT);
         let mut all = Vec::new();
-        while let Some((probe, answer)) = answers.next().await {
-            all.push((probe, answer?));
-            seen();
+        while let Some((probe, response)) = responses.next().await {
+            all.push((probe, response?));
+            progress();
         }
         Ok(all)
     }
 
-    /// Asks one probe alone, with more patience.
-    pub(crate) async fn ask_again(&self, probe: &Probe) -> Result<Answer, Error> {
-        self.ask(probe, COMPAT_PATIENCE_SECONDS_ALONE).await
+    /// Evaluates one probe alone, with a longer timeout.
+    pub(crate) async fn retry(&self, probe: &Probe) -> Result<Response, Error> {
+        self.evaluate(probe, COMPAT_RETRY_TIMEOUT_SECONDS).await
     }
 
-    async fn ask(&self, probe: &Probe, patience_seconds: u64) -> Result<Answer, Error> {
+    async fn evaluate(&self, probe: &Probe, timeout_seconds: u64) -> Result<Response, Error> {
         let mut variables = probe.variables.clone();
-        match &probe.question {
-            Question::Expression { .. } => {
-                let patience = format!("PT{patience_seconds}S");
-                variables.insert(PATIENCE_VARIABLE.to_owned(), patience.into());
-                let wait = COMPAT_ANSWER_WAIT + Duration::from_secs(patience_seconds);
+        match &probe.query {
+            Query::Expression { .. } => {
+                let timeout = format!("PT{timeout_seconds}S");
+                variables.insert(TIMEOUT_VARIABLE.to_owned(), timeout.into());
+                let wait = COMPAT_RESPONSE_WAIT + Duration::from_secs(timeout_seconds);
                 let names = vec![TEXT_VARIABLE.to_owned(), VALUE_VARIABLE.to_owned()];
                 let request = CreateProcessInstanceRequest::latest(id_of(probe))
                     .with_variables(Value::Object(variables))
                     .awaiting_result(wait, names);
-                let answer = self.client.create_process_instance_with_result(request).await?;
-                match serde_json::from_str(&answer.variables) {
-                    Ok(Value::Object(variables)) => Ok(Answer::Variables(variables)),
-                    _ => Ok(Answer::Failed),
+                let response = self.client.create_process_instance_with_result(request).await?;
+                match serde_json::from_str(&response.variables) {
+                    Ok(Value::Object(variables)) => Ok(Response::Variables(variables)),
+                    _ => Ok(Response::Failed),
                 }
             }
-            Question::UnaryTests { .. } => {
+            Query::UnaryTests { .. } => {
                 let request = EvaluateDecisionRequest::latest(id_of(probe))
                     .with_variables(Value::Object(variables));
-                let answer = self.client.evaluate_decision(request).await?;
-                Ok(match answer.decision_output.as_str() {
-                    "true" => Answer::Hit(true),
-                    "false" => Answer::Hit(false),
-                    _ => Answer::Failed,
+                let response = self.client.evaluate_decision(request).await?;
+                Ok(match response.decision_output.as_str() {
+                    "true" => Response::Hit(true),
+                    "false" => Response::Hit(false),
+                    _ => Response::Failed,
                 })
             }
         }
     }
 
-    /// Deletes what was deployed. What cannot be deleted stays; it does no harm.
-    pub(crate) async fn tidy(&self) {
+    /// Deletes the deployed resources. It stops at the first error: leftovers are harmless.
+    pub(crate) async fn clean_up(&self) {
         for key in &self.deployed {
             let request = DeleteResourceRequest { resource_key: *key, ..Default::default() };
             if self.client.delete_resource(request).await.is_err() {
@@ -141,7 +141,7 @@ impl Broker {
     }
 }
 
-/// The key by which a resource is deleted: decisions go with their graph.
+/// The key that deletes a resource. Decisions are deleted with their requirements graph.
 fn key_of(metadata: Metadata) -> Option<i64> {
     match metadata {
         Metadata::Process(process) => Some(process.process_definition_key),

@@ -1,8 +1,7 @@
-//! Compares what a broker answers with what Skep promises: tables of cases are made into probes,
-//! the probes are deployed and run there, and the answers are held against the tables.
+//! FEEL conformance test: turns tables of cases into probes, runs them on a broker, and compares the results.
 //!
-//! [`table`] reads the cases, [`probe`] decides how each is asked, [`model`] writes the BPMN and
-//! DMN, [`broker`] runs them, [`verdict`] judges the answers, and [`run`] does all of it in turn.
+//! [`table`] reads the cases, [`probe`] derives their expressions, [`model`] writes the BPMN and DMN, [`broker`] runs
+//! them, [`verdict`] compares the responses, and [`run`] drives these steps.
 
 pub(crate) mod broker;
 mod model;

@@ -1,9 +1,9 @@
 //! The BPMN and DMN of the probes.
 //!
-//! A failing expression raises an incident, at which an instance stands still. A timer around the
-//! expressions ends it then, so that whoever waits for the result gets one without the variable.
+//! A failing expression raises an incident, which blocks the instance. A boundary timer then ends it, so the caller
+//! gets a result without the variable.
 
-use super::probe::{PATIENCE_VARIABLE, Probe, Question, TEXT_VARIABLE, VALUE_VARIABLE};
+use super::probe::{Probe, Query, TEXT_VARIABLE, TIMEOUT_VARIABLE, VALUE_VARIABLE};
 
 /// The id of a probe's process or decision.
 pub(crate) fn id_of(probe: &Probe) -> String {
@@ -17,11 +17,11 @@ pub(crate) fn resource(probes: &[Probe]) -> (String, String) {
     let mut body = String::new();
     let mut decisions = false;
     for probe in probes {
-        match &probe.question {
-            Question::Expression { text, value, .. } => {
+        match &probe.query {
+            Query::Expression { text, value, .. } => {
                 body.push_str(&process(&id_of(probe), text, value.as_deref()));
             }
-            Question::UnaryTests { input, tests } => {
+            Query::UnaryTests { input, tests } => {
                 decisions = true;
                 body.push_str(&decision(&id_of(probe), input, tests));
             }
@@ -81,7 +81,7 @@ fn process(id: &str, text: &str, value: Option<&str>) -> String {
     </subProcess>
     <endEvent id="{id}_end"/>
     <boundaryEvent id="{id}_late" attachedToRef="{id}_work"><timerEventDefinition>
-      <timeDuration>={PATIENCE_VARIABLE}</timeDuration>
+      <timeDuration>={TIMEOUT_VARIABLE}</timeDuration>
     </timerEventDefinition></boundaryEvent>
     <endEvent id="{id}_given_up"/>{begin}{end}{late}
   </process>"#
@@ -111,7 +111,7 @@ fn decision(id: &str, input: &str, tests: &str) -> String {
     )
 }
 
-/// Text as it stands in XML, in an attribute too, where a plain line break would become a space.
+/// Escapes text for XML, including attributes, in which a literal line break would become a space.
 fn escaped(text: &str) -> String {
     skep_text::markup::escaped(text)
         .replace('\n', "&#10;")

@@ -1,5 +1,4 @@
-//! How a case is asked: which expressions a probe evaluates, with which variables, and what a
-//! variable with the result has to be.
+//! Turns a case into a probe: the expressions to evaluate, their variables, and the expected result variable.
 
 use std::collections::BTreeMap;
 
@@ -7,48 +6,48 @@ use skep_feel::{Environment, Expression, NoVariables, Value};
 
 use super::table::Case;
 
-/// The result as text: what `string` makes of a list of it.
+/// The result as text: `string([result])`.
 pub(crate) const TEXT_VARIABLE: &str = "skepText";
 /// The result itself, as the broker stores it.
 pub(crate) const VALUE_VARIABLE: &str = "skepValue";
-/// How long a probe may stand still before it gives up, an ISO 8601 duration.
-pub(crate) const PATIENCE_VARIABLE: &str = "skepPatience";
+/// The timeout of a probe, as an ISO 8601 duration.
+pub(crate) const TIMEOUT_VARIABLE: &str = "skepPatience";
 /// The input of unary tests.
 const INPUT_VARIABLE: &str = "skepInput";
 
 /// A case, ready to be deployed.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Probe {
-    /// Which of the cases this is.
+    /// The index of the case.
     pub(crate) case: usize,
-    /// What is evaluated.
-    pub(crate) question: Question,
+    /// The expression or unary tests.
+    pub(crate) query: Query,
     /// The variables that the probe starts with.
     pub(crate) variables: serde_json::Map<String, serde_json::Value>,
 }
 
 /// What a probe evaluates.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Question {
+pub(crate) enum Query {
     /// A process evaluates expressions.
     Expression {
-        /// Gives the result as text.
+        /// Evaluates to the result as text.
         text: String,
-        /// Gives the result itself; none if it cannot be a variable (a function, a range).
+        /// Evaluates to the result itself; `None` if a variable cannot hold it (a function, a range).
         value: Option<String>,
-        /// What that variable has to be; none if Skep itself does not give what the table says.
+        /// The expected value of that variable; `None` if Skep's own result differs from the table's.
         expected: Option<serde_json::Value>,
     },
-    /// A decision table holds unary tests against an input.
+    /// A decision table evaluates unary tests against an input.
     UnaryTests {
-        /// Gives the input.
+        /// The input expression.
         input: String,
         /// The tests.
         tests: String,
     },
 }
 
-/// Makes the probe of a case, or says why no broker can be asked.
+/// The probe of a case, or the reason to skip it.
 pub(crate) fn probe(number: usize, case: &Case) -> Result<Probe, String> {
     if ["now(", "today("].iter().any(|clock| case.text.contains(clock)) {
         return Err("the result depends on the clock".to_owned());
@@ -59,8 +58,8 @@ pub(crate) fn probe(number: usize, case: &Case) -> Result<Probe, String> {
     if case.unary && json.is_none() && values.len() > 1 {
         return Err("unary tests with variables that JSON cannot represent".to_owned());
     }
-    let question = if case.unary {
-        Question::UnaryTests {
+    let query = if case.unary {
+        Query::UnaryTests {
             input: match (&json, values.contains_key("?")) {
                 (Some(_), _) | (None, false) => INPUT_VARIABLE.to_owned(),
                 (None, true) => format!("get value({}, \"?\")", case.variables),
@@ -73,9 +72,9 @@ pub(crate) fn probe(number: usize, case: &Case) -> Result<Probe, String> {
             None => within(&values, case),
         };
         let expected = variable_of(case, &values);
-        // Alone, a text that is no expression cannot be saved by the brackets around it.
+        // Invalid text is also evaluated alone, because the brackets around it could make it valid.
         let alone = expected.is_some() || Expression::parse(&case.text).is_err();
-        Question::Expression {
+        Query::Expression {
             // The line break ends a comment at the end of the case.
             text: format!("string([({inner}\n)])"),
             value: alone.then_some(inner),
@@ -86,7 +85,7 @@ pub(crate) fn probe(number: usize, case: &Case) -> Result<Probe, String> {
     if let Some(input) = variables.remove("?") {
         variables.insert(INPUT_VARIABLE.to_owned(), input);
     }
-    Ok(Probe { case: number, question, variables })
+    Ok(Probe { case: number, query, variables })
 }
 
 /// The variables of a case; none if they are no context.
@@ -108,13 +107,13 @@ fn as_json(values: &BTreeMap<String, Value>) -> Option<serde_json::Map<String, s
         .collect()
 }
 
-/// A value as JSON, on the way through the store's format.
+/// A value as JSON, after a round trip through MessagePack.
 fn stored(value: &Value) -> Option<serde_json::Value> {
     let stored = Value::from_msgpack(&value.to_msgpack()).ok()?;
     serde_json::from_str(&stored.to_json()).ok()
 }
 
-/// Whether JSON turns the value into something else.
+/// Whether the value changes in that round trip.
 fn holds_more_than_json(value: &Value) -> bool {
     Value::from_msgpack(&value.to_msgpack()).ok().as_ref() != Some(value)
 }
@@ -129,7 +128,7 @@ fn within(values: &BTreeMap<String, Value>, case: &Case) -> String {
     format!("{context}skepResult: {}\n}}.skepResult", case.text)
 }
 
-/// What a variable has to be that holds the result, by Skep's own evaluation.
+/// The expected result variable, by Skep's own evaluation.
 fn variable_of(case: &Case, values: &BTreeMap<String, Value>) -> Option<serde_json::Value> {
     let expression = Expression::parse(&case.text).ok()?;
     let value = expression.evaluate(values, &Environment::at(0)).ok()?.value;

@@ -1,14 +1,14 @@
-//! Asks a broker all cases and judges its answers.
+//! Runs all cases on a broker and compares the results.
 
 use indicatif::ProgressBar;
 
 use super::broker::Broker;
-use super::probe::{Probe, Question, probe};
+use super::probe::{Query, probe};
 use super::table::Case;
-use super::verdict::{Answer, Verdict, deserves_patience, judge};
+use super::verdict::{Response, Verdict, judge, needs_retry};
 use crate::failure::Failure;
 
-/// Asks everything; one verdict for each case.
+/// Returns one verdict for each case.
 pub(crate) async fn verdicts(
     broker: &mut Broker,
     cases: &[Case],
@@ -24,7 +24,7 @@ pub(crate) async fn verdicts(
     for (number, case) in cases.iter().enumerate() {
         match probe(number, case) {
             Err(reason) => give(number, Verdict::Skipped(reason)),
-            Ok(probe) if matches!(probe.question, Question::Expression { .. }) => {
+            Ok(probe) if matches!(probe.query, Query::Expression { .. }) => {
                 expressions.push(probe);
             }
             Ok(probe) => tests.push(probe),
@@ -35,30 +35,23 @@ pub(crate) async fn verdicts(
         let deployed = broker.deploy(&probes, |count| bar.inc(count as u64)).await?;
         let none_taken = deployed.accepted.is_empty();
         bar.set_message("evaluating");
-        let mut answers = broker.ask_all(deployed.accepted, || bar.inc(1)).await?;
-        answers.extend(deployed.refused.into_iter().map(|probe| (probe, Answer::Refused)));
-        for (probe, answer) in answers {
+        let mut responses = broker.evaluate_all(deployed.accepted, || bar.inc(1)).await?;
+        responses.extend(deployed.refused.into_iter().map(|probe| (probe, Response::Refused)));
+        for (probe, response) in responses {
             let Some(case) = cases.get(probe.case) else { continue };
             let verdict = if none_taken && case.expected != "PARSE" {
                 Verdict::Skipped("the broker rejects every case of this kind".to_owned())
             } else {
-                judge(case, &probe, &patient(broker, case, &probe, answer).await?)
+                // An unexpected failure may only be the timeout of a slow broker.
+                let response = if needs_retry(case, &response) {
+                    broker.retry(&probe).await?
+                } else {
+                    response
+                };
+                judge(case, &probe, &response)
             };
             give(probe.case, verdict);
         }
     }
     Ok(verdicts)
-}
-
-/// Asks a probe again that failed and should not have: the broker may only have been slow.
-async fn patient(
-    broker: &Broker,
-    case: &Case,
-    probe: &Probe,
-    answer: Answer,
-) -> Result<Answer, Failure> {
-    if deserves_patience(case, &answer) {
-        return Ok(broker.ask_again(probe).await?);
-    }
-    Ok(answer)
 }

@@ -1,9 +1,8 @@
 //! The tables of FEEL cases: one case a line, `expression | variables | result | warnings`.
 //!
-//! `unary tests` alone on a line begins a part whose expressions are unary tests; `⏎` in an
-//! expression is a line break; `#` begins a comment. Two comments say more: `#   RESULT` right
-//! after a case is what Camunda's own FEEL gives where Skep differs on purpose, and `# since 8.7`
-//! says that the cases after it are of that version of Camunda.
+//! `unary tests` alone on a line begins a section of unary tests; `⏎` in an expression is a line break; `#` begins a
+//! comment. Two comments have a meaning: `#   RESULT` right after a case is Camunda's result where Skep differs on
+//! purpose, and `# since 8.7` names the Camunda version that the following cases need.
 
 /// A table's name and text.
 macro_rules! embedded {
@@ -33,19 +32,19 @@ pub(crate) const TABLES: &[(&str, &str)] = &[
     embedded!("zeebe.txt"),
 ];
 
-/// What separates the fields of a line.
+/// The field separator.
 const SEPARATOR: &str = " | ";
 
-/// What begins the comment with the result of Camunda's own FEEL.
-const ELSEWHERE: &str = "#   ";
+/// The prefix of the comment with Camunda's result.
+const CAMUNDA_RESULT: &str = "#   ";
 
-/// What begins the comment with the version of the cases that follow.
+/// The prefix of the comment with the version of the following cases.
 const SINCE: &str = "# since ";
 
 /// One case of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Case {
-    /// File and line, for people.
+    /// File and line, as `name:line`.
     pub(crate) place: String,
     /// The expression, or the unary tests.
     pub(crate) text: String,
@@ -55,8 +54,8 @@ pub(crate) struct Case {
     pub(crate) expected: String,
     /// Whether the text is unary tests; the input is the variable `?`.
     pub(crate) unary: bool,
-    /// What Camunda gives where Skep differs on purpose.
-    pub(crate) elsewhere: Option<String>,
+    /// Camunda's result, where Skep differs on purpose.
+    pub(crate) camunda_result: Option<String>,
     /// The version of Camunda that has this first, if it is newer than the tables' own.
     pub(crate) since: Option<String>,
 }
@@ -70,9 +69,9 @@ pub(crate) fn read(name: &str, text: &str) -> Result<Vec<Case>, String> {
         let case_before = std::mem::replace(&mut after_case, false);
         if let Some(version) = line.strip_prefix(SINCE) {
             since = Some(version.trim().to_owned());
-        } else if let Some(result) = line.strip_prefix(ELSEWHERE).filter(|_| case_before) {
+        } else if let Some(result) = line.strip_prefix(CAMUNDA_RESULT).filter(|_| case_before) {
             if let Some(case) = cases.last_mut() {
-                case.elsewhere = Some(result.trim().to_owned());
+                case.camunda_result = Some(result.trim().to_owned());
             }
         } else if line.trim() == "unary tests" {
             unary = true;
@@ -89,7 +88,7 @@ pub(crate) fn read(name: &str, text: &str) -> Result<Vec<Case>, String> {
                 variables: variables.to_owned(),
                 expected: expected.to_owned(),
                 unary,
-                elsewhere: None,
+                camunda_result: None,
                 since: since.clone(),
             });
             after_case = true;

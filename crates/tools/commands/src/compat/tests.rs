@@ -9,10 +9,10 @@ use skep_gateway::management::{LogControl, LogLevel};
 
 use super::broker::Broker;
 use super::model::resource;
-use super::probe::{Probe, Question, probe};
+use super::probe::{Probe, Query, probe};
 use super::run::verdicts;
 use super::table::{Case, TABLES, read};
-use super::verdict::{Answer, Verdict, deserves_patience, judge};
+use super::verdict::{Response, Verdict, judge, needs_retry};
 use skep_config::settings::{DATA_DIR, GRPC_PORT, IN_MEMORY, MANAGEMENT_PORT, REST_PORT};
 use skep_config::{ServerConfig, ServerOptions};
 use skep_server::{self as server, Server, reachable};
@@ -29,8 +29,8 @@ fn of(case: &Case) -> Probe {
     probe(0, case).expect("a probe")
 }
 
-fn said(text: serde_json::Value) -> Answer {
-    Answer::Variables(text.as_object().expect("an object").clone())
+fn said(text: serde_json::Value) -> Response {
+    Response::Variables(text.as_object().expect("an object").clone())
 }
 
 #[test]
@@ -50,9 +50,9 @@ fn every_table_of_the_folder_is_embedded_and_reads() {
 fn a_table_tells_places_and_what_camunda_gives() {
     let cases = read("t", "# x\n1 = \"1\" |  | false | W\n#   null\n\n#   no case\n# since 8.7\na⏎b | {a:1} | 2\nunary tests\n> 1 | {\"?\":2} | true").expect("reads");
     let [first, second, third] = &cases[..] else { panic!("{cases:?}") };
-    assert_eq!((first.place.as_str(), first.elsewhere.as_deref()), ("t:2", Some("null")));
+    assert_eq!((first.place.as_str(), first.camunda_result.as_deref()), ("t:2", Some("null")));
     assert_eq!((second.text.as_str(), second.since.as_deref()), ("a\nb", Some("8.7")));
-    assert!(third.unary && third.elsewhere.is_none());
+    assert!(third.unary && third.camunda_result.is_none());
     assert_eq!(
         read("t", "1 + 1 | 2").unwrap_err(),
         "t:1: expected `expression | variables | result`"
@@ -62,19 +62,19 @@ fn a_table_tells_places_and_what_camunda_gives() {
 #[test]
 fn a_probe_asks_for_the_text_and_the_variable() {
     let probe = of(&case("x + 1 | {x: 1} | 2"));
-    let question = Question::Expression {
+    let query = Query::Expression {
         text: "string([(x + 1\n)])".into(),
         value: Some("x + 1".into()),
         expected: Some(json!(2)),
     };
-    assert_eq!(probe.question, question);
+    assert_eq!(probe.query, query);
     assert_eq!(probe.variables["x"], json!(1));
 }
 
 #[test]
 fn functions_and_ranges_are_asked_as_text_only() {
     for line in ["function(x) x |  | function(x)", "[[1..3]] |  | [[1..3]]", "1 |  | 2"] {
-        let Question::Expression { value, .. } = of(&case(line)).question else { panic!("{line}") };
+        let Query::Expression { value, .. } = of(&case(line)).query else { panic!("{line}") };
         assert_eq!(value, None, "{line}");
     }
 }
@@ -82,7 +82,7 @@ fn functions_and_ranges_are_asked_as_text_only() {
 #[test]
 fn what_is_no_expression_is_asked_without_brackets_too() {
     let probe = of(&case("5 in 1..10 |  | PARSE"));
-    let Question::Expression { value, expected, .. } = probe.question else { panic!() };
+    let Query::Expression { value, expected, .. } = probe.query else { panic!() };
     assert_eq!((value.as_deref(), expected), (Some("5 in 1..10"), None));
 }
 
@@ -90,7 +90,7 @@ fn what_is_no_expression_is_asked_without_brackets_too() {
 fn variables_that_json_cannot_hold_are_defined_by_feel() {
     let probe = of(&case("d.year | {d: @\"2020-01-01\"} | 2020"));
     assert!(probe.variables.is_empty());
-    let Question::Expression { value, expected, .. } = probe.question else { panic!() };
+    let Query::Expression { value, expected, .. } = probe.query else { panic!() };
     let expression = value.expect("a variable");
     assert_eq!(expected, Some(json!(2020)));
     let found = skep_feel::Expression::parse(&expression)
@@ -106,8 +106,8 @@ fn unary_tests_take_their_input_from_a_variable_or_from_feel() {
     assert_eq!(plain.variables, *json!({"skepInput": 2, "y": 1}).as_object().expect("an object"));
     let dated = of(&unary("> @\"2020-01-01\" | {\"?\": @\"2020-01-02\"} | true"));
     assert_eq!(
-        dated.question,
-        Question::UnaryTests {
+        dated.query,
+        Query::UnaryTests {
             input: "get value({\"?\": @\"2020-01-02\"}, \"?\")".into(),
             tests: "> @\"2020-01-01\"".into()
         }
@@ -133,7 +133,7 @@ fn models_keep_every_character_of_an_expression() {
 fn an_answer_agrees_by_text_and_by_variable() {
     let one = case("x |  | 1");
     let mut probe = of(&one);
-    probe.question = Question::Expression {
+    probe.query = Query::Expression {
         text: String::new(),
         value: Some(String::new()),
         expected: Some(json!([1, {"a": 2}])),
@@ -153,41 +153,41 @@ fn an_answer_agrees_by_text_and_by_variable() {
 fn differences_are_known_where_the_table_says_so() {
     let known = case("1 = \"1\" |  | false\n#   null");
     let probe = of(&known);
-    let answer = said(json!({"skepText": "[null]", "skepValue": null}));
-    assert_eq!(judge(&known, &probe, &answer), Verdict::Known("null".into()));
+    let response = said(json!({"skepText": "[null]", "skepValue": null}));
+    assert_eq!(judge(&known, &probe, &response), Verdict::Known("null".into()));
     let newer = case("# since 8.8\nfromAi(1) |  | 1");
-    let Verdict::Known(found) = judge(&newer, &of(&newer), &answer) else { panic!() };
+    let Verdict::Known(found) = judge(&newer, &of(&newer), &response) else { panic!() };
     assert_eq!(found, "null (Camunda has it since 8.8)");
     let plain = case("1 |  | 2");
-    assert_eq!(judge(&plain, &of(&plain), &answer), Verdict::Differs("null".into()));
+    assert_eq!(judge(&plain, &of(&plain), &response), Verdict::Differs("null".into()));
 }
 
 #[test]
 fn texts_are_compared_without_their_escapes() {
     let quoted = case("\"a\\\"b\" |  | \"a\\\"b\"");
     assert_eq!(quoted.expected, r#""a\"b""#);
-    let answer = said(json!({"skepText": "[\"a\"b\"]", "skepValue": "a\"b"}));
-    assert_eq!(judge(&quoted, &of(&quoted), &answer), Verdict::Agrees);
+    let response = said(json!({"skepText": "[\"a\"b\"]", "skepValue": "a\"b"}));
+    assert_eq!(judge(&quoted, &of(&quoted), &response), Verdict::Agrees);
 }
 
 #[test]
 fn refusals_and_failures_are_results() {
     let refused = case("( |  | PARSE");
-    assert_eq!(judge(&refused, &of(&refused), &Answer::Refused), Verdict::Agrees);
+    assert_eq!(judge(&refused, &of(&refused), &Response::Refused), Verdict::Agrees);
     let failing = case("assert(1, false) |  | FAIL");
     let probe = of(&failing);
     assert_eq!(judge(&failing, &probe, &said(json!({}))), Verdict::Agrees);
-    assert!(!deserves_patience(&failing, &said(json!({}))));
+    assert!(!needs_retry(&failing, &said(json!({}))));
     let slow = case("1 |  | 1");
-    assert!(deserves_patience(&slow, &said(json!({}))));
+    assert!(needs_retry(&slow, &said(json!({}))));
     assert_eq!(judge(&slow, &of(&slow), &said(json!({}))), Verdict::Differs("FAIL".into()));
 }
 
 #[test]
 fn unary_tests_do_not_tell_null_from_false() {
     let case = unary("\"a\" | {\"?\": 1} | null");
-    assert_eq!(judge(&case, &of(&case), &Answer::Hit(false)), Verdict::Agrees);
-    assert_eq!(judge(&case, &of(&case), &Answer::Hit(true)), Verdict::Differs("true".into()));
+    assert_eq!(judge(&case, &of(&case), &Response::Hit(false)), Verdict::Agrees);
+    assert_eq!(judge(&case, &of(&case), &Response::Hit(true)), Verdict::Differs("true".into()));
 }
 
 #[test]
@@ -222,7 +222,7 @@ unary tests
         let client = Client::connect(&address, Options::default()).await.expect("a client");
         let mut broker = Broker::new(client);
         let verdicts = verdicts(&mut broker, &cases, &ProgressBar::hidden()).await;
-        broker.tidy().await;
+        broker.clean_up().await;
         server.stop().await;
         verdicts.expect("answers")
     });

@@ -1,47 +1,51 @@
-//! Holds an answer against its case.
+//! Compares a broker's response with the expected result.
 
 use serde_json::{Value, json};
 
-use super::probe::{Probe, Question, TEXT_VARIABLE, VALUE_VARIABLE};
+use super::probe::{Probe, Query, TEXT_VARIABLE, VALUE_VARIABLE};
 use super::table::Case;
 
-/// What a broker said to a probe.
+/// A broker's response to a probe.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Answer {
+pub(crate) enum Response {
     /// The expression was refused when it was deployed.
     Refused,
     /// An instance of the process ended with these variables.
     Variables(serde_json::Map<String, Value>),
-    /// The unary tests hold, or do not.
+    /// Whether the unary tests matched.
     Hit(bool),
     /// The evaluation failed.
     Failed,
 }
 
-/// How an answer and its case go together.
+/// The result of the comparison.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// The broker gives what the table says.
+    /// The result is the expected one.
     Agrees,
-    /// The broker gives what the table says that Camunda gives instead, or has not got it yet.
+    /// The result is Camunda's documented one, or the case needs a newer Camunda.
     Known(String),
-    /// The broker gives this.
+    /// Any other result.
     Differs(String),
-    /// The case was not asked, for this reason.
+    /// The case was not run, for this reason.
     Skipped(String),
 }
 
-/// Judges an answer.
-pub(crate) fn judge(case: &Case, probe: &Probe, answer: &Answer) -> Verdict {
-    let found = shown(answer);
+/// Compares a response with its case.
+pub(crate) fn judge(case: &Case, probe: &Probe, response: &Response) -> Verdict {
+    let found = shown(response);
     let expected = expected_of(case, &case.expected);
     if found == expected {
-        return match wrong_variable(probe, answer) {
+        return match wrong_variable(probe, response) {
             Some(difference) => Verdict::Differs(difference),
             None => Verdict::Agrees,
         };
     }
-    if case.elsewhere.as_ref().is_some_and(|elsewhere| found == expected_of(case, elsewhere)) {
+    if case
+        .camunda_result
+        .as_ref()
+        .is_some_and(|camunda_result| found == expected_of(case, camunda_result))
+    {
         return Verdict::Known(found);
     }
     match &case.since {
@@ -50,14 +54,14 @@ pub(crate) fn judge(case: &Case, probe: &Probe, answer: &Answer) -> Verdict {
     }
 }
 
-/// Whether another try, with more patience, may give another answer.
-pub(crate) fn deserves_patience(case: &Case, answer: &Answer) -> bool {
-    let found = shown(answer);
-    found == "FAIL" && case.expected != "FAIL" && case.elsewhere.as_deref() != Some("FAIL")
+/// Whether a retry with a longer timeout may have another result.
+pub(crate) fn needs_retry(case: &Case, response: &Response) -> bool {
+    let found = shown(response);
+    found == "FAIL" && case.expected != "FAIL" && case.camunda_result.as_deref() != Some("FAIL")
 }
 
-/// A result of a table as a probe shows it: a decision table does not tell false from null, and
-/// texts in a list are quoted, but not escaped.
+/// An expected result in the form that a probe returns: a decision table does not distinguish false from null, and
+/// strings in a list are quoted but not escaped.
 fn expected_of(case: &Case, result: &str) -> String {
     if case.unary && result == "null" {
         return "false".to_owned();
@@ -68,13 +72,13 @@ fn expected_of(case: &Case, result: &str) -> String {
     }
 }
 
-/// An answer as the tables show results.
-fn shown(answer: &Answer) -> String {
-    match answer {
-        Answer::Refused => "PARSE".to_owned(),
-        Answer::Failed => "FAIL".to_owned(),
-        Answer::Hit(hit) => hit.to_string(),
-        Answer::Variables(variables) => match variables.get(TEXT_VARIABLE) {
+/// A response in the notation of the tables.
+fn shown(response: &Response) -> String {
+    match response {
+        Response::Refused => "PARSE".to_owned(),
+        Response::Failed => "FAIL".to_owned(),
+        Response::Hit(hit) => hit.to_string(),
+        Response::Variables(variables) => match variables.get(TEXT_VARIABLE) {
             None => "FAIL".to_owned(),
             Some(Value::String(list)) => {
                 let inside = list.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
@@ -85,10 +89,10 @@ fn shown(answer: &Answer) -> String {
     }
 }
 
-/// What is wrong with the variable that holds the result, if anything is.
-fn wrong_variable(probe: &Probe, answer: &Answer) -> Option<String> {
-    let (Question::Expression { expected: Some(expected), .. }, Answer::Variables(variables)) =
-        (&probe.question, answer)
+/// How the result variable differs from the expected one, if it does.
+fn wrong_variable(probe: &Probe, response: &Response) -> Option<String> {
+    let (Query::Expression { expected: Some(expected), .. }, Response::Variables(variables)) =
+        (&probe.query, response)
     else {
         return None;
     };
@@ -115,7 +119,7 @@ fn same(left: &Value, right: &Value) -> bool {
     }
 }
 
-/// A judged case for programs.
+/// A case and its result as JSON.
 pub(crate) fn as_json(case: &Case, found: &str) -> Value {
     json!({
         "place": case.place,

@@ -8,9 +8,9 @@ use skep_bpmn::Violation;
 use skep_bpmn::connectors::usages;
 use skep_client::Client;
 use skep_rest_model::connectors::Connector;
+use skep_terminal::http::typed;
 
 use super::ModelFile;
-use crate::rest::typed;
 use crate::search::search_history;
 
 /// The connectors of a deployed process, each with its JSON; none if the server does not report them.
@@ -38,7 +38,7 @@ pub(crate) fn warn(files: &mut [ModelFile], served: &BTreeSet<String>) {
     }
 }
 
-/// Like [`warn`], after asking the server about the `resources` that were deployed.
+/// Like [`warn`], after querying which connectors the server provides for the deployed `resources`.
 pub(crate) async fn warn_unserved(client: &Client, files: &mut [ModelFile], resources: &[Value]) {
     let processes = resources.iter().filter(|it| it["kind"] == "process");
     let keys: BTreeMap<_, _> =

@@ -8,10 +8,10 @@ use walkdir::{DirEntry, WalkDir};
 use crate::failure::Failure;
 use crate::limits::{FOLDER_DEPTH_MAX, MODELS_MAX};
 
-/// Endings of the files that are taken from a folder.
+/// Extensions of the files that are taken from a folder.
 const ENDINGS: [&str; 3] = [".bpmn", ".dmn", ".form"];
 
-/// Folders of what programs make: copies of models are in there.
+/// Build and dependency folders, which contain copies of models.
 const SKIPPED: [&str; 2] = ["node_modules", "target"];
 
 /// A file, and the folder that it was found in.

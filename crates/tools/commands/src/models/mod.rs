@@ -1,4 +1,4 @@
-//! The files that a command is given: single ones, and all models of folders.
+//! Reads and validates the model files and folders on the command line.
 
 pub(crate) mod connectors;
 mod folder;
@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use skep_bpmn::Violation;
 use skep_engine::{Trial, try_deployment};
+use skep_env::{Clock, SystemClock};
 use skep_protocol::ResourceRecord;
 
 use crate::failure::Failure;
@@ -17,11 +18,11 @@ use crate::variables;
 
 pub(crate) use names::plain as plain_name;
 
-/// A file that was read, with what a deployment would say about it.
+/// A file with the result of its validation.
 #[derive(Debug)]
 pub(crate) struct ModelFile {
     pub(crate) path: PathBuf,
-    /// What a server knows it by, and its bytes.
+    /// Its resource name and content.
     pub(crate) resource: ResourceRecord,
     pub(crate) trial: Trial,
     pub(crate) connectors: Vec<skep_bpmn::connectors::Usage>,
@@ -34,16 +35,16 @@ pub(crate) fn read(arguments: &[PathBuf]) -> Result<Vec<ModelFile>, Failure> {
     let paths = found.into_iter().map(|found| found.path).zip(names);
     let read = paths.map(|(path, name)| Ok((variables::read_file(&path)?, path, name)));
     let files: Vec<(Vec<u8>, PathBuf, String)> = read.collect::<Result<_, Failure>>()?;
-    Ok(tried(files))
+    Ok(validate(files))
 }
 
-/// What a deployment of all these would say about each.
-pub(crate) fn tried(files: Vec<(Vec<u8>, PathBuf, String)>) -> Vec<ModelFile> {
+/// Validates the files as one deployment.
+pub(crate) fn validate(files: Vec<(Vec<u8>, PathBuf, String)>) -> Vec<ModelFile> {
     let (paths, resources): (Vec<_>, Vec<_>) = files
         .into_iter()
         .map(|(content, path, name)| (path, ResourceRecord { name, content: content.into() }))
         .unzip();
-    let trials = try_deployment(&resources, now_ms());
+    let trials = try_deployment(&resources, SystemClock.now_ms());
     paths
         .into_iter()
         .zip(resources)
@@ -57,22 +58,17 @@ pub(crate) fn tried(files: Vec<(Vec<u8>, PathBuf, String)>) -> Vec<ModelFile> {
         .collect()
 }
 
-fn now_ms() -> i64 {
-    let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    since.ok().and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or_default()
-}
-
-/// A finding as a compiler says it: editors find the place.
+/// A finding in compiler format, `file:line: severity: message`, which editors can follow.
 pub(crate) fn as_line(path: &Path, severity: &str, found: &Violation) -> String {
     let place = match found.line {
         0 => path.display().to_string(),
         line => format!("{}:{line}", path.display()),
     };
-    format!("{place}: {severity}: {}", said(found).replace('\n', "\n    "))
+    format!("{place}: {severity}: {}", describe(found).replace('\n', "\n    "))
 }
 
 /// A finding without its file and line.
-pub(crate) fn said(found: &Violation) -> String {
+pub(crate) fn describe(found: &Violation) -> String {
     let element = match (found.element_id.as_str(), found.element_name.as_str()) {
         ("", _) => String::new(),
         (id, name) if name.is_empty() || name == id => format!("`{id}`: "),
@@ -81,7 +77,7 @@ pub(crate) fn said(found: &Violation) -> String {
     format!("{element}{}", found.reason)
 }
 
-/// A finding for programs. Fields are only ever added.
+/// A finding as JSON. Fields are only ever added.
 pub(crate) fn as_json(path: &Path, severity: &str, found: &Violation) -> Value {
     let known = |text: &str| if text.is_empty() { Value::Null } else { json!(text) };
     json!({

@@ -1,4 +1,4 @@
-//! What a server knows files by: their plain names, as when each is deployed alone.
+//! The resource names of files: their file names, as in a deployment of each alone.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use super::folder::Found;
 use crate::failure::Failure;
 
-/// A name for each file that no other has: the path in its folder where several files are called the same.
+/// A unique name for each file. Files with the same name get their path in the folder, or else their whole path.
 pub(super) fn unique(files: &[Found]) -> Result<Vec<String>, Failure> {
     let mut names = files.iter().map(|it| plain(&it.path)).collect::<Result<Vec<_>, _>>()?;
     for longer in [in_folder, whole] {

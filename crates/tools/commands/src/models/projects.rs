@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
-use super::{ModelFile, tried};
+use super::{ModelFile, validate};
 
 /// Checks the files again by project, if there are several. Returns the number of projects.
 pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
@@ -22,7 +22,7 @@ pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
     }
     let mut count = 0;
     for project in projects.into_values() {
-        let mut project = tried(project);
+        let mut project = validate(project);
         count += separate(&mut project);
         files.append(&mut project);
     }
@@ -30,7 +30,7 @@ pub(crate) fn separate(files: &mut Vec<ModelFile>) -> usize {
     count
 }
 
-/// Checks each version of a model with the files that have no rival. Returns the number of deployments.
+/// Checks each version of a model with the files that conflict with no other. Returns the number of deployments.
 fn separate_versions(files: &mut [ModelFile]) -> usize {
     let is_version = |at: usize| {
         let stem = files[at]
@@ -51,7 +51,7 @@ fn separate_versions(files: &mut [ModelFile]) -> usize {
         let entry = |file: &ModelFile| {
             (file.resource.content.to_vec(), file.path.clone(), file.resource.name.clone())
         };
-        let checked = tried(members.iter().map(|at| entry(&files[*at])).collect());
+        let checked = validate(members.iter().map(|at| entry(&files[*at])).collect());
         members.into_iter().zip(checked).for_each(|(at, file)| files[at] = file);
     }
     versions.len().max(1)

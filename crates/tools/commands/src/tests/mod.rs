@@ -1,5 +1,7 @@
 //! Checks of the command definitions and of the examples in their help.
 
+mod aliases;
+mod deployed;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod documented;
 
@@ -17,7 +19,8 @@ fn every_leaf(command: &clap::Command, path: &str, visit: &mut impl FnMut(&str, 
     if command.get_subcommands().next().is_none() {
         visit(path.trim(), command);
     }
-    for inner in command.get_subcommands() {
+    // The aliases refer to the commands that have the examples.
+    for inner in command.get_subcommands().filter(|it| path != " skep" || !it.is_hide_set()) {
         every_leaf(inner, &path, visit);
     }
 }

@@ -10,7 +10,7 @@ use skep_terminal::failure::Failure;
 use super::FolderArgs;
 use crate::cluster::admin;
 
-/// Pause between two looks for more.
+/// Poll interval of `--follow`.
 const FOLLOW_PAUSE: Duration = Duration::from_millis(100);
 
 /// Bytes of the log that are held at a time.

@@ -1,29 +1,35 @@
-//! `skep cluster add` and `remove`: nodes that come to a cluster that works, and leave it.
+//! `skep cluster add` and `remove`: change the nodes of a running local cluster.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::json;
+use serde_json::{Value, json};
+use skep_client::AccessProblem;
 use skep_rest_model::management::cluster::{Cluster, Operation};
 use skep_terminal::connection::GlobalConnection;
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
+use skep_terminal::http::{self, usual_advice};
 use skep_terminal::output::Format;
+use skep_terminal::server::Server;
 
-use super::{FolderArgs, change};
-use crate::cluster::admin::Admin;
+use super::FolderArgs;
+use crate::cluster::admin::{self, Admin};
 use crate::cluster::health::{self, Health};
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, Node, NodeState};
 use crate::response::typed;
 
-/// How long a new node may take until it answers.
-const ANSWER_MAX: Duration = Duration::from_secs(30);
+/// How long a new node may take to respond.
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Pause between two questions whether it does.
-const ASK_PAUSE: Duration = Duration::from_millis(20);
+/// Poll interval of its health.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Timeout of a management request: a node may forward it to the coordinator.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What can be added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -64,10 +70,10 @@ impl AddArgs {
         let name = admin.add_node(kind)?;
         let (_, state) = admin.release();
         let node = state.node(&name)?;
-        let began = std::time::Instant::now();
-        // One that joins is not ready before it has something to do; it answers.
+        let began = Instant::now();
+        // A joining broker is not ready until it has replicas, so a response is enough.
         while health::health(node) == Health::Silent {
-            if began.elapsed() > ANSWER_MAX {
+            if began.elapsed() > START_TIMEOUT {
                 return Err(Failure::guided(
                     7,
                     format!("{name} does not respond"),
@@ -76,7 +82,7 @@ impl AddArgs {
                     ),
                 ));
             }
-            std::thread::sleep(ASK_PAUSE);
+            std::thread::sleep(POLL_INTERVAL);
         }
         let count = state.of_kind(kind).count();
         let next = match kind {
@@ -141,7 +147,7 @@ struct AssignedBroker {
     partitions: Vec<IgnoredAny>,
 }
 
-/// Asks the coordinator. A node's topology would not do: it lags behind a change, and omits brokers that are down.
+/// Queries the coordinator. A node's topology would not do: it lags behind a change, and omits brokers that are down.
 fn check_has_no_replicas(
     cluster: &ClusterState,
     node: &Node,
@@ -152,7 +158,7 @@ fn check_has_no_replicas(
         let cause = format!("no node is running, so {name} may still have replicas");
         return Err(Failure::guided(7, cause, "Run `skep cluster start` first."));
     }
-    let configuration = change::configuration(cluster, connection)?;
+    let configuration = configuration(cluster, connection)?;
     let involves_it = |it: &Operation| it.broker_id == Some(id);
     if let Some(change) = typed::<Cluster>(&configuration)?.pending_change
         && change.remaining().iter().any(involves_it)
@@ -170,4 +176,20 @@ fn check_has_no_replicas(
         return Err(Failure::guided(5, format!("{name} still has replicas"), &remedy));
     }
     Ok(())
+}
+
+/// The configuration of a local cluster, from its coordinator. Credentials may be meant for another cluster, so they are
+/// sent only if this one requires some.
+fn configuration(cluster: &ClusterState, connection: &GlobalConnection) -> Result<Value, Failure> {
+    let get = |nodes: &[Server]| {
+        http::ask(nodes, ("GET", "/actuator/cluster"), None, REQUEST_TIMEOUT, usual_advice)
+    };
+    let nodes = admin::management_ports(cluster);
+    match get(&nodes) {
+        Err(failure) if failure.is(AccessProblem::Unauthenticated) => {
+            let with_credentials = |node| connection.http(&format!("http://{node}"));
+            get(&nodes.iter().map(with_credentials).collect::<Result<Vec<_>, _>>()?)
+        }
+        response => response,
+    }
 }

@@ -1,7 +1,5 @@
-//! `skep cluster`: a whole cluster on this machine.
+//! The subcommands of `skep cluster` that run a local cluster and inject faults into it.
 
-mod certificates;
-mod change;
 mod logs;
 mod member;
 mod net;
@@ -11,15 +9,15 @@ mod status;
 mod stop;
 mod wait;
 
-use std::path::PathBuf;
-
-use clap::{Args, Subcommand};
+use clap::Subcommand;
+use skep_terminal::connection::{ConnectionArgs, FolderArgs};
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 
-/// What can be done to a cluster on this machine.
+/// The subcommands for a local cluster, which the binary flattens into `skep cluster`.
 #[derive(Debug, Subcommand)]
-pub(crate) enum ClusterCommand {
+#[allow(private_interfaces, reason = "only clap builds the variants, and only `run` reads them")]
+pub enum LocalClusterCommand {
     /// Start a local cluster, one process per node
     Start(start::StartArgs),
     /// Show the nodes, their health and their partition roles
@@ -31,11 +29,14 @@ pub(crate) enum ClusterCommand {
     /// Restart a node
     Restart(node::RestartArgs),
     /// Kill a node with SIGKILL, without a graceful shutdown
-    Kill(node::KillArgs),
+    #[command(after_help = "Example:\n  skep cluster kill broker-2")]
+    Kill(node::NodeArgs),
     /// Freeze a node with SIGSTOP
-    Pause(node::PauseArgs),
+    #[command(after_help = "Example:\n  skep cluster pause broker-0")]
+    Pause(node::NodeArgs),
     /// Resume a paused node
-    Resume(node::ResumeArgs),
+    #[command(after_help = "Example:\n  skep cluster resume broker-0")]
+    Resume(node::NodeArgs),
     /// Kill a node, delete its data and start it again
     Wipe(node::WipeArgs),
     /// Add a broker or gateway
@@ -45,14 +46,6 @@ pub(crate) enum ClusterCommand {
     /// Inject network partitions, latency and packet loss
     #[command(subcommand)]
     Net(net::NetCommand),
-    /// Change the number of brokers, partitions or replicas of a running cluster
-    Scale(change::ScaleArgs),
-    /// Move each partition's leadership to its preferred broker
-    Rebalance(change::RebalanceArgs),
-    /// Show or cancel the pending cluster change
-    Changes(change::ChangesArgs),
-    /// Create or renew TLS certificates for nodes, the API and its clients
-    Certificates(certificates::CertificatesArgs),
     /// Forward packets between network namespaces with a delay; started by `net delay`
     #[command(hide = true)]
     Wire(net::WireArgs),
@@ -64,34 +57,22 @@ pub(crate) enum ClusterCommand {
     Probe(net::ProbeArgs),
 }
 
-/// Where the cluster is.
-#[derive(Debug, Clone, Args)]
-pub(crate) struct FolderArgs {
-    /// Folder of the local cluster
-    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
-    pub(crate) dir: PathBuf,
-}
-
-impl ClusterCommand {
-    /// Runs the command to its end.
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
+impl LocalClusterCommand {
+    /// Runs the command and prints its result.
+    pub fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
         match self {
-            Self::Start(args) => args.run(format),
+            Self::Start(args) => connection.reject_client_flags().and_then(|()| args.run(format)),
             Self::Status(args) => args.run(format),
             Self::Stop(args) => args.run(format),
             Self::Logs(args) => args.run(),
             Self::Restart(args) => args.run(format),
-            Self::Kill(args) => args.run(format),
-            Self::Pause(args) => args.run(format),
-            Self::Resume(args) => args.run(format),
+            Self::Kill(node) => node.kill(format),
+            Self::Pause(node) => node.pause(format),
+            Self::Resume(node) => node.resume(format),
             Self::Wipe(args) => args.run(format),
             Self::Add(args) => args.run(format),
             Self::Remove(args) => args.run(format),
             Self::Net(command) => command.run(format),
-            Self::Scale(args) => args.run(format),
-            Self::Rebalance(args) => args.run(format),
-            Self::Changes(args) => args.run(format),
-            Self::Certificates(args) => args.run(format),
             Self::Wire(args) => args.run(),
             Self::Guard(args) => args.run(),
             Self::Probe(args) => args.run(),

@@ -22,23 +22,48 @@ pub(crate) enum NetCommand {
     /// Drop all packets from one node to another
     Block(BlockArgs),
     /// Clear the faults from one node to another
-    Unblock(UnblockArgs),
+    #[command(after_help = "Example:\n  skep cluster net unblock broker-0 broker-2")]
+    Unblock(PairArgs),
     /// Add latency and packet loss from one node to another
     Delay(DelayArgs),
     /// Clear all network faults
-    Clear(ClearArgs),
+    #[command(after_help = "Example:\n  skep cluster net clear")]
+    Clear(FolderArgs),
     /// List the network faults
-    List(ListArgs),
+    #[command(after_help = "Example:\n  skep cluster net list")]
+    List(FolderArgs),
 }
 
 impl NetCommand {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         match self {
-            Self::Block(args) => args.run(format),
-            Self::Unblock(args) => args.run(format),
+            Self::Block(BlockArgs { pair, expiry }) => {
+                pair.make(format, expiry.ttl, |_, _, _| Ok(FaultKind::Block))
+            }
             Self::Delay(args) => args.run(format),
-            Self::Clear(args) => args.run(format),
-            Self::List(args) => args.run(format),
+            Self::Unblock(pair) => {
+                let mut admin = Admin::open(&pair.folder.dir)?;
+                let mut undone = Vec::new();
+                for (from, to) in pair.directions() {
+                    undone.extend(routes::undo(&admin.folder, &mut admin.state, from, to)?);
+                }
+                print_cleared(format, &undone)
+            }
+            Self::Clear(folder) => {
+                let mut admin = Admin::open(&folder.dir)?;
+                let all = admin.state.faults.clone();
+                print_cleared(format, &routes::undo_all(&admin.folder, &mut admin.state, &all)?)
+            }
+            Self::List(folder) => {
+                let state = admin::existing(&admin::full_path(&folder.dir)?)?;
+                show(format, &state.faults, "The network has no faults.")?;
+                if format == Format::Table {
+                    for route in routes::unknown_routes(&state)? {
+                        print_line(&format!("Route not managed by Skep: {route}"))?;
+                    }
+                }
+                Ok(())
+            }
         }
     }
 }
@@ -101,21 +126,15 @@ pub(crate) struct BlockArgs {
     pair: PairArgs,
 
     #[command(flatten)]
-    life: LifeArgs,
+    expiry: TtlArgs,
 }
 
 /// How long a fault lasts.
 #[derive(Debug, Args)]
-struct LifeArgs {
+struct TtlArgs {
     /// Time until the fault expires, at most 1h
     #[arg(long, value_name = "DURATION", default_value = faults::TTL_DEFAULT, value_parser = duration::parse)]
     ttl: Duration,
-}
-
-impl BlockArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        self.pair.make(format, self.life.ttl, |_, _, _| Ok(FaultKind::Block))
-    }
 }
 
 #[derive(Debug, Args)]
@@ -135,12 +154,12 @@ pub(crate) struct DelayArgs {
     loss: f64,
 
     #[command(flatten)]
-    life: LifeArgs,
+    expiry: TtlArgs,
 }
 
 impl DelayArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        self.pair.make(format, self.life.ttl, |admin, from, to| {
+        self.pair.make(format, self.expiry.ttl, |admin, from, to| {
             Ok(FaultKind::Delay {
                 delay_ms: self.delay_ms,
                 // The parser has checked that it is 0 to 100.
@@ -159,68 +178,13 @@ fn percent(text: &str) -> Result<f64, String> {
     }
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster net unblock broker-0 broker-2")]
-pub(crate) struct UnblockArgs {
-    #[command(flatten)]
-    pair: PairArgs,
-}
-
-impl UnblockArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        let mut admin = Admin::open(&self.pair.folder.dir)?;
-        let mut undone = Vec::new();
-        for (from, to) in self.pair.directions() {
-            undone.extend(routes::undo(&admin.folder, &mut admin.state, from, to)?);
-        }
-        ended(format, &undone)
-    }
-}
-
-fn ended(format: Format, undone: &[Fault]) -> Result<(), Failure> {
+fn print_cleared(format: Format, undone: &[Fault]) -> Result<(), Failure> {
     let json: Vec<Value> = undone.iter().map(Fault::json).collect();
     let texts: Vec<String> =
         undone.iter().map(|fault| format!("Cleared: {}", fault.text())).collect();
     let text =
         if texts.is_empty() { "No matching fault is active.".to_owned() } else { texts.join("\n") };
     format.done(&text, &json!({"undone": json}))
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster net clear")]
-pub(crate) struct ClearArgs {
-    #[command(flatten)]
-    folder: FolderArgs,
-}
-
-impl ClearArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        let mut admin = Admin::open(&self.folder.dir)?;
-        let all = admin.state.faults.clone();
-        let undone = routes::undo_all(&admin.folder, &mut admin.state, &all)?;
-        ended(format, &undone)
-    }
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster net list")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    folder: FolderArgs,
-}
-
-impl ListArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        let folder = admin::full_path(&self.folder.dir)?;
-        let state = admin::existing(&folder)?;
-        show(format, &state.faults, "The network has no faults.")?;
-        if format == Format::Table {
-            for route in routes::unknown_routes(&state)? {
-                print_line(&format!("Route not managed by Skep: {route}"))?;
-            }
-        }
-        Ok(())
-    }
 }
 
 #[derive(Debug, Args)]

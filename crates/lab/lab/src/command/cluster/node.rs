@@ -1,4 +1,4 @@
-//! What can be done to one node: `restart`, `kill`, `pause`, `resume`, `wipe`.
+//! The commands for one node: `restart`, `kill`, `pause`, `resume` and `wipe`.
 
 use std::time::Duration;
 
@@ -27,6 +27,30 @@ pub(crate) struct NodeArgs {
 }
 
 impl NodeArgs {
+    pub(super) fn kill(&self, format: Format) -> Result<(), Failure> {
+        let admin = self.open()?;
+        let did = admin.kill_node(&self.node)?;
+        let now = if did { "was killed" } else { "was already down" };
+        let next = format!("{now}; `skep cluster restart {}` starts it again", self.node);
+        self.done(format, did, &next)
+    }
+
+    pub(super) fn pause(&self, format: Format) -> Result<(), Failure> {
+        let admin = self.open()?;
+        let did = admin.state.node(&self.node)?.state() == NodeState::Running;
+        send(&admin, &self.node, Signal::Pause, ProcessState::Paused)?;
+        let now = if did { "is paused" } else { "was already paused" };
+        let next = format!("{now}; `skep cluster resume {}` resumes it", self.node);
+        self.done(format, did, &next)
+    }
+
+    pub(super) fn resume(&self, format: Format) -> Result<(), Failure> {
+        let admin = self.open()?;
+        let did = admin.state.node(&self.node)?.state() == NodeState::Paused;
+        send(&admin, &self.node, Signal::Resume, ProcessState::Running)?;
+        self.done(format, did, if did { "was resumed" } else { "was not paused" })
+    }
+
     fn open(&self) -> Result<Admin, Failure> {
         let admin = Admin::open(&self.folder.dir)?;
         admin.state.node(&self.node)?;
@@ -99,57 +123,6 @@ impl RestartArgs {
         let waited =
             self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: false })?;
         self.node.done(format, true, &format!("{how}{waited}"))
-    }
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster kill broker-2")]
-pub(crate) struct KillArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-impl KillArgs {
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let admin = self.node.open()?;
-        let did = admin.kill_node(&self.node.node)?;
-        let now = if did { "was killed" } else { "was already down" };
-        let next = format!("{now}; `skep cluster restart {}` starts it again", self.node.node);
-        self.node.done(format, did, &next)
-    }
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster pause broker-0")]
-pub(crate) struct PauseArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-impl PauseArgs {
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let admin = self.node.open()?;
-        let did = admin.state.node(&self.node.node)?.state() == NodeState::Running;
-        send(&admin, &self.node.node, Signal::Pause, ProcessState::Paused)?;
-        let now = if did { "is paused" } else { "was already paused" };
-        let next = format!("{now}; `skep cluster resume {}` resumes it", self.node.node);
-        self.node.done(format, did, &next)
-    }
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep cluster resume broker-0")]
-pub(crate) struct ResumeArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-impl ResumeArgs {
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let admin = self.node.open()?;
-        let did = admin.state.node(&self.node.node)?.state() == NodeState::Paused;
-        send(&admin, &self.node.node, Signal::Resume, ProcessState::Running)?;
-        self.node.done(format, did, if did { "was resumed" } else { "was not paused" })
     }
 }
 

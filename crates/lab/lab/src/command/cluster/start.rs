@@ -16,7 +16,7 @@ use crate::cluster::faults::token;
 use crate::cluster::launch;
 use crate::cluster::layout::{self, NetworkPlace, NodeKind};
 use crate::cluster::network;
-use crate::cluster::plan::{Plan, PlanName};
+use crate::cluster::plan::PlanName;
 use crate::cluster::state::{self, ClusterState, Node, NodeState, Phase};
 
 #[derive(Debug, Args)]
@@ -74,9 +74,9 @@ impl StartArgs {
         let folder = admin::full_path(dir)?;
         let lock = admin::lock(&folder)?;
         let mut admin = match ClusterState::load(&folder)? {
-            Some(state) => self.again(folder, state, lock)?,
+            Some(state) => self.reopen(folder, state, lock)?,
             None => {
-                let state = self.anew(&folder)?;
+                let state = self.create(&folder)?;
                 state.save(&folder)?;
                 Admin::with(folder, state, lock)?
             }
@@ -96,7 +96,7 @@ impl StartArgs {
         }
         admin.state.phase = Phase::Started;
         admin.save()?;
-        // From here on other commands may see to the nodes, also while this one waits.
+        // Other commands may act on the nodes while this one waits.
         let (folder, state) = admin.release();
         if self.wait > 0 {
             wait::until_ready(&folder, None, Duration::from_secs(self.wait))?;
@@ -110,8 +110,8 @@ impl StartArgs {
         format.done(&summary(&folder, &state, took, self.wait > 0), &json)
     }
 
-    /// A cluster that was stopped, with what it has.
-    fn again(&self, folder: PathBuf, state: ClusterState, lock: File) -> Result<Admin, Failure> {
+    /// Opens a stopped cluster, unless the options contradict it.
+    fn reopen(&self, folder: PathBuf, state: ClusterState, lock: File) -> Result<Admin, Failure> {
         let mut admin = Admin::with(folder, state, lock)?;
         let state = &admin.state;
         if state.nodes.iter().any(|node| node.state() != NodeState::Down) {
@@ -156,8 +156,8 @@ impl StartArgs {
         Ok(admin)
     }
 
-    /// A cluster that is not there yet.
-    fn anew(&self, folder: &Path) -> Result<ClusterState, Failure> {
+    /// The state of a new cluster, with nothing running.
+    fn create(&self, folder: &Path) -> Result<ClusterState, Failure> {
         let plan = self.plan.unwrap_or(PlanName::ProductionS).plan();
         let seats = layout::seats(plan);
         let network = if self.netns { Some(network::find_place(folder)?) } else { None };
@@ -172,36 +172,24 @@ impl StartArgs {
             .zip(addresses)
             .map(|(seat, addresses)| Node::new(folder, *seat, addresses, network.as_ref()))
             .collect();
-        Ok(cluster(plan, folder, network, nodes, &self.broker_options, launch::own_binary()?))
-    }
-}
-
-/// A cluster of this plan, with nothing running.
-fn cluster(
-    plan: Plan,
-    folder: &Path,
-    network: Option<NetworkPlace>,
-    nodes: Vec<Node>,
-    broker_options: &[String],
-    binary: PathBuf,
-) -> ClusterState {
-    ClusterState {
-        version: state::VERSION,
-        // Two clusters on one machine never have the same, however ports are reused.
-        cluster_id: format!("{}-{}", plan.name.text(), NetworkPlace::of(folder, 0).prefix),
-        plan: plan.name,
-        partitions: plan.partitions,
-        replication_factor: plan.replication_factor,
-        phase: Phase::Starting,
-        binary,
-        boot: state::boot(),
-        network,
-        broker_options: broker_options.to_vec(),
-        nodes,
-        chaos_token: None,
-        evidence: None,
-        faults: Vec::new(),
-        guard: None,
+        Ok(ClusterState {
+            version: state::VERSION,
+            // Unique on this machine, even if ports are reused.
+            cluster_id: format!("{}-{}", plan.name.text(), NetworkPlace::of(folder, 0).prefix),
+            plan: plan.name,
+            partitions: plan.partitions,
+            replication_factor: plan.replication_factor,
+            phase: Phase::Starting,
+            binary: launch::own_binary()?,
+            boot: state::boot(),
+            network,
+            broker_options: self.broker_options.clone(),
+            nodes,
+            chaos_token: None,
+            evidence: None,
+            faults: Vec::new(),
+            guard: None,
+        })
     }
 }
 

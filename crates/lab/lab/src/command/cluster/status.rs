@@ -59,7 +59,7 @@ impl StatusArgs {
     }
 }
 
-/// Partitions and copies of each: what the cluster says, or else what it was started with.
+/// The partition count and replication factor: from the topology, or else those of the first start.
 fn shape(state: &ClusterState, topology: Option<&Topology>) -> (u64, u64) {
     match topology {
         Some(topology) => (topology.partitions(), topology.replication_factor()),
@@ -76,7 +76,7 @@ fn roles(node: &Node, topology: Option<&Topology>) -> String {
 
 fn node_json(node: &Node, topology: Option<&Topology>) -> Value {
     let state = node.state();
-    // A paused node would only be waited for.
+    // A request to a paused node would only time out.
     let health = if state == NodeState::Running { health::health(node) } else { Health::Silent };
     let mut json = serde_json::to_value(node).unwrap_or_else(|_| json!({}));
     json["state"] = state.text().into();

@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
@@ -13,8 +13,8 @@ use crate::cluster::health::{self, Health, Readiness};
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, Node, NodeState};
 
-/// Pause between two questions to all nodes.
-const ASK_PAUSE: Duration = Duration::from_millis(10);
+/// Poll interval of the nodes' readiness.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Lines of a log that are shown with a failure.
 const LOG_LINES: usize = 15;
@@ -40,7 +40,7 @@ pub(super) fn until_ready(
     timeout: Duration,
 ) -> Result<String, Failure> {
     let began = Instant::now();
-    let mut shown = Shown::new();
+    let mut progress = Progress::new();
     loop {
         // Reloaded each time: another command may restart or kill a node meanwhile.
         let mut cluster = admin::existing(folder)?;
@@ -64,13 +64,13 @@ pub(super) fn until_ready(
             _ => None,
         };
         if let Some(mut outcome) = outcome {
-            shown.clear();
+            progress.clear();
             for node in &absent {
                 outcome.push_str(&format!("; {} is {}", node.name, node.state().text()));
             }
             return Ok(outcome);
         }
-        shown.show(&readiness.text());
+        progress.show(&readiness.text());
         if began.elapsed() > timeout {
             return Err(Failure::guided(
                 7,
@@ -86,7 +86,7 @@ pub(super) fn until_ready(
                 ),
             ));
         }
-        std::thread::sleep(ASK_PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -127,22 +127,18 @@ fn ended(cluster: &ClusterState, node: &Node) -> Failure {
     )
 }
 
-/// The line that says how far it is.
-struct Shown {
+/// The progress line.
+struct Progress {
     bar: Option<ProgressBar>,
     last: String,
 }
 
-impl Shown {
+impl Progress {
     fn new() -> Self {
-        let bar = std::io::stderr().is_terminal().then(|| {
-            let bar = ProgressBar::new_spinner();
-            if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
-                bar.set_style(style);
-            }
-            bar
-        });
-        Self { bar, last: String::new() }
+        Self {
+            bar: std::io::stderr().is_terminal().then(ProgressBar::new_spinner),
+            last: String::new(),
+        }
     }
 
     fn show(&mut self, text: &str) {

@@ -5,27 +5,14 @@ mod wait_states;
 
 use std::time::Duration;
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::{Value, json};
-use skep_client::proto::CreateProcessInstanceRequest;
+use skep_client::proto::{CreateProcessInstanceRequest, CreateProcessInstanceResponse};
 
-use super::worker::WorkerArgs;
-use crate::connection::ConnectionArgs;
+use super::options::OperationArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 use crate::{duration, variables};
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum CreateCommand {
-    /// Create a process instance
-    Instance(InstanceArgs),
-    /// Run a job worker as zbctl does: the handler is split at spaces and run without a shell
-    #[command(after_help = r#"The handler protocol is that of `skep worker`.
-
-Example:
-  skep create worker test-worker --handler "echo {\"result\":\"Pong\"}""#)]
-    Worker(WorkerArgs),
-}
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -61,79 +48,48 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::parse)]
     wait: Duration,
 
-    /// Reference (1 or higher) stored in the records of this operation
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    operation_reference: Option<u64>,
+    #[command(flatten)]
+    operation: OperationArgs,
 
     /// Business ID, such as an order number; by default unique among the running instances of the process
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 }
 
-impl CreateCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let args = match self {
-            Self::Instance(args) => args,
-            Self::Worker(args) => return args.without_shell().run(connection, format).await,
-        };
-        let request = args.request()?;
-        let (client, process_id) = (connection.connect().await?, request.bpmn_process_id.clone());
-        if !args.with_result {
-            let answer = match client.create_process_instance(request).await {
-                Ok(answer) => answer,
-                Err(error) => {
-                    return Err(unknown_process::explain(&client, &process_id, error).await);
-                }
+impl InstanceArgs {
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let request = self.request()?;
+        let (client, process_id) = (cx.connect().await?, request.bpmn_process_id.clone());
+        if !self.with_result {
+            return match client.create_process_instance(request).await {
+                Ok(created) => cx.format.record(&instance_json(created, None)),
+                Err(error) => Err(unknown_process::explain(&client, &process_id, error).await),
             };
-            return format.record(&with_business_id(
-                answer.business_id,
-                json!({
-                    "processInstanceKey": answer.process_instance_key.to_string(),
-                    "processDefinitionId": answer.bpmn_process_id,
-                    "processDefinitionVersion": answer.version,
-                    "processDefinitionKey": answer.process_definition_key.to_string(),
-                    "tenantId": answer.tenant_id,
-                }),
-            ));
         }
-        let request = request.awaiting_result(args.wait, args.fetch);
-        let answer = match client.create_process_instance_with_result(request).await {
-            Ok(answer) => answer,
+        let request = request.awaiting_result(self.wait, self.fetch);
+        let result = match client.create_process_instance_with_result(request).await {
+            Ok(result) => result,
             Err(error) => {
                 let Some(key) = wait_states::instance_of(error.message()) else {
                     return Err(unknown_process::explain(&client, &process_id, error).await);
                 };
-                wait_states::tell(&client, key, format).await?;
+                wait_states::print(&client, key, cx.format).await?;
                 return Err(wait_states::failure(key, error));
             }
         };
-        let variables: Value = serde_json::from_str(&answer.variables).unwrap_or(Value::Null);
-        format.record(&with_business_id(
-            answer.business_id,
-            json!({
-                "processInstanceKey": answer.process_instance_key.to_string(),
-                "processDefinitionId": answer.bpmn_process_id,
-                "processDefinitionVersion": answer.version,
-                "processDefinitionKey": answer.process_definition_key.to_string(),
-                "tenantId": answer.tenant_id,
-                "variables": variables,
-            }),
-        ))
+        let created = CreateProcessInstanceResponse {
+            process_instance_key: result.process_instance_key,
+            bpmn_process_id: result.bpmn_process_id,
+            version: result.version,
+            process_definition_key: result.process_definition_key,
+            tenant_id: result.tenant_id,
+            business_id: result.business_id,
+            ..Default::default()
+        };
+        let variables = serde_json::from_str(&result.variables).unwrap_or(Value::Null);
+        cx.format.record(&instance_json(created, Some(variables)))
     }
-}
 
-fn with_business_id(business_id: Option<String>, mut instance: Value) -> Value {
-    if let Some(id) = business_id {
-        instance["businessId"] = id.into();
-    }
-    instance
-}
-
-impl InstanceArgs {
     fn request(&self) -> Result<CreateProcessInstanceRequest, Failure> {
         // No BPMN id is all digits: XML names begin with a letter or an underscore.
         let by_key = self.process.bytes().all(|byte| byte.is_ascii_digit());
@@ -152,11 +108,28 @@ impl InstanceArgs {
         Ok(CreateProcessInstanceRequest {
             version: self.version.unwrap_or(request.version),
             variables: variables::read(self.variables.as_deref())?,
-            operation_reference: self.operation_reference,
+            operation_reference: self.operation.reference,
             business_id: self.business_id.clone(),
             ..request
         })
     }
+}
+
+fn instance_json(created: CreateProcessInstanceResponse, variables: Option<Value>) -> Value {
+    let mut json = json!({
+        "processInstanceKey": created.process_instance_key.to_string(),
+        "processDefinitionId": created.bpmn_process_id,
+        "processDefinitionVersion": created.version,
+        "processDefinitionKey": created.process_definition_key.to_string(),
+        "tenantId": created.tenant_id,
+    });
+    if let Some(variables) = variables {
+        json["variables"] = variables;
+    }
+    if let Some(id) = created.business_id {
+        json["businessId"] = id.into();
+    }
+    json
 }
 
 #[cfg(test)]

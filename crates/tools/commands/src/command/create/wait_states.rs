@@ -7,28 +7,28 @@ use serde_json::{Value, json};
 use skep_client::Client;
 use skep_rest_model::Key;
 use skep_rest_model::search::{ElementInstance, Incident, Wait, WaitState};
+use skep_terminal::http::typed;
 
 use crate::failure::Failure;
 use crate::output::{Format, note, or_empty, rows_as_table};
-use crate::rest::typed;
 use crate::search::{named, search, search_joins};
 
-/// Elements that are shown; an instance with more has them in few places.
+/// Most active elements that are shown: further ones are usually instances of the same few elements.
 const ELEMENTS_MAX: usize = 50;
 
-/// Instances that are looked into: the one that was started, and those that it called.
+/// Most instances that are inspected: the created one, and those that it called.
 const INSTANCES_MAX: usize = 10;
 
-/// Columns of an incident's cause: enough to tell which it is. The error behind the table has all of it.
+/// Width of an incident's cause in the table: enough to identify it. The error after the table has the full text.
 const CAUSE_WIDTH_MAX: usize = 80;
 
-/// The key of the instance that an error is about, whose result was awaited in vain.
+/// The instance key in the error message of a timed-out result.
 pub(super) fn instance_of(message: &str) -> Option<i64> {
     let (_, behind) = message.split_once("process instance '")?;
     behind.split('\'').next()?.parse().ok()
 }
 
-/// The failure of a command that waited for the result of an instance in vain.
+/// The failure for a result that did not arrive in time.
 pub(super) fn failure(key: i64, error: skep_client::Error) -> Failure {
     let failure = Failure::from(error);
     let advice = format!(
@@ -37,8 +37,8 @@ pub(super) fn failure(key: i64, error: skep_client::Error) -> Failure {
     Failure::guided(failure.exit_code(), failure.message().to_owned(), &advice)
 }
 
-/// Tells where an instance stands. Only Skep answers: then the error alone has to do.
-pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<(), Failure> {
+/// Prints the wait states of an instance. Only Skep supports the query; with other servers it prints nothing.
+pub(super) async fn print(client: &Client, key: i64, format: Format) -> Result<(), Failure> {
     let Ok(elements) = active_elements(client, key).await else { return Ok(()) };
     let joins = search_joins(client, Key(key), ELEMENTS_MAX).await;
     match format {
@@ -61,7 +61,7 @@ pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<()
     }
 }
 
-/// The elements at which an instance stands, in called instances, too, each with its incident.
+/// The active elements of an instance and of those that it called, each with its incident.
 async fn active_elements(client: &Client, key: i64) -> Result<Vec<Value>, Failure> {
     let mut elements: Vec<Value> = Vec::new();
     let mut instances = vec![Key(key)];
@@ -92,7 +92,7 @@ async fn active_elements(client: &Client, key: i64) -> Result<Vec<Value>, Failur
     Ok(elements)
 }
 
-/// A line for each thing that an element waits for. What only holds others has none.
+/// One row for each wait state of an element. A container, such as a sub-process, has none.
 fn rows(json: &Value) -> Result<Vec<Value>, Failure> {
     let element: ElementInstance = typed(json)?;
     let place = named(&element.element_id, &element.element_name);

@@ -1,7 +1,7 @@
-//! `skep demo`: a server, a real process and load on it, in one command.
+//! `skep demo`: runs a server with an example process under load.
 //!
-//! Orders go through a graph of decisions, gateways, timers, messages, a called process and its
-//! errors; workers do every job. At the end every order that was started has to have finished, or the demo fails.
+//! An order passes decisions, gateways, timers, messages and a called process with error handling. The demo fails
+//! unless every started order finishes.
 
 mod orders;
 mod progress;
@@ -14,18 +14,16 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use skep_client::proto::DeployResourceRequest;
 use skep_client::{Client, Options};
+use skep_config::settings::{DATA_DIR, GRPC_PORT, LOG_LEVEL, MANAGEMENT_PORT, REST_PORT};
+use skep_config::{ServerConfig, ServerOptions};
+use skep_server::{self as server, Server, logging, reachable};
 
+use self::orders::{Counters, Load};
+use self::progress::Progress;
 use crate::command::serve::environment;
 use crate::failure::Failure;
 use crate::limits::DEMO_FINISH_MAX;
 use crate::signals::StopSignals;
-use skep_config::settings::{DATA_DIR, GRPC_PORT, LOG_LEVEL, MANAGEMENT_PORT, REST_PORT};
-use skep_config::{ServerConfig, ServerOptions};
-use skep_server::logging;
-use skep_server::{self as server, Server, reachable};
-
-use orders::{Counters, Load};
-use progress::Progress;
 
 const ORDER_PROCESS: &str = include_str!("../../../../../../models/order/order-process.bpmn");
 const ORDER_DECISIONS: &str = include_str!("../../../../../../models/order/order-decisions.dmn");
@@ -115,14 +113,14 @@ impl DemoArgs {
         if !stays {
             return progress::build_hint();
         }
-        let staff = if server.has_console {
+        let workers = if server.has_console {
             let address = reachable(server.addresses.grpc).to_string();
             Some(showcase::start(&address).await?)
         } else {
             None
         };
         progress::kept(&server.addresses)?;
-        if staff.is_some() {
+        if workers.is_some() {
             progress::console(&server.addresses, showcase::counts())?;
         }
         progress::build_hint()?;
@@ -132,8 +130,8 @@ impl DemoArgs {
                 "the demo ends with a restore; `skep serve` on its --data-dir serves the restored data".to_owned(),
             )),
         };
-        if let Some(staff) = staff {
-            staff.stop().await;
+        if let Some(workers) = workers {
+            workers.stop().await;
         }
         outcome
     }

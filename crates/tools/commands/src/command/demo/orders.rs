@@ -1,4 +1,4 @@
-//! The load of the demo: customers who order, and the workers of the shop.
+//! The load of the demo: customers that create orders, and the job workers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use skep_client::proto::{ActivatedJob, CreateProcessInstanceRequest, PublishMessageRequest};
 use skep_client::worker::WorkerEvent;
@@ -26,10 +27,11 @@ pub(super) const JOB_TYPES: &[&str] = &[
     "send-invoice",
 ];
 
-/// Longest time that is told apart, microseconds.
+/// Upper bound of the latency histograms, microseconds.
 const LATENCY_US_MAX: u64 = 600_000_000;
 
-/// What happened so far.
+/// The metrics of the load.
+#[derive(Default)]
 pub(super) struct Counters {
     pub(super) started: AtomicU64,
     pub(super) finished: AtomicU64,
@@ -38,47 +40,23 @@ pub(super) struct Counters {
     pub(super) jobs_failed: AtomicU64,
     pub(super) errors_thrown: AtomicU64,
     pub(super) messages: AtomicU64,
-    /// Orders whose price was decided, and what the decided discounts come to, in hundredths.
+    /// Orders with an evaluated price, and the sum of their discounts in cents.
     pub(super) priced: AtomicU64,
     pub(super) discounts: AtomicU64,
     pub(super) refused: AtomicU64,
-    pub(super) order_us: parking_lot::Mutex<Histogram<u64>>,
-    pub(super) message_us: parking_lot::Mutex<Histogram<u64>>,
-    pub(super) last_error: parking_lot::Mutex<Option<String>>,
-}
-
-impl Default for Counters {
-    fn default() -> Self {
-        let histogram = || {
-            Histogram::new_with_max(LATENCY_US_MAX, 3)
-                .unwrap_or_else(|_| Histogram::new(3).expect("3 digits are allowed"))
-        };
-        Self {
-            started: AtomicU64::new(0),
-            finished: AtomicU64::new(0),
-            lost: AtomicU64::new(0),
-            jobs: AtomicU64::new(0),
-            jobs_failed: AtomicU64::new(0),
-            errors_thrown: AtomicU64::new(0),
-            messages: AtomicU64::new(0),
-            priced: AtomicU64::new(0),
-            discounts: AtomicU64::new(0),
-            refused: AtomicU64::new(0),
-            order_us: parking_lot::Mutex::new(histogram()),
-            message_us: parking_lot::Mutex::new(histogram()),
-            last_error: parking_lot::Mutex::new(None),
-        }
-    }
+    pub(super) order_us: Latencies,
+    pub(super) message_us: Latencies,
+    pub(super) last_error: Mutex<Option<String>>,
 }
 
 impl Counters {
-    /// Orders under way.
+    /// Orders in flight.
     pub(super) fn open(&self) -> u64 {
         let done = self.finished.load(Ordering::Relaxed) + self.lost.load(Ordering::Relaxed);
         self.started.load(Ordering::Relaxed).saturating_sub(done)
     }
 
-    fn note_price(&self, variables: &str) {
+    fn record_price(&self, variables: &str) {
         let variables: Value = serde_json::from_str(variables).unwrap_or_default();
         let amount = variables["price"]["amount"].as_f64();
         if let (Some(total), Some(amount)) = (variables["total"].as_f64(), amount) {
@@ -88,24 +66,41 @@ impl Counters {
         }
     }
 
-    fn note(&self, error: &skep_client::Error) {
+    fn record_error(&self, error: &skep_client::Error) {
         *self.last_error.lock() = Some(error.to_string());
     }
 }
 
-fn elapsed_us(since: Instant) -> u64 {
-    u64::try_from(since.elapsed().as_micros()).unwrap_or(LATENCY_US_MAX).clamp(1, LATENCY_US_MAX)
+/// A latency histogram, in microseconds.
+pub(super) struct Latencies(Mutex<Histogram<u64>>);
+
+impl Default for Latencies {
+    fn default() -> Self {
+        Self(Mutex::new(Histogram::new_with_max(LATENCY_US_MAX, 3).expect("valid bounds")))
+    }
 }
 
-/// Customers and workers at work.
+impl Latencies {
+    fn record(&self, since: Instant) {
+        let us = u64::try_from(since.elapsed().as_micros()).unwrap_or(LATENCY_US_MAX);
+        self.0.lock().saturating_record(us.clamp(1, LATENCY_US_MAX));
+    }
+
+    pub(super) fn percentiles(&self) -> String {
+        let at = |quantile| self.0.lock().value_at_quantile(quantile) as f64 / 1_000.0;
+        format!("p50 {:.1} ms, p95 {:.1} ms, p99 {:.1} ms", at(0.5), at(0.95), at(0.99))
+    }
+}
+
+/// The running customers and workers.
 pub(super) struct Load {
     starting: Arc<AtomicBool>,
     customers: Vec<JoinHandle<()>>,
-    workers: Staff,
+    workers: Workers,
 }
 
 impl Load {
-    /// Opens connections and begins.
+    /// Connects and starts the load.
     pub(super) async fn start(
         address: &str,
         counters: Arc<Counters>,
@@ -113,7 +108,7 @@ impl Load {
     ) -> Result<Self, Failure> {
         let starting = Arc::new(AtomicBool::new(true));
         let client = Client::connect(address, Options::default()).await?;
-        let workers = Staff::of(&client, &counters);
+        let workers = Workers::start(&client, &counters);
         let next = Arc::new(AtomicU64::new(0));
         let mut customers = Vec::new();
         let mut connection = client;
@@ -127,17 +122,17 @@ impl Load {
                 starting: starting.clone(),
                 next: next.clone(),
             };
-            customers.push(skep_env::task::spawn(orders.order_again_and_again()));
+            customers.push(skep_env::task::spawn(orders.order_repeatedly()));
         }
         Ok(Self { starting, customers, workers })
     }
 
-    /// No more orders.
+    /// Stops creating orders.
     pub(super) fn stop_starting(&self) {
         self.starting.store(false, Ordering::Relaxed);
     }
 
-    /// Everybody goes home.
+    /// Stops all tasks.
     pub(super) async fn stop(self) {
         for customer in self.customers {
             customer.abort();
@@ -147,20 +142,15 @@ impl Load {
 }
 
 /// The workers of the shop, one for each job type.
-pub(super) struct Staff(Vec<WorkerHandle>);
+pub(super) struct Workers(Vec<WorkerHandle>);
 
-impl Staff {
-    /// Begins without anybody who counts.
-    pub(super) fn start(client: &Client) -> Self {
-        Self::of(client, &Arc::default())
-    }
-
-    fn of(client: &Client, counters: &Arc<Counters>) -> Self {
+impl Workers {
+    pub(super) fn start(client: &Client, counters: &Arc<Counters>) -> Self {
         let start = |job_type: &&'static str| start_worker(client.clone(), job_type, counters);
         Self(JOB_TYPES.iter().map(start).collect())
     }
 
-    /// Everybody goes home.
+    /// Stops all tasks.
     pub(super) async fn stop(self) {
         for worker in self.0 {
             worker.stop().await;
@@ -168,18 +158,18 @@ impl Staff {
     }
 }
 
-/// What goes wrong with some orders until somebody helps; their variable `trouble` has the name.
+/// A fault that blocks an order until a user repairs it. The variable `trouble` has its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Trouble {
-    /// The answer of the stock system lacks `inStock`, which a condition reads.
+pub(super) enum Fault {
+    /// The stock system's response lacks `inStock`, which a condition reads.
     Stock,
-    /// The payment service does not answer the first time.
+    /// The payment service fails at the first attempt.
     Card,
-    /// Nobody tells that the parcel was delivered.
+    /// The delivery message is never published.
     Parcel,
 }
 
-impl Trouble {
+impl Fault {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Stock => "stock",
@@ -197,7 +187,7 @@ struct Customer {
 }
 
 impl Customer {
-    async fn order_again_and_again(self) {
+    async fn order_repeatedly(self) {
         while self.starting.load(Ordering::Relaxed) {
             let number = self.next.fetch_add(1, Ordering::Relaxed) + 1;
             let variables = json!({"orderId": format!("order-{number}"), "number": number, "total": 10 + number % 90});
@@ -209,17 +199,17 @@ impl Customer {
             match self.client.create_process_instance_with_result(order).await {
                 Ok(order) => {
                     self.counters.finished.fetch_add(1, Ordering::Relaxed);
-                    self.counters.note_price(&order.variables);
-                    self.counters.order_us.lock().saturating_record(elapsed_us(begin));
+                    self.counters.record_price(&order.variables);
+                    self.counters.order_us.record(begin);
                 }
                 Err(error) if error.kind() == ErrorKind::Exhausted => {
-                    // The server had no room and did nothing: this order does not exist.
+                    // Backpressure: the order was not created.
                     self.counters.started.fetch_sub(1, Ordering::Relaxed);
                     self.counters.refused.fetch_add(1, Ordering::Relaxed);
                     tokio::time::sleep(Duration::from_millis(20)).await;
                 }
                 Err(error) => {
-                    self.counters.note(&error);
+                    self.counters.record_error(&error);
                     self.counters.lost.fetch_add(1, Ordering::Relaxed);
                 }
             }
@@ -231,7 +221,7 @@ fn start_worker(client: Client, job_type: &'static str, counters: &Arc<Counters>
     let shop = Arc::new(Shop {
         client: client.clone(),
         counters: counters.clone(),
-        tried: parking_lot::Mutex::default(),
+        tried: Mutex::default(),
     });
     let counters = counters.clone();
     Worker::new(client, job_type)
@@ -248,27 +238,27 @@ fn start_worker(client: Client, job_type: &'static str, counters: &Arc<Counters>
                 .fetch_add(1, Ordering::Relaxed);
             }
             WorkerEvent::AnswerRefused(_, _, error) | WorkerEvent::SourceFailed(error) => {
-                counters.note(error);
+                counters.record_error(error);
             }
             _ => {}
         })
         .start(move |job| work(shop.clone(), job))
 }
 
-/// What the workers need besides the job.
+/// The shared state of a worker's handlers.
 struct Shop {
     client: Client,
     counters: Arc<Counters>,
-    /// Payments that failed for good, until somebody tries them again.
-    tried: parking_lot::Mutex<BTreeSet<i64>>,
+    /// Keys of the payment jobs that have failed once; a retry succeeds.
+    tried: Mutex<BTreeSet<i64>>,
 }
 
-/// How long a message waits for its order.
+/// How long a message is buffered for its order.
 const MESSAGE_TIME_TO_LIVE: Duration = Duration::from_secs(60);
 
 impl Shop {
-    /// Publishes a message for an order, once however often its job is tried. `false`: the job has to be tried again,
-    /// because the order would wait for ever.
+    /// Publishes a message for an order, deduplicated by its ID. `false` means that the job must be retried, or the
+    /// order would wait forever.
     async fn publish(&self, name: &str, order_id: &str) -> bool {
         let message = PublishMessageRequest::new(name, order_id)
             .with_message_id(order_id)
@@ -277,28 +267,28 @@ impl Shop {
         match self.client.publish_message(message).await {
             Ok(_) => {
                 self.counters.messages.fetch_add(1, Ordering::Relaxed);
-                self.counters.message_us.lock().saturating_record(elapsed_us(begin));
+                self.counters.message_us.record(begin);
                 true
             }
-            // Only its answer was lost.
+            // A duplicate: only the response to the first attempt was lost.
             Err(error) if error.kind() == ErrorKind::Conflict => true,
             Err(error) => {
-                self.counters.note(&error);
+                self.counters.record_error(&error);
                 false
             }
         }
     }
 }
 
-/// Does a job. What happens to an order follows from its number, so that every run is the same.
+/// Handles a job. An order's path depends only on its number, so that runs are repeatable.
 async fn work(shop: Arc<Shop>, job: ActivatedJob) -> JobOutcome {
     let variables: Value = serde_json::from_str(&job.variables).unwrap_or_default();
     let number = variables["number"].as_u64().unwrap_or(0);
     let order_id = variables["orderId"].as_str().unwrap_or_default().to_owned();
-    let has = |trouble: Trouble| variables["trouble"] == trouble.name();
+    let has = |fault: Fault| variables["trouble"] == fault.name();
     match job.r#type.as_str() {
-        "check-stock" if has(Trouble::Stock) => JobOutcome::complete(),
-        "charge-card" if has(Trouble::Card) && shop.tried.lock().insert(job.key) => {
+        "check-stock" if has(Fault::Stock) => JobOutcome::complete(),
+        "charge-card" if has(Fault::Card) && shop.tried.lock().insert(job.key) => {
             JobOutcome::Fail {
                 message: "HTTP 503 from payment service".to_owned(),
                 retries: Some(0),
@@ -306,7 +296,7 @@ async fn work(shop: Arc<Shop>, job: ActivatedJob) -> JobOutcome {
                 variables: String::new(),
             }
         }
-        "ship-parcel" if has(Trouble::Parcel) => {
+        "ship-parcel" if has(Fault::Parcel) => {
             JobOutcome::complete_with(json!({"trackingId": format!("parcel-{}", job.key)}))
         }
         "check-stock" => {
@@ -354,8 +344,8 @@ mod tests {
     #[test]
     fn a_price_counts_with_its_discount() {
         let counters = Counters::default();
-        counters.note_price(r#"{"total": 80, "price": {"rate": 0.1, "amount": 72}}"#);
-        counters.note_price(r#"{"total": 80, "price": null}"#);
+        counters.record_price(r#"{"total": 80, "price": {"rate": 0.1, "amount": 72}}"#);
+        counters.record_price(r#"{"total": 80, "price": null}"#);
         assert_eq!(counters.priced.load(Ordering::Relaxed), 1);
         assert_eq!(counters.discounts.load(Ordering::Relaxed), 800);
     }

@@ -1,21 +1,20 @@
-//! What the demo shows: one moving line on a terminal, plain lines elsewhere, and a summary.
+//! The demo's output: a progress line on a terminal, plain lines elsewhere, and a summary.
 
 use std::io::{IsTerminal, Write};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use hdrhistogram::Histogram;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
+use skep_config::ServerConfig;
 use skep_gateway::management::MetricsHandle;
 use skep_gateway::server::BoundAddresses;
+use skep_server::{Server, reachable};
 
 use super::IS_UNOPTIMISED;
 use super::orders::Counters;
 use crate::command::announce::console_url;
 use crate::failure::Failure;
-use skep_config::ServerConfig;
-use skep_server::{Server, reachable};
 
 fn print(text: &str) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
@@ -24,7 +23,7 @@ fn print(text: &str) -> Result<(), Failure> {
         .map_err(|error| Failure::Local(format!("cannot write to stdout: {error}")))
 }
 
-/// The server is up.
+/// Prints the server's addresses.
 pub(super) fn started(
     server: &Server,
     config: &ServerConfig,
@@ -55,7 +54,7 @@ pub(super) fn build_hint() -> Result<(), Failure> {
     )
 }
 
-/// The server stays up.
+/// Prints commands to try while the server keeps running.
 pub(super) fn kept(addresses: &BoundAddresses) -> Result<(), Failure> {
     print(&format!(
         "\nThe server keeps running until Ctrl-C. Try, in another terminal:\n  \
@@ -68,7 +67,7 @@ pub(super) fn kept(addresses: &BoundAddresses) -> Result<(), Failure> {
     ))
 }
 
-/// There is a console to look at.
+/// Prints the console's URL.
 pub(super) fn console(
     addresses: &BoundAddresses,
     (orders, stopped): (u32, u32),
@@ -80,7 +79,7 @@ pub(super) fn console(
     ))
 }
 
-/// Follows the counters.
+/// Prints the counters and their rates.
 pub(super) struct Progress {
     metrics: MetricsHandle,
     counters: Arc<Counters>,
@@ -90,18 +89,11 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn new(metrics: MetricsHandle, counters: Arc<Counters>) -> Self {
-        let bar = std::io::stdout().is_terminal().then(|| {
-            let style = ProgressStyle::with_template("{spinner} {msg}");
-            let bar = ProgressBar::new_spinner();
-            if let Ok(style) = style {
-                bar.set_style(style);
-            }
-            bar
-        });
+        let bar = std::io::stdout().is_terminal().then(ProgressBar::new_spinner);
         Self { metrics, counters, bar, last: (Duration::ZERO, 0, 0) }
     }
 
-    /// Shows where things are.
+    /// Prints or updates the progress line.
     pub(super) fn tick(&mut self, elapsed: Duration) -> Result<(), Failure> {
         let finished = self.counters.finished.load(Ordering::Relaxed);
         let jobs = self.counters.jobs.load(Ordering::Relaxed);
@@ -174,8 +166,8 @@ impl Progress {
             count(&counters.errors_thrown),
             self.commands("TIMER", "TRIGGER"),
             count(&counters.messages),
-            latencies(&counters.order_us.lock()),
-            latencies(&counters.message_us.lock()),
+            counters.order_us.percentiles(),
+            counters.message_us.percentiles(),
         ))?;
         if count(&counters.refused) > 0 {
             print(&format!(
@@ -193,9 +185,4 @@ impl Progress {
             cause.map(|cause| format!("; the last error was: {cause}")).unwrap_or_default()
         )))
     }
-}
-
-fn latencies(histogram: &Histogram<u64>) -> String {
-    let at = |quantile| histogram.value_at_quantile(quantile) as f64 / 1_000.0;
-    format!("p50 {:.1} ms, p95 {:.1} ms, p99 {:.1} ms", at(0.5), at(0.95), at(0.99))
 }

@@ -1,41 +1,40 @@
-//! Orders that stand still when the demonstration is over: something to see in the console, and to repair.
+//! Orders that stay blocked after the demo, for users to inspect and repair in the console.
 
 use serde_json::json;
 use skep_client::proto::CreateProcessInstanceRequest;
 use skep_client::{Client, Options};
 
-use super::orders::{Staff, Trouble};
+use super::orders::{Fault, Workers};
 use crate::failure::Failure;
 
-/// What goes wrong, how often.
-const TROUBLES: [(Trouble, u32); 3] =
-    [(Trouble::Stock, 3), (Trouble::Card, 5), (Trouble::Parcel, 4)];
+/// The number of orders with each fault.
+const FAULTS: [(Fault, u32); 3] = [(Fault::Stock, 3), (Fault::Card, 5), (Fault::Parcel, 4)];
 
-/// Starts them, and workers that go on with what is repaired.
-pub(super) async fn start(address: &str) -> Result<Staff, Failure> {
+/// Creates the orders, and starts the workers that continue them after a repair.
+pub(super) async fn start(address: &str) -> Result<Workers, Failure> {
     let client = Client::connect(address, Options::default()).await?;
-    let staff = Staff::start(&client);
-    let troubles = TROUBLES.iter().flat_map(|(trouble, count)| (0..*count).map(|_| *trouble));
-    for (number, trouble) in (4_711..).zip(troubles) {
-        // The load had numbers of its own, and messages for its orders may still wait.
+    let workers = Workers::start(&client, &Default::default());
+    let faults = FAULTS.iter().flat_map(|(fault, count)| (0..*count).map(|_| *fault));
+    for (number, fault) in (4_711..).zip(faults) {
+        // The IDs differ from those of the load, whose messages may still be buffered.
         let order_id = format!("web-{number}");
         let variables = json!({
-            "orderId": order_id, "number": ORDINARY, "total": 20 + number % 70, "trouble": trouble.name(),
+            "orderId": order_id, "number": ORDINARY, "total": 20 + number % 70, "trouble": fault.name(),
         });
         let order = CreateProcessInstanceRequest::latest("order")
             .with_business_id(order_id)
             .with_variables(variables);
         client.create_process_instance(order).await?;
     }
-    Ok(staff)
+    Ok(workers)
 }
 
-/// The number of an order that nothing else happens to.
+/// An order number that triggers none of the load's special cases.
 const ORDINARY: u32 = 4;
 
-/// How many there are, and how many of them have an incident.
+/// The number of these orders, and of those with an incident.
 pub(super) fn counts() -> (u32, u32) {
-    let all = TROUBLES.iter().map(|(_, count)| count).sum();
-    let stopped = TROUBLES.iter().filter(|(trouble, _)| *trouble != Trouble::Parcel);
+    let all = FAULTS.iter().map(|(_, count)| count).sum();
+    let stopped = FAULTS.iter().filter(|(fault, _)| *fault != Fault::Parcel);
     (all, stopped.map(|(_, count)| count).sum())
 }

@@ -1,4 +1,4 @@
-//! `skep deploy FOLDER...`: deploys what is valid, and says what became of each file.
+//! `skep deploy FOLDER...`: deploys the valid files, and reports the outcome of each.
 
 use skep_client::{Client, ErrorKind};
 
@@ -6,24 +6,19 @@ use super::parts::{Parts, Piece, parts};
 use super::refused::Refused;
 use super::report::Report;
 use super::{DeployArgs, resources_of};
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::limits::DEPLOYMENT_BYTES_MAX;
 use crate::models::{self, ModelFile};
-use crate::output::Format;
 
-pub(super) async fn deploy(
-    args: &DeployArgs,
-    connection: &ConnectionArgs,
-    format: Format,
-) -> Result<(), Failure> {
+pub(super) async fn deploy(args: &DeployArgs, cx: &Context) -> Result<(), Failure> {
     let mut files = models::read(&args.files)?;
     let mut refused = Refused::by_trial(&files);
     let mut report = Report::default();
     let parts = divided(&files, &mut refused);
     let mut outcome = Ok(());
     if !parts.is_empty() {
-        let client = connection.connect().await?;
+        let client = cx.connect().await?;
         for part in parts {
             outcome = deploy_part(args, &client, &files, part, &mut refused, &mut report).await;
             if outcome.is_err() {
@@ -32,13 +27,13 @@ pub(super) async fn deploy(
         }
         models::connectors::warn_unserved(&client, &mut files, &report.resources()).await;
     }
-    report.print(&files, &refused, format)?;
+    report.print(&files, &refused, cx.format)?;
     outcome?;
-    // As when a server refuses a deployment.
+    // The exit code of a rejected deployment.
     if refused.0.is_empty() { Ok(()) } else { Err(Failure::Said(3)) }
 }
 
-/// The deployments that the valid files need.
+/// Splits the valid files into deployments.
 fn divided(files: &[ModelFile], refused: &mut Refused) -> Vec<Vec<usize>> {
     let valid = files.iter().enumerate().filter(|(at, _)| !refused.has(*at));
     let pieces: Vec<Piece> = valid
@@ -64,7 +59,7 @@ fn divided(files: &[ModelFile], refused: &mut Refused) -> Vec<Vec<usize>> {
     parts
 }
 
-/// Deploys files; those that the server refuses are left out, and the others sent again.
+/// Deploys files. After a rejection, retries without the files that the server has named.
 async fn deploy_part(
     args: &DeployArgs,
     client: &Client,
@@ -76,8 +71,8 @@ async fn deploy_part(
     while !part.is_empty() {
         let sent: Vec<&ModelFile> = part.iter().filter_map(|at| files.get(*at)).collect();
         match args.send(client, &sent).await {
-            Ok(answer) => {
-                report.add(&answer, resources_of(&answer), &part, files);
+            Ok(response) => {
+                report.add(&response, resources_of(&response), &part, files);
                 return Ok(());
             }
             Err(error)

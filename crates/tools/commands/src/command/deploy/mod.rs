@@ -1,4 +1,4 @@
-//! `skep deploy FILE...`: one deployment of all files. `skep deploy FOLDER...`: what is valid in a folder.
+//! `skep deploy`: deploys files atomically, or the valid files of folders.
 
 mod folder;
 mod parts;
@@ -16,7 +16,7 @@ use skep_client::Client;
 use skep_client::proto::deployment::Metadata;
 use skep_client::proto::{DeployResourceRequest, DeployResourceResponse};
 
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::models::{self, ModelFile};
 use crate::output::{Format, note};
@@ -54,33 +54,30 @@ enum Wait {
 }
 
 impl DeployArgs {
-    pub(crate) async fn run(
-        mut self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, cx: &Context) -> Result<(), Failure> {
         self.files = zbctl::without_keyword(self.files)?;
         if self.files.iter().any(|path| path.is_dir()) {
-            return folder::deploy(&self, connection, format).await;
+            return folder::deploy(&self, cx).await;
         }
         let read = |path: &PathBuf| {
             Ok((variables::read_file(path)?, path.clone(), models::plain_name(path)?))
         };
-        let mut files = models::tried(self.files.iter().map(read).collect::<Result<_, Failure>>()?);
-        let client = connection.connect().await?;
-        let answer = self.send(&client, &files.iter().collect::<Vec<_>>()).await?;
-        let resources = resources_of(&answer);
+        let mut files =
+            models::validate(self.files.iter().map(read).collect::<Result<_, Failure>>()?);
+        let client = cx.connect().await?;
+        let response = self.send(&client, &files.iter().collect::<Vec<_>>()).await?;
+        let resources = resources_of(&response);
         models::connectors::warn_unserved(&client, &mut files, &resources).await;
         let warnings = warnings_of(&files);
-        match format {
-            Format::Json => format.record(&json!({
-                "deploymentKey": answer.key.to_string(),
-                "tenantId": answer.tenant_id,
+        match cx.format {
+            Format::Json => cx.format.record(&json!({
+                "deploymentKey": response.key.to_string(),
+                "tenantId": response.tenant_id,
                 "resources": resources,
                 "warnings": warnings,
             })),
             Format::Table => {
-                format.list(&["kind", "id", "version", "key", "resource"], &resources)?;
+                cx.format.list(&["kind", "id", "version", "key", "resource"], &resources)?;
                 warnings.iter().for_each(|warning| note!("warning: {warning}"));
                 Ok(())
             }
@@ -104,21 +101,21 @@ impl DeployArgs {
     }
 }
 
-/// What is odd about models that can be deployed; a server says only why it refuses one.
+/// The warnings of the local validation: a server reports only errors.
 fn warnings_of<'a>(files: impl IntoIterator<Item = &'a ModelFile>) -> Vec<String> {
     let of_file = |file: &'a ModelFile| {
-        let told = |warning: &Violation| format!("'{}': {}", file.resource.name, warning.told());
-        file.trial.warnings.iter().map(told)
+        let line = |warning: &Violation| format!("'{}': {}", file.resource.name, warning.told());
+        file.trial.warnings.iter().map(line)
     };
     files.into_iter().flat_map(of_file).collect()
 }
 
-fn resources_of(answer: &DeployResourceResponse) -> Vec<Value> {
+fn resources_of(response: &DeployResourceResponse) -> Vec<Value> {
     let one = |kind: &str, id: &str, version: i32, key: i64, resource: &str| {
         let key = key.to_string();
         json!({"kind": kind, "id": id, "version": version, "key": key, "resource": resource})
     };
-    let metadata = || answer.deployments.iter().filter_map(|it| it.metadata.as_ref());
+    let metadata = || response.deployments.iter().filter_map(|it| it.metadata.as_ref());
     let graphs: BTreeMap<i64, &str> = metadata()
         .filter_map(|metadata| match metadata {
             Metadata::DecisionRequirements(it) => {
@@ -127,7 +124,7 @@ fn resources_of(answer: &DeployResourceResponse) -> Vec<Value> {
             _ => None,
         })
         .collect();
-    let others = answer
+    let others = response
         .resources
         .iter()
         .map(|it| one("resource", &it.resource_id, it.version, it.resource_key, &it.resource_name));

@@ -1,14 +1,14 @@
-//! Puts files into as few deployments as they fit into. What belongs together stays together.
+//! Packs files into deployments within the size limits. Files that depend on each other stay together.
 
 use crate::limits::{DEPLOYMENT_BYTES_MAX, DEPLOYMENT_FILES_MAX};
 
 /// A file to be deployed.
 #[derive(Clone, Debug)]
 pub(super) struct Piece {
-    /// Its place among all files.
+    /// Its index among all files.
     pub(super) file: usize,
     pub(super) bytes: usize,
-    /// Places of the files that it has to be deployed with.
+    /// Indices of the files that it must be deployed with.
     pub(super) needs: Vec<usize>,
 }
 
@@ -16,7 +16,7 @@ pub(super) struct Piece {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Parts {
     pub(super) parts: Vec<Vec<usize>>,
-    /// Files that belong together and fit into no deployment, with their bytes.
+    /// Groups of dependent files that exceed the limits, with their size in bytes.
     pub(super) too_large: Vec<(Vec<usize>, usize)>,
 }
 
@@ -45,7 +45,7 @@ pub(super) fn parts(pieces: &[Piece]) -> Parts {
     result
 }
 
-/// Pieces that need each other, directly or through others, in the order of their first.
+/// The connected components of the dependency graph, ordered by their first file.
 fn groups(pieces: &[Piece]) -> Vec<Vec<&Piece>> {
     let mut groups: Vec<Vec<&Piece>> = Vec::new();
     for piece in pieces {

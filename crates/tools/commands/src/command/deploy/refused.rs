@@ -6,12 +6,12 @@ use skep_bpmn::Violation;
 
 use crate::models::ModelFile;
 
-/// By their places among all files.
+/// The errors by file index.
 #[derive(Debug, Default)]
 pub(super) struct Refused(pub(super) BTreeMap<usize, Vec<Violation>>);
 
 impl Refused {
-    /// Those that no server would take.
+    /// The files that fail the local validation.
     pub(super) fn by_trial(files: &[ModelFile]) -> Self {
         let refused = files.iter().enumerate().filter(|(_, it)| !it.trial.refusals.is_empty());
         let mut refused = Self(refused.map(|(at, it)| (at, it.trial.refusals.clone())).collect());
@@ -27,7 +27,8 @@ impl Refused {
         self.0.contains_key(&file)
     }
 
-    /// Refuses what needs a file that is refused. It would be accepted without that, and fail when it runs.
+    /// Also refuses the files that depend on a refused one. A server would accept them alone, and they would fail at
+    /// run time.
     pub(super) fn spread(&mut self, files: &[ModelFile]) {
         if self.0.is_empty() {
             return;
@@ -57,8 +58,8 @@ impl Refused {
         }
     }
 
-    /// Adds what a server says against files of a deployment: a line that begins with `'NAME': ` for each, and more
-    /// lines below. Whether it says that of any.
+    /// Adds the errors of a server's rejection, in which each begins with `'NAME': ` and may continue on further lines.
+    /// Returns whether it named any file.
     pub(super) fn by_server(&mut self, message: &str, files: &[ModelFile], sent: &[usize]) -> bool {
         let named = |line: &str| {
             sent.iter().find_map(|at| {
@@ -88,10 +89,10 @@ impl Refused {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::models::tried;
+    use crate::models::validate;
 
     fn files(contents: &[(&str, &str)]) -> Vec<ModelFile> {
-        tried(
+        validate(
             contents
                 .iter()
                 .map(|(name, text)| ((*text).into(), name.into(), (*name).to_owned()))

@@ -1,4 +1,4 @@
-//! What became of the files of a folder.
+//! The outcome of each file of a folder deployment.
 
 use std::collections::BTreeSet;
 
@@ -8,15 +8,15 @@ use skep_client::proto::DeployResourceResponse;
 use super::refused::Refused;
 use super::warnings_of;
 use crate::failure::Failure;
-use crate::models::{ModelFile, as_json, said};
+use crate::models::{ModelFile, as_json, describe};
 use crate::output::{Format, note, print_line, rows_as_cut_table};
 
-/// What was deployed so far.
+/// The successful deployments.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     deployment_keys: Vec<String>,
     tenant_id: String,
-    /// Each with the place of its file.
+    /// Each with the index of its file.
     resources: Vec<(usize, Value)>,
 }
 
@@ -24,27 +24,27 @@ impl Report {
     /// Adds a deployment of these files.
     pub(super) fn add(
         &mut self,
-        answer: &DeployResourceResponse,
+        response: &DeployResourceResponse,
         resources: Vec<Value>,
         part: &[usize],
         files: &[ModelFile],
     ) {
-        self.deployment_keys.push(answer.key.to_string());
-        self.tenant_id.clone_from(&answer.tenant_id);
+        self.deployment_keys.push(response.key.to_string());
+        self.tenant_id.clone_from(&response.tenant_id);
         let name_of = |at: usize| files.get(at).map_or("", |file| &file.resource.name);
-        let mut told = BTreeSet::new();
+        let mut reported = BTreeSet::new();
         for mut resource in resources {
             let Some(at) = part.iter().find(|at| resource["resource"] == name_of(**at)) else {
                 continue;
             };
-            told.insert(*at);
-            // Keys ascend, and that of the deployment is the first that it takes.
+            reported.insert(*at);
+            // Keys ascend, and a deployment's key is generated before those of its new resources.
             let key: i64 = resource["key"].as_str().unwrap_or_default().parse().unwrap_or_default();
-            resource["outcome"] = json!(if key < answer.key { "unchanged" } else { "deployed" });
+            resource["outcome"] = json!(if key < response.key { "unchanged" } else { "deployed" });
             self.resources.push((*at, resource));
         }
-        // Other servers say nothing about files that are no models.
-        for at in part.iter().filter(|at| !told.contains(*at)) {
+        // Other servers do not list files that are not models.
+        for at in part.iter().filter(|at| !reported.contains(*at)) {
             let name = name_of(*at);
             let resource =
                 json!({"kind": "resource", "id": name, "resource": name, "outcome": "deployed"});
@@ -102,7 +102,7 @@ impl Report {
             };
             let line =
                 if first.line > 0 { format!("line {}: ", first.line) } else { String::new() };
-            let reason = said(first).split_whitespace().collect::<Vec<_>>().join(" ");
+            let reason = describe(first).split_whitespace().collect::<Vec<_>>().join(" ");
             let row = json!({
                 "outcome": "refused",
                 "file": file.path.display().to_string(),

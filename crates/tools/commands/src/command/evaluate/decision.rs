@@ -5,9 +5,8 @@ use serde_json::{Value, json};
 use skep_client::proto::{EvaluateDecisionRequest, EvaluateDecisionResponse, EvaluatedDecision};
 
 use super::trace::{Trace, add_rules, json_or_null, named};
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 use crate::variables;
 
 #[derive(Debug, Args)]
@@ -24,11 +23,7 @@ pub(crate) struct DecisionArgs {
 }
 
 impl DecisionArgs {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
         let request = match self.decision.parse::<i64>() {
             Ok(key) => EvaluateDecisionRequest::by_key(key),
             Err(_) => EvaluateDecisionRequest::latest(self.decision),
@@ -37,24 +32,24 @@ impl DecisionArgs {
             variables: variables::read(self.variables.as_deref())?,
             ..request
         };
-        let answer = connection.connect().await?.evaluate_decision(request).await?;
-        trace_of(&answer).print(format)
+        let response = cx.connect().await?.evaluate_decision(request).await?;
+        trace_of(&response).print(cx.format)
     }
 }
 
-fn trace_of(answer: &EvaluateDecisionResponse) -> Trace {
-    let failure = (!answer.failed_decision_id.is_empty())
-        .then(|| (answer.failed_decision_id.clone(), answer.failure_message.clone()));
+fn trace_of(response: &EvaluateDecisionResponse) -> Trace {
+    let failure = (!response.failed_decision_id.is_empty())
+        .then(|| (response.failed_decision_id.clone(), response.failure_message.clone()));
     Trace {
         head: json!({
-            "decisionId": answer.decision_id,
-            "decisionVersion": answer.decision_version,
-            "decisionKey": answer.decision_key.to_string(),
+            "decisionId": response.decision_id,
+            "decisionVersion": response.decision_version,
+            "decisionKey": response.decision_key.to_string(),
         }),
-        output: json_or_null(&answer.decision_output),
+        output: json_or_null(&response.decision_output),
         failure,
-        decisions: answer.evaluated_decisions.iter().map(evaluated).collect(),
-        warnings: answer.warnings.clone(),
+        decisions: response.evaluated_decisions.iter().map(evaluated).collect(),
+        warnings: response.warnings.clone(),
     }
 }
 

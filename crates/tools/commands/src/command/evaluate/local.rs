@@ -1,4 +1,4 @@
-//! What evaluations without a server share: variables, time, dialect, and warnings with a caret.
+//! Shared by the offline evaluations: variables, clock, dialect, and warnings with a caret.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -28,7 +28,7 @@ impl DialectName {
     }
 }
 
-/// Variables as an evaluation reads them.
+/// Reads the variables as FEEL values.
 pub(super) fn read_variables(argument: Option<&str>) -> Result<BTreeMap<String, Value>, Failure> {
     let text = variables::read(argument)?;
     if text.is_empty() {
@@ -42,7 +42,7 @@ pub(super) fn read_variables(argument: Option<&str>) -> Result<BTreeMap<String, 
     Ok(context.entries().iter().map(|(name, value)| (name.to_string(), value.clone())).collect())
 }
 
-/// Now, and a seed that is another one for each run.
+/// The current time, and a different random seed for each run.
 pub(super) fn environment() -> Environment {
     let clock = SystemClock;
     Environment { random_seed: clock.monotonic_us(), ..Environment::at(clock.now_ms()) }

@@ -8,9 +8,8 @@ mod trace;
 
 use clap::Subcommand;
 
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum EvaluateCommand {
@@ -23,15 +22,11 @@ pub(crate) enum EvaluateCommand {
 }
 
 impl EvaluateCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
         match self {
-            Self::Decision(args) => args.run(connection, format).await,
-            Self::Expression(args) => args.run(format),
-            Self::Dmn(args) => args.run(format),
+            Self::Decision(args) => args.run(cx).await,
+            Self::Expression(args) => args.run(cx.format),
+            Self::Dmn(args) => args.run(cx.format),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What an evaluation gave and how, for people and for programs.
+//! The result and trace of a decision evaluation, as a table or JSON.
 
 use serde_json::{Value, json};
 
@@ -14,12 +14,12 @@ pub(super) struct Trace {
     pub(super) failure: Option<(String, String)>,
     /// In the order of evaluation.
     pub(super) decisions: Vec<Value>,
-    /// Ready to be printed.
+    /// Already formatted.
     pub(super) warnings: Vec<String>,
 }
 
 impl Trace {
-    /// Prints it; a failed evaluation is a failure of the command, behind its trace.
+    /// Prints the trace. A failed evaluation then fails the command.
     pub(super) fn print(self, format: Format) -> Result<(), Failure> {
         match format {
             Format::Json => self.print_json(format)?,
@@ -93,14 +93,13 @@ fn row(decision: &Value) -> Value {
     })
 }
 
-/// JSON text as a value.
-/// Names with their values, as a trace has them.
+/// Named values, in the format of a trace.
 pub(super) fn named<'a>(values: impl Iterator<Item = (&'a str, Value)>) -> Value {
     values.map(|(name, value)| json!({"name": name, "value": value})).collect()
 }
 
-/// Adds the rules that matched to what a trace says of a decision: each with its outputs, and once
-/// more their places alone.
+/// Adds the matched rules to a decision's trace: `rules` with their outputs, and `matchedRules` with only their
+/// indices.
 pub(super) fn add_rules(decision: &mut Value, rules: impl Iterator<Item = (i64, Value)>) {
     let (mut matched, mut places) = (Vec::new(), Vec::new());
     for (place, outputs) in rules {

@@ -4,14 +4,14 @@ use clap::{ArgGroup, Args, Subcommand};
 use serde_json::{Value, json};
 use skep_env::rfc3339;
 use skep_rest_model::management::exporters::{DeadLetter, DeadLetters};
+use skep_terminal::http::typed;
 
 use super::OneArgs;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table};
-use crate::rest::typed;
 
 #[derive(Debug, Subcommand)]
-pub(super) enum Command {
+pub(crate) enum Command {
     /// List dead letters; with --position, show one with its record
     #[command(
         after_help = "Examples:\n  skep exporters dead-letters list audit\n  skep exporters dead-letters list audit --partition 1 --position 4711"
@@ -28,7 +28,7 @@ pub(super) enum Command {
 }
 
 #[derive(Debug, Args)]
-pub(super) struct Selection {
+pub(crate) struct Selection {
     #[command(flatten)]
     one: OneArgs,
 
@@ -42,7 +42,7 @@ pub(super) struct Selection {
 }
 
 #[derive(Debug, Args)]
-pub(super) struct ListArgs {
+pub(crate) struct ListArgs {
     #[command(flatten)]
     selection: Selection,
 
@@ -57,7 +57,7 @@ pub(super) struct ListArgs {
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("scope").args(["all", "position"]).required(true)))]
-pub(super) struct DiscardArgs {
+pub(crate) struct DiscardArgs {
     #[command(flatten)]
     selection: Selection,
 
@@ -70,10 +70,10 @@ impl Command {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         let response = match &self {
             Self::List(ListArgs { selection, after, limit }) => {
-                selection.ask("GET", "", &[("after", *after), ("limit", *limit)])?
+                selection.send("GET", "", &[("after", *after), ("limit", *limit)])?
             }
-            Self::Retry(selection) => selection.ask("POST", "/retry", &[])?,
-            Self::Discard(args) => args.selection.ask("POST", "/discard", &[])?,
+            Self::Retry(selection) => selection.send("POST", "/retry", &[])?,
+            Self::Discard(args) => args.selection.send("POST", "/discard", &[])?,
         };
         let DeadLetters { count, unavailable_partitions, items } = typed(&response)?;
         match self {
@@ -104,7 +104,7 @@ impl Command {
 const UNAVAILABLE: u8 = 7;
 
 impl Selection {
-    fn ask(
+    fn send(
         &self,
         method: &str,
         action: &str,
@@ -114,7 +114,7 @@ impl Selection {
         let parameters = own.iter().chain(more);
         let query: Vec<_> =
             parameters.filter_map(|(name, value)| Some(format!("{name}={}", (*value)?))).collect();
-        self.one.ask(method, &format!("dead-letters{action}?{}", query.join("&")))
+        self.one.send(method, &format!("dead-letters{action}?{}", query.join("&")))
     }
 }
 

@@ -6,9 +6,9 @@ use clap::{Args, ValueEnum};
 use skep_import::{BinaryVariables, Camunda7Options, Camunda7Source, Selection, VariableMapping};
 
 use super::{ImportArgs, cluster};
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{Format, note, printable};
+use crate::output::{note, printable};
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Binary {
@@ -48,17 +48,16 @@ impl ImportArgs {
         url: &str,
         name: String,
         selection: Selection,
-        connection: &ConnectionArgs,
-        format: Format,
+        cx: &Context,
     ) -> Result<(), Failure> {
         if self.identity.identity {
-            return self.read_identity(self.remote.remote(url, connection)?, connection, format);
+            return self.read_identity(self.remote.remote(url, &cx.connection)?, cx);
         }
         let options = Camunda7Options {
             name,
             selection,
             models: self.camunda7.models.clone(),
-            tenant_id: connection.tenant(),
+            tenant_id: cx.connection.tenant(),
             mappings: self.camunda7.map_variable.clone(),
             binary_variables: match self.camunda7.binary_variables {
                 None | Some(Binary::Block) => BinaryVariables::Block,
@@ -66,12 +65,12 @@ impl ImportArgs {
                 Some(Binary::Omit) => BinaryVariables::Omit,
             },
         };
-        let (server, timeout) = (self.remote.server(url)?, connection.options().request_timeout);
-        let cluster = cluster(&self.rest, connection)?;
+        let (server, timeout) = (self.remote.server(url)?, cx.connection.options().request_timeout);
+        let cluster = cluster(&self.rest, &cx.connection)?;
         let mut source = Camunda7Source::open(server, timeout, &cluster, options)?;
         for warning in source.notes() {
             note!("warning: {}", printable(warning));
         }
-        self.read(&mut source, connection, format)
+        self.read(&mut source, cx)
     }
 }

@@ -12,7 +12,7 @@ use skep_import::{
 use super::display::counts_text;
 use super::from::Engine;
 use super::{ImportArgs, cluster};
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, printable};
 
@@ -58,28 +58,22 @@ impl ImportArgs {
         url: &str,
         name: String,
         selection: Selection,
-        connection: &ConnectionArgs,
-        format: Format,
+        cx: &Context,
     ) -> Result<(), Failure> {
         let url = url.trim().trim_end_matches('/');
-        let remote = self.remote.remote(url.strip_suffix("/v2").unwrap_or(url), connection)?;
+        let remote = self.remote.remote(url.strip_suffix("/v2").unwrap_or(url), &cx.connection)?;
         if self.identity.identity {
-            return self.read_identity(remote, connection, format);
+            return self.read_identity(remote, cx);
         }
         let mut source = Camunda8Source::open(remote, name, &selection, self.ignore_suspension)?;
         for warning in source.warnings() {
             note!("warning: {}", printable(warning));
         }
-        self.read(&mut source, connection, format)
+        self.read(&mut source, cx)
     }
 
     /// Every change is printed, so that a dry run shows who gets which access.
-    pub(super) fn read_identity(
-        &self,
-        remote: Remote,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(super) fn read_identity(&self, remote: Remote, cx: &Context) -> Result<(), Failure> {
         let mode = match (self.verify, self.dry_run) {
             (true, _) => IdentityMode::Verify,
             (false, true) => IdentityMode::DryRun,
@@ -98,14 +92,15 @@ impl ImportArgs {
                     .map_err(|it| Failure::file("write", path, it))?;
             }
             let Some(verb) = count(&mut counts, outcome.status) else { return Ok(()) };
-            if format == Format::Json {
+            if cx.format == Format::Json {
                 changes.push(outcome.clone());
                 return Ok(());
             }
             let note = outcome.note.as_ref().map(|it| format!(": {it}")).unwrap_or_default();
             print_line(&printable(&format!("{verb:<12} {}{note}", outcome.subject)))
         };
-        let (cluster, merged) = (cluster(&self.rest, connection)?, self.identity.merge.as_slice());
+        let (cluster, merged) =
+            (cluster(&self.rest, &cx.connection)?, self.identity.merge.as_slice());
         let import = match self.remote.from {
             Some(Engine::Camunda7) => skep_import::import_camunda7_identity,
             _ => skep_import::import_identity,
@@ -115,7 +110,7 @@ impl ImportArgs {
             note!("warning: {}", printable(warning));
         }
         let json = json!({"identity": counts, "items": changes, "warnings": warnings});
-        format.done(&counts_text("identity data", &counts), &json)?;
+        cx.format.done(&counts_text("identity data", &counts), &json)?;
         match (counts.failed(), mode) {
             (0, _) => Ok(()),
             (failed, IdentityMode::Verify) => {

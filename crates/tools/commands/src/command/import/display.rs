@@ -16,7 +16,7 @@ use crate::output::{Format, note, printable};
 
 pub(super) struct Display {
     format: Format,
-    /// On a terminal. Elsewhere, progress is a line now and then.
+    /// Only on a terminal. Elsewhere, progress is a periodic line.
     spinner: Option<ProgressBar>,
     shown_at: Instant,
     report: Option<BufWriter<File>>,

@@ -8,7 +8,7 @@ mod from;
 use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use serde_json::json;
 use skep_import::{
     Cluster, DEFAULT_SOURCE, ExportOptions, FileSource, Options, Report, Resumed, Source, Summary,
@@ -18,11 +18,11 @@ use self::camunda7::Camunda7Args;
 use self::camunda8::IdentityArgs;
 use self::display::{Display, summary_text};
 use self::from::{Engine, FromArgs};
-use crate::connection::ConnectionArgs;
+use crate::connection::{ConnectionArgs, RestArgs};
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::hints::quoted;
-use crate::output::{Format, note, printable};
-use crate::rest::RestArgs;
+use crate::output::{note, printable};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -79,10 +79,8 @@ pub(crate) struct ImportArgs {
     rest: RestArgs,
 }
 
-#[derive(Debug, Subcommand)]
-pub(crate) enum ExportCommand {
-    /// Write the running process instances, definitions, buffered messages and job limits to a file that `skep import` reads
-    #[command(after_help = "\
+#[derive(Debug, Args)]
+#[command(after_help = "\
 It changes nothing in the cluster, and covers all tenants of the caller unless --tenant names one.
 Instances that keep running are exported as they are when their turn comes.
 
@@ -92,10 +90,6 @@ deployed process.
 Examples:
   skep export instances --file instances.ndjson --source old-cluster
   skep export instances --process order | gzip > orders.ndjson.gz")]
-    Instances(ExportArgs),
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     /// File to write [default: stdout]
     #[arg(long, value_name = "FILE")]
@@ -128,9 +122,9 @@ fn cluster(rest: &RestArgs, connection: &ConnectionArgs) -> Result<Cluster, Fail
 }
 
 impl ImportArgs {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+    pub(crate) fn run(self, cx: &Context) -> Result<(), Failure> {
         if let Some(engine) = self.remote.from {
-            return self.read_engine(engine, connection, format);
+            return self.read_engine(engine, cx);
         }
         let is_input = |path: &PathBuf| {
             path.canonicalize()
@@ -140,15 +134,10 @@ impl ImportArgs {
             return Err(Failure::Usage("--report would overwrite the file to import".to_owned()));
         }
         let mut source = FileSource::open(&self.file, self.source.clone())?;
-        self.read(&mut source, connection, format)
+        self.read(&mut source, cx)
     }
 
-    fn read_engine(
-        &self,
-        engine: Engine,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    fn read_engine(&self, engine: Engine, cx: &Context) -> Result<(), Failure> {
         if self.camunda7.is_given() && engine != Engine::Camunda7 {
             let message = "--models, --binary-variables and --map-variable require --from camunda7";
             return Err(Failure::Usage(message.to_owned()));
@@ -157,24 +146,19 @@ impl ImportArgs {
         let name = self.source.clone().unwrap_or_else(|| engine.name().to_owned());
         let selection = self.remote.selection();
         match engine {
-            Engine::Camunda8 => self.read_camunda8(&url, name, selection, connection, format),
-            Engine::Camunda7 => self.read_camunda7(&url, name, selection, connection, format),
+            Engine::Camunda8 => self.read_camunda8(&url, name, selection, cx),
+            Engine::Camunda7 => self.read_camunda7(&url, name, selection, cx),
         }
     }
 
-    fn read(
-        &self,
-        source: &mut dyn Source,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let cluster = cluster(&self.rest, connection)?;
+    fn read(&self, source: &mut dyn Source, cx: &Context) -> Result<(), Failure> {
+        let cluster = cluster(&self.rest, &cx.connection)?;
         let options = Options {
             is_dry_run: self.dry_run,
-            tenant_id: connection.tenant(),
+            tenant_id: cx.connection.tenant(),
             ignores_suspension: self.ignore_suspension,
         };
-        let mut display = Display::new(format, self.report.as_deref())?;
+        let mut display = Display::new(cx.format, self.report.as_deref())?;
         let mut report = Report::new(&mut display);
         let result = if self.verify {
             skep_import::verify(&cluster, source, &options, &mut report)
@@ -202,7 +186,7 @@ impl ImportArgs {
         }
         let mut json = json!(summary);
         (json["source"], json["complete"]) = (json!(source.name()), json!(result.is_ok()));
-        format.done(&text, &json)?;
+        cx.format.done(&text, &json)?;
         result?;
         let failed = counts.iter().filter(|it| it.1.failed() > 0);
         let failed = failed
@@ -230,12 +214,13 @@ impl ImportArgs {
     }
 }
 
-impl ExportCommand {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        let Self::Instances(ExportArgs { file, process, source, rest }) = self;
-        let cluster = cluster(&rest, connection)?;
-        let options = ExportOptions { source, tenant_id: connection.tenant(), process_id: process };
-        let mut display = Display::new(format, None)?;
+impl ExportArgs {
+    pub(crate) fn run(self, cx: &Context) -> Result<(), Failure> {
+        let Self { file, process, source, rest } = self;
+        let cluster = cluster(&rest, &cx.connection)?;
+        let options =
+            ExportOptions { source, tenant_id: cx.connection.tenant(), process_id: process };
+        let mut display = Display::new(cx.format, None)?;
         let mut report = Report::new(&mut display);
         let mut export = |out: &mut dyn Write| {
             skep_import::export(&cluster, &options, &mut BufWriter::new(out), &mut report)
@@ -248,7 +233,7 @@ impl ExportCommand {
         let summary = report.summary;
         result.and(display.finish())?;
         match file {
-            Some(_) => format.done(&summary_text(&summary), &json!(summary))?,
+            Some(_) => cx.format.done(&summary_text(&summary), &json!(summary))?,
             None => note!("{}", printable(&summary_text(&summary))),
         }
         match summary.instances.rejected {
@@ -280,12 +265,12 @@ fn write_atomically(
 }
 
 impl ResumeImportArgs {
-    pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
-        let (cluster, source) = (cluster(&self.rest, connection)?, &self.source);
-        let mut display = Display::new(format, None)?;
+    pub(crate) fn run(self, cx: &Context) -> Result<(), Failure> {
+        let (cluster, source) = (cluster(&self.rest, &cx.connection)?, &self.source);
+        let mut display = Display::new(cx.format, None)?;
         let mut progress = |count: i64| display.show(format!("{count} resumed"));
         let resumed =
-            skep_import::resume(&cluster, source, connection.tenant().as_deref(), &mut progress);
+            skep_import::resume(&cluster, source, cx.connection.tenant().as_deref(), &mut progress);
         display.finish()?;
         let Resumed { hierarchies: resumed, definitions, closed } = resumed?;
         if resumed + definitions == 0 {
@@ -306,6 +291,6 @@ impl ResumeImportArgs {
             );
         }
         let json = json!({"source": source, "resumed": resumed, "resumedDefinitions": definitions, "closedProcesses": closed});
-        format.done(&text, &json)
+        cx.format.done(&text, &json)
     }
 }

@@ -4,13 +4,11 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_rest_model::buffered_messages::BufferedMessage;
 
-use super::display::{DisplayArgs, print_table};
+use super::display::{DisplayArgs, Listing};
 use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
-use crate::search::{most, search};
-
-const PLURAL: &str = "buffered messages";
+use crate::search::{parse_max, search};
 
 const COLUMNS: &[&str] = &[
     "messageKey",
@@ -61,7 +59,7 @@ pub(crate) struct BufferedMessagesArgs {
     display: DisplayArgs,
 
     /// Maximum number of messages, in the order of their keys
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_max)]
     max: usize,
 
     /// Print every message
@@ -70,23 +68,12 @@ pub(crate) struct BufferedMessagesArgs {
 }
 
 impl BufferedMessagesArgs {
-    pub(super) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let filter = self.filter(connection);
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let filter = self.filter(&cx.connection);
         let max = if self.all { usize::MAX } else { self.max };
-        let client = connection.connect().await?;
-        loop {
-            let found = search(&client, "buffered-messages", &filter, "messageKey", max).await?;
-            self.display.print(format, &found, COLUMNS, row, |columns, rows| {
-                print_table(&found, PLURAL, columns, rows)
-            })?;
-            if !self.display.again().await {
-                return found.unless_missing(PLURAL);
-            }
-        }
+        let client = cx.connect().await?;
+        let find = async || search(&client, "buffered-messages", &filter, "messageKey", max).await;
+        self.display.run(cx.format, Listing::new("buffered messages", COLUMNS, row), find).await
     }
 
     fn filter(&self, connection: &ConnectionArgs) -> Value {

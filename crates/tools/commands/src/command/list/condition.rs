@@ -1,4 +1,4 @@
-//! `--where`: a condition on a variable, as it is typed and as a filter has it.
+//! `--where`: parses a condition on a variable into a search filter.
 
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ const OPERATORS: [(&str, &str); 8] = [
     ("~", "$like"),
 ];
 
-/// What operators are made of.
+/// The characters of operators.
 const SIGNS: [char; 5] = ['=', '!', '<', '>', '~'];
 
 /// Reads `amount>=10` or `customer.id=C7` as an item of the filter `variables`.
@@ -84,7 +84,7 @@ fn name(text: &str) -> Result<(&str, &str), String> {
     Ok((name, rest))
 }
 
-/// Whether an unquoted value goes on like `1 and b=2`.
+/// Whether an unquoted value contains a second condition, as in `1 and b=2`.
 fn has_second_condition(rest: &str) -> bool {
     let value = rest.trim_start_matches(SIGNS).trim().to_lowercase();
     let continues =

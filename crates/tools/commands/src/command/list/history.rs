@@ -1,18 +1,18 @@
-//! `skep list instances` and its siblings: all that happened, narrowed down as people type it.
+//! `skep list instances` and the other lists that search the history.
 
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
 
+use super::display::Listing;
+use super::filter::{FilterArgs, keys};
 use super::kind::{Kind, Process};
-use super::narrow::{NarrowArgs, keys};
-use super::place::PlaceArgs;
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{Format, print_line, rows_as_cut_table};
-use crate::search::{Found, most, search_history};
+use crate::output::rows_as_cut_table;
+use crate::search::{Found, parse_max, search_history};
 
-/// Versions of processes that `--process` may stand for where only their keys are known.
+/// Most process definitions that `--process` may match for entities that have only a definition key.
 const DEFINITIONS_MAX: usize = 10_000;
 
 #[derive(Debug, Args)]
@@ -27,37 +27,32 @@ const DEFINITIONS_MAX: usize = 10_000;
   skep list definitions --process order
   skep show 2251799813685251")]
 pub(crate) struct HistoryArgs {
-    #[command(flatten)]
-    place: PlaceArgs,
-
     /// Filter by name, job type or decision ID; * matches any characters
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
 
     #[command(flatten)]
-    narrow: NarrowArgs,
+    filters: FilterArgs,
 
     /// Maximum number of rows, newest first
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_max)]
     max: usize,
 }
 
 impl HistoryArgs {
-    pub(super) async fn run(
-        self,
-        kind: &Kind,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(super) async fn run(self, kind: &Kind, cx: &Context) -> Result<(), Failure> {
         let filter = self.filter(kind)?;
-        let client = connection.connect().await?;
-        loop {
-            let found = self.find(&client, kind, filter.clone()).await?;
-            self.print(kind, format, &found)?;
-            if !self.narrow.display.again().await {
-                return found.unless_missing(kind.plural);
-            }
-        }
+        let client = cx.connect().await?;
+        let headings: Vec<&str> = kind.columns.iter().map(|(heading, _)| *heading).collect();
+        let row = |item: &Value| {
+            let cell =
+                |&(heading, field): &(&str, &str)| (heading.to_owned(), shown(field, &item[field]));
+            Value::Object(kind.columns.iter().map(cell).collect())
+        };
+        let listing =
+            Listing { render: rows_as_cut_table, ..Listing::new(kind.plural, &headings, row) };
+        let find = async || self.find(&client, kind, filter.clone()).await;
+        self.filters.display.run(cx.format, listing, find).await
     }
 
     async fn find(
@@ -67,9 +62,9 @@ impl HistoryArgs {
         mut filter: Value,
     ) -> Result<Found, Failure> {
         let mut missing = Vec::new();
-        if let (Process::Key(field), Some(id)) = (kind.process, &self.place.process) {
+        if let (Process::Key(field), Some(id)) = (kind.process, &self.filters.process) {
             let wanted =
-                json!({"processDefinitionId": {"$like": id}, "tenantId": self.place.tenant()});
+                json!({"processDefinitionId": {"$like": id}, "tenantId": self.filters.tenant()});
             let sort = json!([{"field": "processDefinitionKey", "order": "DESC"}]);
             let found =
                 search_history(client, "process-definitions", &wanted, sort, DEFINITIONS_MAX);
@@ -77,11 +72,8 @@ impl HistoryArgs {
             filter[field] = keys(&found, "processDefinitionKey");
             missing.extend(found.missing);
         }
-        if kind.variables.is_none()
-            && let Some(found) = self.narrow.instances(client, &self.place, None).await?
-        {
-            filter["processInstanceKey"] = keys(&found, "processInstanceKey");
-            missing.extend(found.missing);
+        if kind.variables.is_none() {
+            missing.extend(self.filters.restrict_to_instances(client, &mut filter, None).await?);
         }
         let sort = json!([{"field": kind.newest, "order": "DESC"}]);
         let found = search_history(client, kind.entity, &filter, sort, self.max).await?;
@@ -89,9 +81,9 @@ impl HistoryArgs {
     }
 
     fn filter(&self, kind: &Kind) -> Result<Value, Failure> {
-        let mut filter = json!({"tenantId": self.place.tenant()});
+        let mut filter = json!({"tenantId": self.filters.tenant()});
         let like = |pattern: &String| json!({ "$like": pattern });
-        if let Some(key) = self.place.instance
+        if let Some(key) = self.filters.instance
             && kind.is_of_instances
         {
             filter["processInstanceKey"] = key.to_string().into();
@@ -101,15 +93,15 @@ impl HistoryArgs {
             Process::Unknown => None,
         };
         for (option, given, field) in [
-            ("--process", &self.place.process, process),
-            ("--element", &self.place.element, kind.element),
+            ("--process", &self.filters.process, process),
+            ("--element", &self.filters.element, kind.element),
             ("--name", &self.name, kind.name),
         ] {
             if let Some(given) = given {
                 filter[field.ok_or_else(|| unknown(option, kind))?] = like(given);
             }
         }
-        if let Some(state) = self.narrow.state() {
+        if let Some(state) = self.filters.state() {
             let field = kind.state.ok_or_else(|| unknown("--state", kind))?;
             if state == "INCIDENT" && kind.variables.is_some() {
                 filter["hasIncident"] = true.into();
@@ -117,7 +109,7 @@ impl HistoryArgs {
                 filter[field] = state;
             }
         }
-        if let Some(business_id) = self.narrow.business_id() {
+        if let Some(business_id) = self.filters.business_id() {
             if !kind.is_of_instances {
                 return Err(unknown("--business-id", kind));
             }
@@ -126,7 +118,7 @@ impl HistoryArgs {
                 filter["businessId"] = business_id;
             }
         }
-        if let Some(variables) = self.narrow.variables() {
+        if let Some(variables) = self.filters.variables() {
             if !kind.is_of_instances {
                 return Err(unknown("--where", kind));
             }
@@ -136,35 +128,13 @@ impl HistoryArgs {
         }
         Ok(filter)
     }
-
-    fn print(&self, kind: &Kind, format: Format, found: &Found) -> Result<(), Failure> {
-        let headings: Vec<&str> = kind.columns.iter().map(|(heading, _)| *heading).collect();
-        let row = |item: &Value| {
-            let cells = kind
-                .columns
-                .iter()
-                .map(|(heading, field)| ((*heading).to_owned(), shown(field, &item[*field])));
-            Value::Object(cells.collect())
-        };
-        self.narrow.display.print(format, found, &headings, row, |headings, rows| {
-            if rows.is_empty() {
-                return if found.missing.is_empty() {
-                    print_line(&format!("no {}", kind.plural))
-                } else {
-                    Ok(())
-                };
-            }
-            print_line(&rows_as_cut_table(headings, rows))?;
-            found.rest().map_or(Ok(()), |rest| print_line(&rest))
-        })
-    }
 }
 
 fn unknown(option: &str, kind: &Kind) -> Failure {
     Failure::Usage(format!("{} cannot be filtered by {option}", kind.plural))
 }
 
-/// A value for people: a mark instead of true, and nothing instead of false or the key -1.
+/// A table cell: `yes` for true, and empty for false and for the key -1.
 fn shown(field: &str, value: &Value) -> Value {
     match value {
         Value::String(key) if key == "-1" && field.ends_with("InstanceKey") => Value::Null,

@@ -1,4 +1,4 @@
-//! `skep list incidents`: what stops process instances, and why.
+//! `skep list incidents`.
 
 use std::collections::BTreeMap;
 
@@ -6,19 +6,19 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::{AccessProblem, Client};
 use skep_rest_model::search::{ElementInstance, Incident};
+use skep_terminal::http::typed;
 
-use super::narrow::{NarrowArgs, keys};
-use super::place::PlaceArgs;
-use crate::connection::ConnectionArgs;
+use super::display::Listing;
+use super::filter::{FilterArgs, keys};
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{Format, print_line, rows_as_table};
-use crate::rest::typed;
-use crate::search::{Found, most, named, search, search_history};
+use crate::output::{Format, or_empty};
+use crate::search::{Found, named, parse_max, search, search_history};
 
 const COLUMNS: &[&str] =
     &["incidentKey", "processInstanceKey", "process", "element", "type", "cause"];
 
-/// With `--state`, which may ask for several.
+/// With `--state`, which may match several states.
 const COLUMNS_WITH_STATE: &[&str] =
     &["incidentKey", "processInstanceKey", "process", "element", "type", "state", "cause"];
 
@@ -29,49 +29,34 @@ const COLUMNS_WITH_STATE: &[&str] =
   skep list incidents --state resolved --csv
   skep resolve incident 2251799813685270")]
 pub(crate) struct IncidentsArgs {
-    #[command(flatten)]
-    place: PlaceArgs,
-
     /// Filter by error type, such as JOB_NO_RETRIES
     #[arg(long = "type", value_name = "ERROR_TYPE")]
     error_type: Option<String>,
 
     #[command(flatten)]
-    narrow: NarrowArgs,
+    filters: FilterArgs,
 
     /// Maximum number of incidents, oldest first; newest first with --state
     #[arg(long, value_name = "N", default_value_t = 100,
-        value_parser = most)]
+        value_parser = parse_max)]
     max: usize,
 }
 
 impl IncidentsArgs {
-    pub(super) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let client = connection.connect().await?;
-        loop {
-            let found = self.find(&client).await?;
-            self.print(format, &found)?;
-            if !self.narrow.display.again().await {
-                return found.unless_missing("incidents");
-            }
-        }
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let client = cx.connect().await?;
+        let columns = if self.filters.state.is_some() { COLUMNS_WITH_STATE } else { COLUMNS };
+        let listing = Listing { footer: print_advice, ..Listing::new("incidents", columns, row) };
+        self.filters.display.run(cx.format, listing, async || self.find(&client).await).await
     }
 
-    /// The state of the partitions has what is open, also where no view is kept; what was, only the view knows.
+    /// Open incidents come from the partitions' state, which works without a view. `--state` searches the history.
     async fn find(&self, client: &Client) -> Result<Found, Failure> {
-        let mut filter = self.place.filter("errorType", self.error_type.as_deref());
-        let mut missing = Vec::new();
+        let mut filter = self.filters.json("errorType", self.error_type.as_deref());
         // A comparison may match most instances, of which few have an open incident.
-        let has_incident = self.narrow.state.is_none().then_some(true);
-        if let Some(instances) = self.narrow.instances(client, &self.place, has_incident).await? {
-            filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
-            missing = instances.missing;
-        }
-        let found = match self.narrow.state() {
+        let has_incident = self.filters.state.is_none().then_some(true);
+        let missing = self.filters.restrict_to_instances(client, &mut filter, has_incident).await?;
+        let found = match self.filters.state() {
             None => search(client, "incidents", &filter, "creationTime", self.max).await?,
             Some(state) => {
                 filter["state"] = state;
@@ -82,16 +67,9 @@ impl IncidentsArgs {
         };
         Ok(found.also_missing(missing))
     }
-
-    fn print(&self, format: Format, found: &Found) -> Result<(), Failure> {
-        let columns = if self.narrow.state.is_some() { COLUMNS_WITH_STATE } else { COLUMNS };
-        self.narrow
-            .display
-            .print(format, found, columns, row, |columns, rows| print_table(found, columns, rows))
-    }
 }
 
-/// Adds the names of elements, which the view has beside the elements themselves.
+/// Adds the element names, which the view stores only with the element instances.
 async fn with_names(client: &Client, mut found: Found) -> Result<Found, Failure> {
     if found.items.is_empty() {
         return Ok(found);
@@ -114,21 +92,14 @@ async fn with_names(client: &Client, mut found: Found) -> Result<Found, Failure>
     Ok(found)
 }
 
-fn print_table(found: &Found, columns: &[&str], rows: &[Value]) -> Result<(), Failure> {
-    if rows.is_empty() {
-        return if found.missing.is_empty() { print_line("no incidents") } else { Ok(()) };
-    }
-    print_line(&rows_as_table(columns, rows))?;
-    if let Some(rest) = found.rest() {
-        print_line(&rest)?;
-    }
+fn print_advice(found: &Found) -> Result<(), Failure> {
     match found.rows::<Incident>()?.iter().find(|incident| incident.state == "ACTIVE") {
         Some(first) => Format::Table.done(&format!("\n{}", advice(first)), &Value::Null),
         None => Ok(()),
     }
 }
 
-/// An incident as a line, with the beginning of its cause: what is wrong, or the first of a list of reasons.
+/// An incident as a row. Its cause is the first line of the error, with the next one if that introduces a list.
 fn row(item: &Incident) -> Value {
     let mut lines = item.error_message.lines();
     let mut cause = lines.next().unwrap_or_default().to_owned();
@@ -148,19 +119,15 @@ fn row(item: &Incident) -> Value {
     })
 }
 
-/// How the instance of an incident goes on.
+/// The commands that resolve an incident.
 fn advice(item: &Incident) -> String {
     let incident = item.incident_key;
-    match item.job_key.filter(|_| item.error_type == "JOB_NO_RETRIES") {
-        Some(job) => format!(
-            "To resolve the first incident, fix its cause, then run `skep update retries {job} 3` and \
-             `skep resolve incident {incident}`. --output json has the full error messages."
-        ),
-        None => format!(
-            "To resolve the first incident, fix its cause, then run `skep resolve incident {incident}`. \
-             --output json has the full error messages."
-        ),
-    }
+    let job = item.job_key.filter(|_| item.error_type == "JOB_NO_RETRIES");
+    let retries = or_empty(job.map(|job| format!("`skep update retries {job} 3` and ")));
+    format!(
+        "To resolve the first incident, fix its cause, then run {retries}`skep resolve incident {incident}`. \
+         --output json has the full error messages."
+    )
 }
 
 #[cfg(test)]

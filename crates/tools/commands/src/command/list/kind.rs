@@ -1,37 +1,37 @@
-//! What can be listed of all that happened: the search behind it and its columns.
+//! The entities of the history that can be listed, with their filters and columns.
 
-/// A kind of thing.
+/// An entity of the search API.
 pub(super) struct Kind {
     /// Its name in paths of the REST API.
     pub(super) entity: &'static str,
-    /// What people call them.
+    /// Its name in messages.
     pub(super) plural: &'static str,
-    /// The filter that `--process` is.
+    /// The filter field of `--process`.
     pub(super) process: Process,
     /// Whether they belong to process instances, which `--instance` and `--where` choose.
     pub(super) is_of_instances: bool,
-    /// The filter that `--element` is, if there is one.
+    /// The filter field of `--element`, if it applies.
     pub(super) element: Option<&'static str>,
-    /// The filter that `--name` is, if there is one.
+    /// The filter field of `--name`, if it applies.
     pub(super) name: Option<&'static str>,
-    /// The filter that `--state` is, if there is one.
+    /// The filter field of `--state`, if it applies.
     pub(super) state: Option<&'static str>,
-    /// The filter that `--where` is; without one the process instances are looked up first.
+    /// The filter field of `--where`; without one the process instances are looked up first.
     pub(super) variables: Option<&'static str>,
-    /// The newest one has the greatest value in this field.
+    /// The sort field: the newest item has the greatest value.
     pub(super) newest: &'static str,
     /// Heading and field of each column.
     pub(super) columns: &'static [(&'static str, &'static str)],
 }
 
-/// How a kind of thing knows its process.
+/// How an entity refers to its process.
 #[derive(Clone, Copy)]
 pub(super) enum Process {
     /// By its id, in this field.
     Id(&'static str),
-    /// By the key of its version, in this field.
+    /// By the process definition key, in this field.
     Key(&'static str),
-    /// Not at all.
+    /// It has no such field.
     Unknown,
 }
 
@@ -44,7 +44,7 @@ pub(super) const INSTANCES: Kind = Kind {
     name: None,
     state: Some("state"),
     variables: Some("variables"),
-    // Keys of different partitions do not tell which is newer.
+    // Keys of different partitions are not ordered by time.
     newest: "startDate",
     columns: &[
         ("processInstanceKey", "processInstanceKey"),

@@ -1,23 +1,22 @@
-//! `skep list ...`: what needs attention, and what happened.
+//! `skep list`: searches of the current state and of the history.
 
 mod buffered_messages;
 mod condition;
 mod csv;
 mod display;
+mod filter;
 mod history;
 mod incidents;
 mod kind;
-mod narrow;
-mod place;
 mod processes;
 mod timers;
 mod user_tasks;
 
 use clap::Subcommand;
 
-use crate::connection::ConnectionArgs;
+use crate::connection::RestArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ListCommand {
@@ -43,26 +42,26 @@ pub(crate) enum ListCommand {
     BufferedMessages(buffered_messages::BufferedMessagesArgs),
     /// List pending timers, the next one first
     Timers(timers::TimersArgs),
+    /// List the limited and paused job types, with their active and waiting jobs
+    #[command(after_help = "Example:\n  skep list job-limits")]
+    JobLimits(RestArgs),
 }
 
 impl ListCommand {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
         match self {
-            Self::Processes(args) => args.run(connection, format).await,
-            Self::Incidents(args) => args.run(connection, format).await,
-            Self::UserTasks(args) => args.run(connection, format).await,
-            Self::BufferedMessages(args) => args.run(connection, format).await,
-            Self::Timers(args) => args.run(connection, format).await,
-            Self::Instances(args) => args.run(&kind::INSTANCES, connection, format).await,
-            Self::Jobs(args) => args.run(&kind::JOBS, connection, format).await,
-            Self::Variables(args) => args.run(&kind::VARIABLES, connection, format).await,
-            Self::Definitions(args) => args.run(&kind::DEFINITIONS, connection, format).await,
-            Self::Decisions(args) => args.run(&kind::DECISIONS, connection, format).await,
-            Self::Messages(args) => args.run(&kind::MESSAGES, connection, format).await,
+            Self::Processes(args) => args.run(cx).await,
+            Self::Incidents(args) => args.run(cx).await,
+            Self::UserTasks(args) => args.run(cx).await,
+            Self::BufferedMessages(args) => args.run(cx).await,
+            Self::Timers(args) => args.run(cx).await,
+            Self::JobLimits(rest) => super::job_limits::list(&rest, cx),
+            Self::Instances(args) => args.run(&kind::INSTANCES, cx).await,
+            Self::Jobs(args) => args.run(&kind::JOBS, cx).await,
+            Self::Variables(args) => args.run(&kind::VARIABLES, cx).await,
+            Self::Definitions(args) => args.run(&kind::DEFINITIONS, cx).await,
+            Self::Decisions(args) => args.run(&kind::DECISIONS, cx).await,
+            Self::Messages(args) => args.run(&kind::MESSAGES, cx).await,
         }
     }
 }

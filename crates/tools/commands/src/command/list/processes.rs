@@ -7,11 +7,11 @@ use skep_client::{AccessProblem, Client};
 use skep_rest_model::search::ProcessDefinition;
 
 use super::csv::print_csv;
-use crate::connection::ConnectionArgs;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::limits::PROCESSES_COUNTED_CONCURRENTLY;
 use crate::output::{Format, note, print_line, rows_as_table, with_tenant_column};
-use crate::search::{Found, most, search_history};
+use crate::search::{Found, parse_max, search_history};
 
 const COLUMNS: &[&str] = &[
     "process",
@@ -40,7 +40,7 @@ pub(crate) struct ProcessesArgs {
     process: Option<String>,
 
     /// Maximum number of processes, ordered by ID
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_max)]
     max: usize,
 
     /// Skip this many processes
@@ -53,15 +53,11 @@ pub(crate) struct ProcessesArgs {
 }
 
 impl ProcessesArgs {
-    pub(super) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let client = connection.connect().await?;
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let client = cx.connect().await?;
         let filter = json!({
             "isLatestVersion": true,
-            "tenantId": connection.tenant(),
+            "tenantId": cx.connection.tenant(),
             "processDefinitionId": self.process.as_ref().map(|id| json!({"$like": id})),
         });
         let sort = json!([{"field": "processDefinitionId"}]);
@@ -78,9 +74,9 @@ impl ProcessesArgs {
         }
         let rows: Vec<Value> = processes.iter().map(row).collect();
         let columns = with_tenant_column(COLUMNS, &processes, "tenant");
-        match format {
+        match cx.format {
             _ if self.csv => print_csv(&columns, &rows)?,
-            Format::Json => format.list(&[], &processes)?,
+            Format::Json => cx.format.list(&[], &processes)?,
             Format::Table if rows.is_empty() => print_line("no processes")?,
             Format::Table => print_line(&rows_as_table(&columns, &rows))?,
         }
@@ -91,7 +87,7 @@ impl ProcessesArgs {
                 found.total_text()
             );
         }
-        found.unless_missing("process instances")
+        found.fail_if_missing("process instances")
     }
 }
 

@@ -3,17 +3,14 @@
 use clap::Args;
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use skep_client::Client;
 use skep_rest_model::timers::Timer;
 
-use super::display::print_table;
-use super::narrow::{NarrowArgs, keys};
-use super::place::PlaceArgs;
-use crate::connection::ConnectionArgs;
+use super::display::Listing;
+use super::filter::FilterArgs;
+use crate::context::Context;
 use crate::duration;
 use crate::failure::Failure;
-use crate::output::Format;
-use crate::search::{Found, most, named, search};
+use crate::search::{named, parse_max, search};
 
 const COLUMNS: &[&str] = &[
     "timerKey",
@@ -38,9 +35,6 @@ Examples:
   skep update timer 2251799813685260 --in 2d
   skep fire timer 2251799813685260")]
 pub(crate) struct TimersArgs {
-    #[command(flatten)]
-    place: PlaceArgs,
-
     /// Filter by the type of the event
     #[arg(long = "type", value_name = "TYPE", value_parser = [
         "start-event", "catch-event", "boundary-event", "event-sub-process", "event-based-gateway",
@@ -56,10 +50,10 @@ pub(crate) struct TimersArgs {
     due_after: Option<Timestamp>,
 
     #[command(flatten)]
-    narrow: NarrowArgs,
+    filters: FilterArgs,
 
     /// Maximum number of timers
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_max)]
     max: usize,
 
     /// Print every timer
@@ -68,44 +62,27 @@ pub(crate) struct TimersArgs {
 }
 
 impl TimersArgs {
-    pub(super) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
         let filter = self.filter()?;
-        let client = connection.connect().await?;
-        let display = &self.narrow.display;
-        loop {
-            let found = self.find(&client, filter.clone()).await?;
-            display.print(format, &found, COLUMNS, row, |columns, rows| {
-                print_table(&found, "timers", columns, rows)
-            })?;
-            if !display.again().await {
-                return found.unless_missing("timers");
-            }
-        }
-    }
-
-    async fn find(&self, client: &Client, mut filter: Value) -> Result<Found, Failure> {
-        let mut missing = Vec::new();
-        if let Some(instances) = self.narrow.instances(client, &self.place, None).await? {
-            filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
-            missing = instances.missing;
-        }
+        let client = cx.connect().await?;
         let max = if self.all { usize::MAX } else { self.max };
-        Ok(search(client, "timers", &filter, "dueDate", max).await?.also_missing(missing))
+        let find = async || {
+            let mut filter = filter.clone();
+            let missing = self.filters.restrict_to_instances(&client, &mut filter, None).await?;
+            Ok(search(&client, "timers", &filter, "dueDate", max).await?.also_missing(missing))
+        };
+        self.filters.display.run(cx.format, Listing::new("timers", COLUMNS, row), find).await
     }
 
     fn filter(&self) -> Result<Value, Failure> {
         let event_type = self.event_type.as_ref().map(|it| it.to_uppercase().replace('-', "_"));
-        let mut filter = self.place.filter("eventType", event_type.as_deref());
+        let mut filter = self.filters.json("eventType", event_type.as_deref());
         for (operator, time) in [("$lt", self.due_before), ("$gte", self.due_after)] {
             if let Some(time) = time {
                 filter["dueDate"][operator] = format!("{time:.3}").into();
             }
         }
-        match self.narrow.state.as_deref().map(str::to_lowercase).as_deref() {
+        match self.filters.state.as_deref().map(str::to_lowercase).as_deref() {
             None | Some("*") => {}
             Some("active") => {
                 filter["isSuspended"] = false.into();

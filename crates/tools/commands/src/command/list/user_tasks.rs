@@ -1,16 +1,15 @@
-//! `skep list user-tasks`: what people have to do.
+//! `skep list user-tasks`.
 
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
 use skep_rest_model::search::UserTask;
 
-use super::narrow::{NarrowArgs, keys};
-use super::place::PlaceArgs;
-use crate::connection::ConnectionArgs;
+use super::display::Listing;
+use super::filter::FilterArgs;
+use crate::context::Context;
 use crate::failure::Failure;
-use crate::output::{Format, print_line, rows_as_table};
-use crate::search::{Found, most, named, search, search_history};
+use crate::search::{Found, named, parse_max, search, search_history};
 
 const COLUMNS: &[&str] = &[
     "userTaskKey",
@@ -29,51 +28,34 @@ const COLUMNS: &[&str] = &[
   skep list user-tasks --where orderId=4711 --state '*'
   skep complete user-task 2251799813685263 --variables '{\"approved\": true}'")]
 pub(crate) struct UserTasksArgs {
-    #[command(flatten)]
-    place: PlaceArgs,
-
     /// Filter by assignee
     #[arg(long, value_name = "USER")]
     assignee: Option<String>,
 
     #[command(flatten)]
-    narrow: NarrowArgs,
+    filters: FilterArgs,
 
     /// Maximum number of tasks, oldest first; newest first with --state
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = parse_max)]
     max: usize,
 }
 
 impl UserTasksArgs {
-    pub(super) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let client = connection.connect().await?;
-        loop {
-            let found = self.find(&client).await?;
-            self.narrow.display.print(format, &found, COLUMNS, row, |columns, rows| {
-                print_table(&found, columns, rows)
-            })?;
-            if !self.narrow.display.again().await {
-                return found.unless_missing("user tasks");
-            }
-        }
+    pub(super) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let client = cx.connect().await?;
+        let listing = Listing::new("user tasks", COLUMNS, row);
+        self.filters.display.run(cx.format, listing, async || self.find(&client).await).await
     }
 
-    /// The state of the partitions has what is open, also where no view is kept; what was, only the view knows.
+    /// Open tasks come from the partitions' state, which works without a view. `--state` searches the history.
     async fn find(&self, client: &Client) -> Result<Found, Failure> {
-        let mut filter = self.place.filter("assignee", self.assignee.as_deref());
-        filter["processInstanceVariables"] = self.narrow.variables().unwrap_or_default();
+        let mut filter = self.filters.json("assignee", self.assignee.as_deref());
+        filter["processInstanceVariables"] = self.filters.variables().unwrap_or_default();
         let mut missing = Vec::new();
-        if self.narrow.business_id().is_some()
-            && let Some(instances) = self.narrow.instances(client, &self.place, None).await?
-        {
-            filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
-            missing = instances.missing;
+        if self.filters.business_id().is_some() {
+            missing = self.filters.restrict_to_instances(client, &mut filter, None).await?;
         }
-        let found = match self.narrow.state() {
+        let found = match self.filters.state() {
             None => search(client, "user-tasks", &filter, "creationDate", self.max).await?,
             Some(state) => {
                 filter["state"] = state;
@@ -83,14 +65,6 @@ impl UserTasksArgs {
         };
         Ok(found.also_missing(missing))
     }
-}
-
-fn print_table(found: &Found, columns: &[&str], rows: &[Value]) -> Result<(), Failure> {
-    if rows.is_empty() {
-        return if found.missing.is_empty() { print_line("no user tasks") } else { Ok(()) };
-    }
-    print_line(&rows_as_table(columns, rows))?;
-    found.rest().map_or(Ok(()), |rest| print_line(&rest))
 }
 
 fn row(task: &UserTask) -> Value {

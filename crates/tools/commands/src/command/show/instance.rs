@@ -9,15 +9,15 @@ use skep_rest_model::connectors::Connector;
 use skep_rest_model::search::{
     ElementInstance, Incident, ProcessInstance, Variable, Wait, WaitState,
 };
+use skep_terminal::http::typed;
 
 use crate::failure::Failure;
-use crate::hints::placed;
+use crate::hints::with_connection;
 use crate::limits::SEARCH_PAGE_MAX;
 use crate::models::connectors;
 use crate::output::{
     Format, note, or_empty, print_line, printable, rows_as_cut_table, rows_as_table,
 };
-use crate::rest::typed;
 use crate::search::{Found, named, search, search_history, search_joins};
 
 pub(super) struct Instance {
@@ -144,11 +144,11 @@ impl Instance {
             .collect();
         if !counts.is_empty() {
             let key = self.instance.process_instance_key;
-            let hint = placed(&format!("`skep show {key} --all` prints every row"));
+            let hint = with_connection(&format!("`skep show {key} --all` prints every row"));
             note!("\nshowing {}; {hint}", counts.join(", "));
         }
         super::report_truncated_values(&self.variables.rows()?);
-        self.sections().into_iter().try_for_each(|(_, name, found)| found.unless_missing(name))
+        self.sections().into_iter().try_for_each(|(_, name, found)| found.fail_if_missing(name))
     }
 
     fn title(&self) -> String {

@@ -7,15 +7,15 @@ use serde_json::{Value, json};
 use skep_client::Client;
 use skep_rest_model::connectors::Connector;
 use skep_rest_model::search::Variable;
+use skep_terminal::http::typed;
 
-use crate::connection::ConnectionArgs;
+use self::instance::Instance;
+use crate::context::Context;
 use crate::failure::Failure;
 use crate::hints::quoted;
 use crate::limits::SHOW_ROWS_DEFAULT;
 use crate::output::{Format, note, print_line, rows_as_table};
-use crate::rest::typed;
-use crate::search::{Found, most, search, search_history};
-use instance::Instance;
+use crate::search::{Found, parse_max, search, search_history};
 
 /// Entities that have a key: search name, key field and display name.
 const KINDS: [(&str, &str, &str); 7] = [
@@ -59,7 +59,7 @@ pub(crate) struct ShowArgs {
     business_id: Option<String>,
 
     /// Maximum number of rows in each section of a process instance
-    #[arg(long, value_name = "N", default_value_t = SHOW_ROWS_DEFAULT, value_parser = most)]
+    #[arg(long, value_name = "N", default_value_t = SHOW_ROWS_DEFAULT, value_parser = parse_max)]
     max: usize,
 
     /// Print every row
@@ -68,12 +68,8 @@ pub(crate) struct ShowArgs {
 }
 
 impl ShowArgs {
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
-        let client = connection.connect().await?;
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
+        let client = cx.connect().await?;
         let max = if self.all { usize::MAX } else { self.max };
         let id = self.target.as_deref().or(self.business_id.as_deref()).unwrap_or_default();
         let key = self.target.as_ref().and_then(|target| target.parse::<i64>().ok());
@@ -82,17 +78,17 @@ impl ShowArgs {
         {
             if name == "process instance" {
                 let instance = Instance::read(&client, entity, max).await?;
-                match format {
-                    Format::Json => format.record(&instance.json())?,
+                match cx.format {
+                    Format::Json => cx.format.record(&instance.json())?,
                     Format::Table => instance.print_table()?,
                 }
                 return instance.report_omissions();
             }
-            if format == Format::Table {
+            if cx.format == Format::Table {
                 print_line(&format!("{name} {key}\n"))?;
             }
-            format.record(&entity)?;
-            if format == Format::Table
+            cx.format.record(&entity)?;
+            if cx.format == Format::Table
                 && ["process definition", "job"].contains(&name)
                 && entity["endTime"].is_null()
             {
@@ -111,10 +107,10 @@ impl ShowArgs {
             }
             return Ok(());
         }
-        let filter = json!({"businessId": {"$eq": id}, "tenantId": connection.tenant()});
+        let filter = json!({"businessId": {"$eq": id}, "tenantId": cx.connection.tenant()});
         let matching = newest(&client, filter.clone(), max).await?;
         let Some(chosen) = choose(&client, filter, &matching).await? else {
-            matching.unless_missing("process instances")?;
+            matching.fail_if_missing("process instances")?;
             let what = if key.is_some() { "key or business ID" } else { "business ID" };
             return Err(Failure::guided(
                 4,
@@ -123,9 +119,9 @@ impl ShowArgs {
             ));
         };
         let instance = Instance::read(&client, chosen, max).await?;
-        print_with_matches(&instance, &matching, format)?;
+        print_with_matches(&instance, &matching, cx.format)?;
         instance.report_omissions()?;
-        matching.unless_missing("process instances")
+        matching.fail_if_missing("process instances")
     }
 }
 
@@ -161,7 +157,7 @@ async fn by_key(client: &Client, key: i64) -> Result<Option<(&'static str, Value
     // Only the partition that a key encodes can have it; a short number is no key of any partition.
     let partition = i64::from(skep_protocol::key::partition_of(key.cast_unsigned()));
     searched.missing.retain(|missing| i64::from(missing.partition_id) == partition);
-    searched.unless_missing("entities").map(|()| None)
+    searched.fail_if_missing("entities").map(|()| None)
 }
 
 async fn newest(client: &Client, filter: Value, max: usize) -> Result<Found, Failure> {

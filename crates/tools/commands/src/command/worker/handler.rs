@@ -1,5 +1,4 @@
-//! Runs the handler program for one job and reads its verdict. The protocol is in the help of
-//! `skep worker`.
+//! Runs the handler program for one job and reads its outcome. The help of `skep worker` describes the protocol.
 
 use std::borrow::Cow;
 use std::io::Read;
@@ -22,10 +21,10 @@ use crate::limits::{HANDLER_STDERR_BYTES_MAX, HANDLER_STDOUT_BYTES_MAX, SCRIPT_H
 /// Exit code by which a handler throws a BPMN error.
 const EXIT_CODE_BPMN_ERROR: i32 = 100;
 
-/// Exit codes by which a shell says that it could not run a program.
+/// Exit codes of a shell that could not execute a program.
 const EXIT_CODES_NOT_RUN: [i32; 2] = [126, 127];
 
-/// The program to run and how patient to be with it.
+/// The handler's command, timeout and retry backoff.
 #[derive(Debug, Clone)]
 pub(super) struct Handler {
     command: Arc<str>,
@@ -33,29 +32,29 @@ pub(super) struct Handler {
     backoff: Duration,
 }
 
-/// There is no handler that could be run, and why: no fault of a job.
+/// Why the handler cannot be executed. It does not count as a failure of the job.
 #[derive(Debug)]
 pub(super) struct Missing(pub(super) String);
 
-/// What a handler prints when it throws a BPMN error.
+/// The stdout of a handler that throws a BPMN error.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 struct ThrownError {
     error_code: String,
     #[serde(default)]
     error_message: String,
-    /// As they were printed, so that numbers keep their digits.
+    /// Raw JSON, so that numbers keep their digits.
     #[serde(default)]
     variables: Option<Box<RawValue>>,
 }
 
 impl Handler {
-    /// Without a back-off the pause after a failure grows.
+    /// Without a backoff, it is exponential.
     pub(super) fn new(command: &str, timeout: Duration, backoff: Option<Duration>) -> Self {
         Self { command: command.into(), timeout, backoff: backoff.unwrap_or(JobOutcome::GROWING) }
     }
 
-    /// Why the program cannot be run, if its name is plain to see and it is not there.
+    /// Why the program cannot be executed, if the command begins with a literal name.
     pub(super) async fn missing(&self) -> Option<String> {
         let program = program(&self.command)?;
         if program.contains('/') {
@@ -74,13 +73,13 @@ impl Handler {
         }
     }
 
-    /// Runs the program and turns what it did into an outcome: whatever goes wrong becomes the message of a failed job.
+    /// Runs the program and returns the job's outcome. Any error of the program fails the job.
     ///
     /// # Errors
     /// When there is no program to run.
     pub(super) async fn run(&self, job: &ActivatedJob) -> Result<JobOutcome, Missing> {
         let child = self.spawn(job).map_err(|error| Missing(format!("sh: {error}")))?;
-        Ok(match tokio::time::timeout(self.timeout, talk(child, &job.variables)).await {
+        Ok(match tokio::time::timeout(self.timeout, communicate(child, &job.variables)).await {
             Ok(Ok((status, stdout, stderr))) => {
                 if status.code().is_some_and(|code| EXIT_CODES_NOT_RUN.contains(&code))
                     && let Some(reason) = self.missing().await
@@ -102,7 +101,7 @@ impl Handler {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            // Its own process group: an interrupt at the terminal must not cut work short.
+            // A process group of its own, so that Ctrl-C at the terminal does not interrupt it.
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
@@ -139,7 +138,7 @@ impl Handler {
     }
 }
 
-/// The program that a shell command begins with; none when it takes a shell to tell.
+/// The program at the start of a shell command; `None` if only a shell could determine it.
 fn program(command: &str) -> Option<&str> {
     let is_plain = |word: &&str| {
         word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-+@%,:".contains(&byte))
@@ -162,7 +161,7 @@ fn not_executable(path: &Path) -> Option<String> {
     }
 }
 
-/// The program that a script names in its first line.
+/// The interpreter in a script's shebang line.
 fn interpreter(path: &Path) -> Option<PathBuf> {
     let mut head = Vec::new();
     std::fs::File::open(path).ok()?.take(SCRIPT_HEAD_BYTES).read_to_end(&mut head).ok()?;
@@ -189,7 +188,10 @@ fn environment(job: &ActivatedJob) -> [(&'static str, String); 12] {
 }
 
 /// Writes stdin while reading stdout and stderr, so that no pipe can fill up and block.
-async fn talk(mut child: Child, input: &str) -> std::io::Result<(ExitStatus, Vec<u8>, String)> {
+async fn communicate(
+    mut child: Child,
+    input: &str,
+) -> std::io::Result<(ExitStatus, Vec<u8>, String)> {
     let stdin = child.stdin.take();
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let write = async {
@@ -203,8 +205,7 @@ async fn talk(mut child: Child, input: &str) -> std::io::Result<(ExitStatus, Vec
     Ok((status, stdout?, String::from_utf8_lossy(&stderr?).into_owned()))
 }
 
-/// All output up to the limit and one byte more, so that too much is noticed; the rest is read
-/// and dropped.
+/// The output up to the limit, and one more byte to detect an excess. The rest is discarded.
 async fn head_of(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if let Some(mut pipe) = pipe {
@@ -214,7 +215,7 @@ async fn head_of(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8
     Ok(bytes)
 }
 
-/// The end of the output: the last lines of an error say most.
+/// The tail of the output, which usually has the cause of an error.
 async fn tail_of(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let Some(mut pipe) = pipe else { return Ok(bytes) };
@@ -230,7 +231,7 @@ async fn tail_of(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8
     }
 }
 
-/// What a handler printed, in whatever encoding its language writes to a pipe.
+/// Decodes a handler's stdout, whose encoding depends on its language.
 fn printed(stdout: &[u8]) -> Result<Cow<'_, str>, String> {
     skep_text::plain(stdout)
         .map_err(|error| format!("the handler's stdout cannot be decoded: {error}"))

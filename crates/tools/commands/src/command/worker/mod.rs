@@ -10,17 +10,17 @@ use clap::{Args, ValueEnum};
 use futures::FutureExt;
 use serde_json::json;
 use skep_client::worker::WorkerEvent;
-use skep_client::{Delivery, JobOutcome, Worker};
+use skep_client::{Delivery, Error, JobOutcome, Worker};
 use tokio::sync::{mpsc, watch};
 
-use super::tenants::TenantsArgs;
-use crate::connection::ConnectionArgs;
+use self::handler::{Handler, Missing};
+use super::options::TenantsArgs;
+use crate::context::Context;
 use crate::duration;
 use crate::failure::Failure;
 use crate::hints::quoted;
 use crate::output::{Format, note, print_line};
 use crate::signals::StopSignals;
-use handler::{Handler, Missing};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -47,8 +47,8 @@ pub(crate) struct WorkerArgs {
     backoff: Option<Duration>,
 
     /// Job delivery: polling, streaming or both
-    #[arg(long, value_enum, default_value_t = Arrival::Both)]
-    delivery: Arrival,
+    #[arg(long, value_enum, default_value_t = DeliveryMode::Both)]
+    delivery: DeliveryMode,
 
     /// Worker name, recorded on activated jobs
     #[arg(long, value_name = "NAME", default_value = "skep-worker")]
@@ -67,7 +67,7 @@ pub(crate) struct WorkerArgs {
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-enum Arrival {
+enum DeliveryMode {
     /// Long polling
     Poll,
     /// Job streaming; jobs created before the worker started are not delivered
@@ -94,13 +94,13 @@ Examples:
   skep worker charge-card --handler 'jq \"{total: (.items * 9.99)}\"'
   skep worker ship --handler ./ship.sh --max-jobs 2 --timeout 10m --backoff 30s";
 
-/// What the worker's tasks tell the foreground.
+/// A line of output, which the worker's tasks send to the main task.
 struct JobLine {
     text: String,
     json: serde_json::Value,
 }
 
-/// Lines that may wait to be printed; more are dropped rather than slowing the work down.
+/// Capacity of the output queue. Further lines are dropped, so that printing does not slow the worker.
 const LINES_WAITING_MAX: usize = 1_024;
 
 impl WorkerArgs {
@@ -110,17 +110,13 @@ impl WorkerArgs {
         Self { handler: words.join(" "), ..self }
     }
 
-    pub(crate) async fn run(
-        self,
-        connection: &ConnectionArgs,
-        format: Format,
-    ) -> Result<(), Failure> {
+    pub(crate) async fn run(self, cx: &Context) -> Result<(), Failure> {
         let handler = Handler::new(&self.handler, self.timeout, self.backoff);
         if let Some(reason) = handler.missing().await {
             return Err(cannot_run(&reason));
         }
         let mut stop = StopSignals::new()?;
-        let client = connection.connect().await?;
+        let client = cx.connect().await?;
         let (lines_send, mut lines) = mpsc::channel(LINES_WAITING_MAX);
         let worker = Worker::new(client.clone(), &self.job_type)
             .with_name(&self.name)
@@ -131,7 +127,7 @@ impl WorkerArgs {
             .with_tenants(self.tenants.selection())
             .with_observer(move |event| {
                 if let Some(line) = line_of(&event) {
-                    // A full queue means that nobody reads; the work goes on.
+                    // A full queue means that stdout is blocked; the line is dropped.
                     let _ = lines_send.try_send(line);
                 }
             });
@@ -160,7 +156,7 @@ impl WorkerArgs {
         loop {
             tokio::select! {
                 Some(warning) = &mut unused => note!("warning: {warning}"),
-                Some(line) = lines.recv() => print(&line, format)?,
+                Some(line) = lines.recv() => print(&line, cx.format)?,
                 () = running.ended() => break,
                 _ = missing.wait_for(Option::is_some) => break,
                 () = stop.first() => break,
@@ -171,7 +167,7 @@ impl WorkerArgs {
             () = stop.again() => std::process::exit(130),
         }
         while let Ok(line) = lines.try_recv() {
-            print(&line, format)?;
+            print(&line, cx.format)?;
         }
         let missing = missing.borrow().clone();
         missing.map_or(Ok(()), |reason| Err(cannot_run(&reason)))
@@ -194,59 +190,46 @@ fn print(line: &JobLine, format: Format) -> Result<(), Failure> {
 }
 
 fn line_of(event: &WorkerEvent<'_>) -> Option<JobLine> {
-    Some(match event {
-        WorkerEvent::Answered(job, outcome) => JobLine {
-            text: format!("job {} {}", job.key, sentence(outcome)),
-            json: json!({"jobKey": job.key.to_string(), "outcome": name(outcome)}),
-        },
-        WorkerEvent::AnswerRefused(job, outcome, error) => JobLine {
-            text: format!(
-                "job {} {}, but the cluster rejected the command: {error}",
-                job.key,
-                sentence(outcome)
-            ),
-            json: json!({
-                "jobKey": job.key.to_string(), "outcome": name(outcome),
-                "refused": {"kind": error.kind().as_str(), "message": error.message()},
-            }),
-        },
-        WorkerEvent::SourceFailed(error) => JobLine {
-            text: match error.access_problem().and_then(skep_terminal::access::advice) {
-                Some(advice) => format!("cannot activate jobs, retrying: {error}\n{advice}"),
-                None => format!("cannot activate jobs, retrying: {error}"),
-            },
-            json: json!({
-                "sourceFailed": {"kind": error.kind().as_str(), "message": error.message()}
-            }),
-        },
+    let error_json =
+        |error: &Error| json!({"kind": error.kind().as_str(), "message": error.message()});
+    let job_line = |key: i64, outcome: &JobOutcome| {
+        let (name, text) = describe(outcome);
+        (format!("job {key} {text}"), json!({"jobKey": key.to_string(), "outcome": name}))
+    };
+    let (text, json) = match event {
+        WorkerEvent::Answered(job, outcome) => job_line(job.key, outcome),
+        WorkerEvent::AnswerRefused(job, outcome, error) => {
+            let (text, mut json) = job_line(job.key, outcome);
+            json["refused"] = error_json(error);
+            (format!("{text}, but the cluster rejected the command: {error}"), json)
+        }
+        WorkerEvent::SourceFailed(error) => {
+            let mut text = format!("cannot activate jobs, retrying: {error}");
+            let advice = error.access_problem().and_then(skep_terminal::access::advice);
+            text.extend(advice.map(|it| format!("\n{it}")));
+            (text, json!({"sourceFailed": error_json(error)}))
+        }
         _ => return None,
-    })
+    };
+    Some(JobLine { text, json })
 }
 
-fn name(outcome: &JobOutcome) -> &'static str {
+/// The name of an outcome in JSON, and its description.
+fn describe(outcome: &JobOutcome) -> (&'static str, String) {
     match outcome {
-        JobOutcome::Complete { .. } => "completed",
-        JobOutcome::Fail { .. } => "failed",
-        JobOutcome::Error { .. } => "error",
-        JobOutcome::Leave => "left",
+        JobOutcome::Complete { .. } => ("completed", "completed".into()),
+        JobOutcome::Fail { message, .. } => ("failed", format!("failed: {}", message.trim())),
+        JobOutcome::Error { code, .. } => ("error", format!("threw error {code}")),
+        JobOutcome::Leave => ("left", "left activated".into()),
     }
 }
 
-fn sentence(outcome: &JobOutcome) -> String {
-    match outcome {
-        JobOutcome::Complete { .. } => "completed".into(),
-        JobOutcome::Fail { message, .. } => format!("failed: {}", message.trim()),
-        JobOutcome::Error { code, .. } => format!("threw error {code}"),
-        JobOutcome::Leave => "left activated".into(),
-    }
-}
-
-impl From<Arrival> for Delivery {
-    fn from(arrival: Arrival) -> Self {
-        match arrival {
-            Arrival::Poll => Self::Poll,
-            Arrival::Push => Self::Stream,
-            Arrival::Both => Self::StreamAndPoll,
+impl From<DeliveryMode> for Delivery {
+    fn from(mode: DeliveryMode) -> Self {
+        match mode {
+            DeliveryMode::Poll => Self::Poll,
+            DeliveryMode::Push => Self::Stream,
+            DeliveryMode::Both => Self::StreamAndPoll,
         }
     }
 }

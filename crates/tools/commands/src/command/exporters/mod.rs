@@ -1,4 +1,4 @@
-//! `skep exporters`: how exporters stand, and what they shall do, over the management port of any node.
+//! `skep exporters`: lists and controls exporters through the management port of any node.
 
 mod dead_letters;
 
@@ -7,48 +7,43 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_rest_model::management::exporters::{Exporter, ExporterPartition};
-use skep_terminal::http;
+use skep_terminal::http::{ApiClient, typed, usual_advice};
 
-use crate::connection::GlobalConnection;
+use crate::connection::ManagementArgs;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table};
-use crate::rest::typed;
 
-/// How long a node may take to answer: it asks the others.
-const PATIENCE: Duration = Duration::from_secs(15);
+/// Request timeout: the node queries all others.
+const TIMEOUT: Duration = Duration::from_secs(15);
 
+// Without a subcommand, it is a hidden alias of `list`.
 #[derive(Debug, Args)]
-#[command(
-    args_conflicts_with_subcommands = true,
-    after_help = "Examples:\n  skep exporters\n  skep exporters --watch\n  skep exporters pause elasticsearch --for 10m\n  skep exporters skip elasticsearch --partition 2 --position 4711"
-)]
+#[command(args_conflicts_with_subcommands = true, mut_args(|arg| arg.hide(true)))]
 pub(crate) struct ExportersArgs {
     #[command(subcommand)]
-    command: Option<Steer>,
+    command: Option<ExportersCommand>,
 
     #[command(flatten)]
-    target: TargetArgs,
+    list: ListArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    target: ManagementArgs,
 
     /// Refresh every second until Ctrl-C
     #[arg(long)]
     watch: bool,
 }
 
-/// Whom to ask.
-#[derive(Debug, Args)]
-struct TargetArgs {
-    /// Management address of any node [default: that of the node at --address, else 127.0.0.1:9600]
-    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
-    management: Option<String>,
-
-    #[command(flatten)]
-    connection: GlobalConnection,
-}
-
-/// What an exporter shall do, on all brokers and until something else is wanted.
+// A change applies to all brokers, until the next one.
 #[derive(Debug, Subcommand)]
-enum Steer {
+pub(crate) enum ExportersCommand {
+    /// List the exporters with their phase, lag and last error
+    #[command(after_help = "Examples:\n  skep exporters list\n  skep exporters list --watch")]
+    List(ListArgs),
     /// Pause an exporter; the log is retained until it resumes
     #[command(after_help = "Example:\n  skep exporters pause audit --for 10m")]
     Pause(PauseArgs),
@@ -78,17 +73,17 @@ enum Steer {
 }
 
 #[derive(Debug, Args)]
-struct OneArgs {
+pub(crate) struct OneArgs {
     /// Exporter name
     #[arg(value_name = "EXPORTER")]
     exporter: String,
 
     #[command(flatten)]
-    target: TargetArgs,
+    target: ManagementArgs,
 }
 
 #[derive(Debug, Args)]
-struct PauseArgs {
+pub(crate) struct PauseArgs {
     #[command(flatten)]
     one: OneArgs,
 
@@ -98,7 +93,7 @@ struct PauseArgs {
 }
 
 #[derive(Debug, Args)]
-struct SkipArgs {
+pub(crate) struct SkipArgs {
     #[command(flatten)]
     one: OneArgs,
 
@@ -112,12 +107,15 @@ struct SkipArgs {
 }
 
 impl ExportersArgs {
-    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        if let Some(command) = self.command {
-            return command.run(format);
-        }
+    pub(crate) fn command(self) -> ExportersCommand {
+        self.command.unwrap_or(ExportersCommand::List(self.list))
+    }
+}
+
+impl ListArgs {
+    fn run(self, format: Format) -> Result<(), Failure> {
         loop {
-            let exporters = self.target.ask("GET", "/actuator/exporters")?;
+            let exporters = client(&self.target)?.get("/actuator/exporters")?;
             if self.watch && format == Format::Table {
                 console::Term::stdout()
                     .clear_screen()
@@ -174,7 +172,7 @@ fn rows(exporter: &Exporter) -> Vec<Value> {
     exporter.partitions.iter().map(row).collect()
 }
 
-/// Bytes for people.
+/// A size with its unit, rounded down.
 fn size(bytes: u64) -> String {
     match bytes {
         0..1_024 => format!("{bytes} B"),
@@ -184,70 +182,51 @@ fn size(bytes: u64) -> String {
     }
 }
 
-impl TargetArgs {
-    fn ask(&self, method: &str, path: &str) -> Result<Value, Failure> {
-        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
-        http::ask(&addresses, (method, path), None, PATIENCE, advice)
-    }
+fn client(target: &ManagementArgs) -> Result<ApiClient, Failure> {
+    target.client(TIMEOUT, |status| {
+        if status == 404 { "See `skep exporters list`." } else { usual_advice(status) }
+    })
 }
 
-fn advice(status: u16) -> &'static str {
-    match status {
-        404 => "See `skep exporters`.",
-        503 => "Retry in a moment.",
-        _ => "Nothing was changed.",
-    }
-}
-
-impl Steer {
-    fn run(self, format: Format) -> Result<(), Failure> {
-        match self {
+impl ExportersCommand {
+    pub(super) fn run(self, format: Format) -> Result<(), Failure> {
+        let mut query = String::new();
+        let (one, action, outcome) = match self {
+            Self::List(args) => return args.run(format),
+            Self::DeadLetters(command) => return command.run(format),
             Self::Pause(PauseArgs { one, length }) => {
-                let query = length.map_or(String::new(), |it| format!("?forMs={}", it.as_millis()));
-                one.change(
-                    &format!("pause{query}"),
-                    "is paused; the log is retained for it",
-                    format,
-                )
+                query.extend(length.map(|it| format!("?forMs={}", it.as_millis())));
+                (one, "pause", "is paused; the log is retained for it")
             }
-            Self::DeadLetters(command) => command.run(format),
-            Self::Resume(one) => one.change("resume", "is resumed", format),
             Self::Skip(SkipArgs { one, position, partition }) => {
-                let query =
-                    position.zip(partition).map_or(String::new(), |(position, partition)| {
-                        format!("?partition={partition}&position={position}")
-                    });
-                one.change(&format!("skip{query}"), "skips these records", format)
+                if let (Some(partition), Some(position)) = (partition, position) {
+                    query = format!("?partition={partition}&position={position}");
+                }
+                (one, "skip", "skips these records")
             }
-            Self::Reset(one) => {
-                one.change("reset", "is reset and exports all retained records again", format)
-            }
-            Self::Enable(one) => {
-                one.change("enable", "is enabled and starts with the next record", format)
-            }
+            Self::Resume(one) => (one, "resume", "is resumed"),
+            Self::Reset(one) => (one, "reset", "is reset and exports all retained records again"),
+            Self::Enable(one) => (one, "enable", "is enabled and starts with the next record"),
             Self::Disable(one) => {
-                one.change("disable", "is disabled; the log is no longer retained for it", format)
+                (one, "disable", "is disabled; the log is no longer retained for it")
             }
-        }
+        };
+        let response = one.send("POST", &format!("{action}{query}"))?;
+        format.done(&format!("Exporter {} {outcome}.", one.exporter), &response)
     }
 }
 
 impl OneArgs {
     /// Sends a request to a path below the exporter's.
-    fn ask(&self, method: &str, path: &str) -> Result<Value, Failure> {
+    fn send(&self, method: &str, path: &str) -> Result<Value, Failure> {
         let name = &self.exporter;
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         if name.is_empty() || !name.chars().all(is_name) {
             return Err(Failure::Usage(format!(
-                "{name:?} is not a valid exporter name; see `skep exporters`"
+                "{name:?} is not a valid exporter name; see `skep exporters list`"
             )));
         }
-        self.target.ask(method, &format!("/actuator/exporters/{name}/{path}"))
-    }
-
-    fn change(&self, action: &str, outcome: &str, format: Format) -> Result<(), Failure> {
-        let answer = self.ask("POST", action)?;
-        format.done(&format!("Exporter {} {outcome}.", self.exporter), &answer)
+        client(&self.target)?.send(method, &format!("/actuator/exporters/{name}/{path}"), None)
     }
 }
 

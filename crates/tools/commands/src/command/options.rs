@@ -1,7 +1,14 @@
-//! The tenants whose jobs `skep activate jobs` and `skep worker` take.
+//! Options that several commands share.
 
 use clap::Args;
 use skep_client::Tenants;
+
+#[derive(Debug, Args)]
+pub(super) struct OperationArgs {
+    /// Reference (1 or higher) stored in the records of this operation
+    #[arg(long = "operation-reference", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(super) reference: Option<u64>,
+}
 
 #[derive(Debug, Args)]
 pub(super) struct TenantsArgs {

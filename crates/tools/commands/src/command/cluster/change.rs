@@ -1,39 +1,33 @@
-//! `skep cluster scale`, `rebalance`, `changes`: a cluster changed while it works, here or elsewhere.
+//! `skep cluster scale`, `rebalance` and `changes`: reconfigure a running cluster through its management API.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use skep_client::AccessProblem;
 use skep_rest_model::management::cluster::{
     AbandonedData, ChangeStatus, Cluster, ClusterChange, LeaderTransfer, Operation, PlannedChange,
     Rebalance,
 };
-use skep_terminal::connection::GlobalConnection;
-use skep_terminal::duration;
-use skep_terminal::failure::Failure;
-use skep_terminal::http;
-use skep_terminal::output::Format;
-use skep_terminal::print::{note, print_line};
+use skep_terminal::http::{ApiClient, usual_advice};
 use skep_terminal::server::Server;
 
-use super::FolderArgs;
-use crate::cluster::admin;
-use crate::cluster::state::{ClusterState, NodeState};
-use crate::response::typed;
+use crate::connection::{FolderArgs, GlobalConnection};
+use crate::duration;
+use crate::failure::Failure;
+use crate::output::{Format, note, print_line};
 
-/// How long a node may take to answer: it may have to ask the coordinator, which may have to wait
-/// for a decision.
-const PATIENCE: Duration = Duration::from_secs(15);
+/// Request timeout: a node may forward the request to the coordinator, which may wait for a decision.
+const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Pause between two looks at a change: it takes seconds.
-const LOOK_PAUSE: Duration = Duration::from_millis(200);
+/// Poll interval of a change, which takes seconds.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Whom to ask.
 #[derive(Debug, Args)]
 struct TargetArgs {
-    /// Management address of any node [default: a node of the cluster in --dir]
+    /// Management address of any node [default: that of the node at --address, else a node of the local cluster in --dir]
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
 
@@ -45,54 +39,37 @@ struct TargetArgs {
 }
 
 impl TargetArgs {
-    /// The addresses that may be asked, in this order.
-    fn addresses(&self) -> Result<Vec<Server>, Failure> {
-        if self.management.is_some() || self.connection.address_flag().is_some() {
-            return self.connection.management_or_gateway(self.management.as_deref());
-        }
-        let folder = admin::full_path(&self.folder.dir)?;
-        Ok(running_nodes(&admin::existing(&folder)?))
-    }
-
-    fn ask(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        http::ask(&self.addresses()?, (method, path), body, PATIENCE, advice)
-    }
-
-    fn cluster(&self) -> Result<Value, Failure> {
-        self.ask("GET", "/actuator/cluster", None)
+    fn client(&self) -> Result<ApiClient, Failure> {
+        let nodes = if self.management.is_some() || self.connection.address_flag().is_some() {
+            self.connection.management_or_gateway(self.management.as_deref())?
+        } else {
+            local_nodes(&self.folder.dir)?
+        };
+        Ok(ApiClient::management(nodes, TIMEOUT, advice))
     }
 }
 
-/// The management ports of a local cluster's running nodes.
-fn running_nodes(cluster: &ClusterState) -> Vec<Server> {
-    let running = cluster.nodes.iter().filter(|node| node.state() == NodeState::Running);
-    running.map(|node| node.addresses.management.into()).collect()
+#[cfg(all(feature = "lab", target_os = "linux"))]
+fn local_nodes(folder: &Path) -> Result<Vec<Server>, Failure> {
+    use skep_lab::cluster::admin::{existing, full_path, management_ports};
+    Ok(management_ports(&existing(&full_path(folder)?)?))
 }
 
-/// The configuration of a local cluster, from its coordinator. Credentials may be meant for another cluster, so they are
-/// sent only if this one requires some.
-pub(super) fn configuration(
-    cluster: &ClusterState,
-    connection: &GlobalConnection,
-) -> Result<Value, Failure> {
-    let ask =
-        |nodes: &[Server]| http::ask(nodes, ("GET", "/actuator/cluster"), None, PATIENCE, advice);
-    let nodes = running_nodes(cluster);
-    match ask(&nodes) {
-        Err(failure) if failure.is(AccessProblem::Unauthenticated) => {
-            let with_credentials = |node| connection.http(&format!("http://{node}"));
-            ask(&nodes.iter().map(with_credentials).collect::<Result<Vec<_>, _>>()?)
-        }
-        response => response,
-    }
+#[cfg(not(all(feature = "lab", target_os = "linux")))]
+fn local_nodes(folder: &Path) -> Result<Vec<Server>, Failure> {
+    let message =
+        format!("this build cannot use a local cluster, such as one in {}", folder.display());
+    Err(Failure::guided(4, message, "Name a node of the cluster with --management or --address."))
 }
 
 fn advice(status: u16) -> &'static str {
-    match status {
-        409 => "See `skep cluster changes`.",
-        503 => "Retry in a moment.",
-        _ => "Nothing was changed.",
-    }
+    if status == 409 { "See `skep cluster changes`." } else { usual_advice(status) }
+}
+
+/// An unexpected response has exit code 3 here, on which the chart's scaling Job fails without a retry.
+fn typed<T: DeserializeOwned>(json: &Value) -> Result<T, Failure> {
+    skep_rest_model::read(json)
+        .map_err(|error| Failure::Answer(format!("unexpected response: {error}")))
 }
 
 #[derive(Debug, Args)]
@@ -141,7 +118,7 @@ impl ScaleArgs {
         let mut change =
             ClusterChange::scale(self.brokers, self.partitions, self.replication_factor);
         if let Some(first) = self.remove_from {
-            let cluster = self.target.cluster()?;
+            let cluster = self.target.client()?.get("/actuator/cluster")?;
             let surplus = brokers_from(&typed(&cluster)?, first, self.force)?;
             if surplus.is_empty() {
                 let sentence = format!("Nothing to do: no broker has the ID {first} or higher.");
@@ -149,7 +126,7 @@ impl ScaleArgs {
             }
             change = change.removing(surplus);
         }
-        let response = self.target.ask("PATCH", &self.path(), Some(&json!(change)))?;
+        let response = self.target.client()?.send("PATCH", &self.path(), Some(&json!(change)))?;
         let planned: PlannedChange = typed(&response)?;
         if let Some(warning) = &planned.warning {
             note!("{warning}");
@@ -202,13 +179,14 @@ fn brokers_from(cluster: &Cluster, first: u64, force: bool) -> Result<BTreeSet<u
     Ok(cluster.broker_ids().filter(|id| is_surplus(*id)).collect())
 }
 
-/// Waits for the end of a change, and says now and then what it waits for.
-fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, Failure> {
+/// Polls a change until it ends, and reports its progress.
+fn wait_for(target: &TargetArgs, id: u64, timeout: Duration) -> Result<Value, Failure> {
     let began = Instant::now();
     let mut last = String::new();
     loop {
-        // A node that is restarted meanwhile is no reason to give up.
-        let change = target.ask("GET", &format!("/actuator/cluster/changes/{id}"), None);
+        // Errors are retried: the node may be restarting.
+        let change =
+            target.client().and_then(|it| it.get(&format!("/actuator/cluster/changes/{id}")));
         if let Ok(change) = &change {
             let status: ChangeStatus = typed(change)?;
             if status.pending.is_none() {
@@ -220,15 +198,15 @@ fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, F
                 last = text;
             }
         }
-        if began.elapsed() > patience {
+        if began.elapsed() > timeout {
             change?;
             return Err(Failure::guided(
                 7,
-                format!("change {id} is not complete after {} s: {last}", patience.as_secs()),
+                format!("change {id} is not complete after {} s: {last}", timeout.as_secs()),
                 "The change continues. See `skep cluster changes`, or cancel it with `skep cluster changes --cancel`.",
             ));
         }
-        std::thread::sleep(LOOK_PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -244,7 +222,7 @@ fn progress(change: &ChangeStatus) -> String {
     format!("{completed} of {} done, next {next}{waiting}", completed + pending.len())
 }
 
-/// An operation on a line.
+/// An operation as one line.
 fn operation(step: &Operation) -> String {
     let mut text = step.operation.clone();
     for (word, number) in [
@@ -280,11 +258,11 @@ pub(crate) struct RebalanceArgs {
 
 impl RebalanceArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let answer = self.target.ask("POST", "/actuator/rebalance", None)?;
+        let response = self.target.client()?.send("POST", "/actuator/rebalance", None)?;
         if format == Format::Json {
-            return format.record(&answer);
+            return format.record(&response);
         }
-        let Rebalance { partitions } = typed(&answer)?;
+        let Rebalance { partitions } = typed(&response)?;
         for LeaderTransfer { partition_id, from, to, error } in partitions {
             let outcome = match error {
                 Some(error) => error,
@@ -310,13 +288,16 @@ pub(crate) struct ChangesArgs {
 
 impl ChangesArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let mut cluster = self.target.cluster()?;
+        let mut cluster = self.target.client()?.get("/actuator/cluster")?;
         if self.cancel {
             let Some(ChangeStatus { id, .. }) = typed::<Cluster>(&cluster)?.pending_change else {
                 return format.done("No change is in progress.", &cluster);
             };
-            cluster =
-                self.target.ask("DELETE", &format!("/actuator/cluster/changes/{id}"), None)?;
+            cluster = self.target.client()?.send(
+                "DELETE",
+                &format!("/actuator/cluster/changes/{id}"),
+                None,
+            )?;
         }
         if format == Format::Json {
             return format.record(&cluster);

@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 use serde_json::{Value, json};
-use skep_terminal::failure::Failure;
-use skep_terminal::output::Format;
-use skep_terminal::print::print_line;
 use skep_tls::issue::{Issued, Request, Subject};
+
+use crate::failure::Failure;
+use crate::output::{Format, print_line};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, group = ArgGroup::new("subjects").required(true).multiple(true))]

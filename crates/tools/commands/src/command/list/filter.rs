@@ -1,21 +1,34 @@
-//! What all lists take beside the place: a state, variables of the instance, and how the list is shown.
+//! The filter options that most lists share.
 
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
+use skep_client::search_proto::MissingPartition;
 
 use super::condition;
 use super::display::DisplayArgs;
-use super::place::PlaceArgs;
+use crate::connection::GlobalConnection;
 use crate::failure::Failure;
 use crate::search::{Found, search_history};
 
-/// Process instances that `--where` may find for what has no variables itself: their keys are the next filter.
+/// Most process instances that `--where` may match for entities without variables: their keys go into the next filter.
 const INSTANCES_MAX: usize = 10_000;
 
-// A comment for documentation would become that of the command.
+// A doc comment would become that of the command.
 #[derive(Debug, Args)]
-pub(super) struct NarrowArgs {
+pub(super) struct FilterArgs {
+    /// Filter by process instance key
+    #[arg(long, value_name = "KEY")]
+    pub(super) instance: Option<i64>,
+
+    /// Filter by process ID; * matches any characters
+    #[arg(long, value_name = "PROCESS_ID")]
+    pub(super) process: Option<String>,
+
+    /// Filter by element ID; * matches any characters
+    #[arg(long, value_name = "ELEMENT_ID")]
+    pub(super) element: Option<String>,
+
     /// Filter by state, such as active, completed or failed; instances also take suspended and incident; '*' for all
     #[arg(long, value_name = "STATE")]
     pub(super) state: Option<String>,
@@ -31,16 +44,36 @@ pub(super) struct NarrowArgs {
 
     #[command(flatten)]
     pub(super) display: DisplayArgs,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
-impl NarrowArgs {
-    /// The condition that `--state` is.
+impl FilterArgs {
+    /// The tenant to filter by.
+    pub(super) fn tenant(&self) -> Option<String> {
+        self.connection.tenant()
+    }
+
+    /// The search filter for the instance, process, element and tenant, with one further field.
+    pub(super) fn json(&self, name: &str, value: Option<&str>) -> Value {
+        let like = |pattern: &String| json!({ "$like": pattern });
+        json!({
+            "processInstanceKey": self.instance.map(|key| key.to_string()),
+            "processDefinitionId": self.process.as_ref().map(like),
+            "elementId": self.element.as_ref().map(like),
+            "tenantId": self.tenant(),
+            name: value,
+        })
+    }
+
+    /// The condition of `--state`.
     pub(super) fn state(&self) -> Option<Value> {
         let state = self.state.as_ref()?.to_uppercase();
         Some(if state.contains('*') { json!({ "$like": state }) } else { state.into() })
     }
 
-    /// The variables as a filter has them; nothing without `--where`.
+    /// The conditions of `--where`, if there are any.
     pub(super) fn variables(&self) -> Option<Value> {
         (!self.variables.is_empty()).then(|| self.variables.clone().into())
     }
@@ -50,38 +83,40 @@ impl NarrowArgs {
         self.business_id.as_ref().map(|id| json!({ "$eq": id }))
     }
 
-    /// The process instances that match `--where` and `--business-id`; `None` without either.
-    pub(super) async fn instances(
+    /// Restricts `filter` to the process instances that match `--where` and `--business-id`, if either is given. Returns
+    /// the partitions that did not respond.
+    pub(super) async fn restrict_to_instances(
         &self,
         client: &Client,
-        place: &PlaceArgs,
+        filter: &mut Value,
         has_incident: Option<bool>,
-    ) -> Result<Option<Found>, Failure> {
+    ) -> Result<Vec<MissingPartition>, Failure> {
         if self.variables.is_empty() && self.business_id.is_none() {
-            return Ok(None);
+            return Ok(Vec::new());
         }
-        let filter = json!({
-            "processInstanceKey": place.instance.map(|key| key.to_string()),
-            "processDefinitionId": place.process.as_ref().map(|id| json!({ "$like": id })),
-            "tenantId": place.tenant(),
+        let instances = json!({
+            "processInstanceKey": self.instance.map(|key| key.to_string()),
+            "processDefinitionId": self.process.as_ref().map(|id| json!({ "$like": id })),
+            "tenantId": self.tenant(),
             "hasIncident": has_incident,
             "variables": self.variables(),
             "businessId": self.business_id(),
         });
         let sort = json!([{"field": "processInstanceKey"}]);
         let found =
-            search_history(client, "process-instances", &filter, sort, INSTANCES_MAX).await?;
+            search_history(client, "process-instances", &instances, sort, INSTANCES_MAX).await?;
         if found.is_truncated() {
             return Err(Failure::Usage(format!(
                 "more than {INSTANCES_MAX} process instances match; narrow the search with another \
                  --where, --process or --instance"
             )));
         }
-        Ok(Some(found))
+        filter["processInstanceKey"] = keys(&found, "processInstanceKey");
+        Ok(found.missing)
     }
 }
 
-/// The keys of what was found, as a condition.
+/// An `$in` condition with this field of each item.
 pub(super) fn keys(found: &Found, field: &str) -> Value {
     json!({"$in": found.items.iter().map(|item| &item[field]).collect::<Vec<_>>()})
 }

@@ -1,5 +1,9 @@
-//! `skep backup`: backups of a running cluster, over the management port of any of its nodes.
-//! With a store on the command line, `list`, `show` and `delete` need no node.
+//! `skep backup`: backups of a running cluster, through the management port of any node. With a store on the command
+//! line, `list`, `show` and `delete` need no node.
+
+mod stopped;
+pub(super) mod store;
+mod verify;
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -11,51 +15,51 @@ use skep_broker_api::BackupError;
 use skep_env::{Clock, SystemClock};
 use skep_gateway::management::{backup_response, ranges_response};
 use skep_rest_model::management::{Backup, ScheduledBackup};
-use skep_terminal::http;
+use skep_terminal::http::{ApiClient, typed};
 
-use super::backup_stopped::StoppedArgs;
-use super::backup_store::{StoreArgs, refused};
-use super::backup_verify::VerifyArgs;
-use crate::connection::GlobalConnection;
+use self::stopped::StoppedArgs;
+use self::store::{StoreArgs, refused};
+use self::verify::VerifyArgs;
+use crate::connection::{MANAGEMENT_DEFAULT, ManagementArgs};
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::rest::typed;
 
-/// How long a node may take to answer: it may have to wait for partition 1, or ask another node.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Request timeout: the node may wait for partition 1, or forward the request.
+const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Pause between two looks at a backup: it takes seconds.
-const LOOK_PAUSE: Duration = Duration::from_millis(200);
+/// Poll interval of a backup, which takes seconds.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-const MANAGEMENT_DEFAULT: &str = "127.0.0.1:9600";
-
-/// What can be done with backups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     /// Create a backup and wait until it is complete
     Create(Box<CreateArgs>),
     /// List the backups in the store
-    List(ListArgs),
+    #[command(after_help = "\
+With --backup-dir, --backup-url or --config it reads the store directly, and needs no node.
+SKEP_CONFIG alone does not have that effect.
+
+Examples:
+  skep backup list --management 10.0.0.1:9600
+  skep backup list --backup-url s3://backups/prod")]
+    List(SourceArgs),
     /// Show the times that `skep restore --at` can restore to
-    Ranges(RangesArgs),
+    #[command(after_help = "\
+Each cluster has a range, and each restore begins a new lineage with a range of its own.
+
+Examples:
+  skep backup ranges
+  skep backup ranges --backup-url s3://backups/prod")]
+    Ranges(SourceArgs),
     /// Show the state of a backup for each partition
-    Show(ShowArgs),
+    #[command(after_help = "Example:\n  skep backup show 42 --output json")]
+    Show(OneArgs),
     /// Verify a backup by a trial restore
     Verify(VerifyArgs),
     /// Delete a backup from the store
-    Delete(DeleteArgs),
-}
-
-/// Whom to ask.
-#[derive(Debug, Args)]
-pub(super) struct TargetArgs {
-    /// Management address of any node [default: that of the node at --address, else 127.0.0.1:9600]
-    #[arg(long, env = "SKEP_MANAGEMENT", value_name = "HOST:PORT")]
-    management: Option<String>,
-
-    #[command(flatten)]
-    connection: GlobalConnection,
+    #[command(after_help = "Example:\n  skep backup delete 42")]
+    Delete(OneArgs),
 }
 
 #[derive(Debug, Args)]
@@ -68,7 +72,7 @@ pub(crate) struct CreateArgs {
     id: Option<u64>,
 
     #[command(flatten)]
-    target: TargetArgs,
+    target: ManagementArgs,
 
     /// Return as soon as the backup has started
     #[arg(long)]
@@ -82,115 +86,50 @@ pub(crate) struct CreateArgs {
     stopped: StoppedArgs,
 }
 
+// The backups of a node's store, or those of a store on the command line.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Each cluster has a range, and each restore begins a new lineage with a range of its own.\n\nExamples:\n  skep backup ranges\n  skep backup ranges --backup-url s3://backups/prod"
-)]
-pub(crate) struct RangesArgs {
+pub(crate) struct SourceArgs {
     #[command(flatten)]
-    target: TargetArgs,
+    target: ManagementArgs,
 
     #[command(flatten)]
     store: StoreArgs,
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "With --backup-dir, --backup-url or --config it reads the store directly, and needs no node.\nSKEP_CONFIG alone does not have that effect.\n\nExamples:\n  skep backup list --management 10.0.0.1:9600\n  skep backup list --backup-url s3://backups/prod"
-)]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    target: TargetArgs,
-
-    #[command(flatten)]
-    store: StoreArgs,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep backup show 42 --output json")]
-pub(crate) struct ShowArgs {
+pub(crate) struct OneArgs {
     /// Backup ID
     #[arg(value_name = "ID")]
     id: u64,
 
     #[command(flatten)]
-    target: TargetArgs,
-
-    #[command(flatten)]
-    store: StoreArgs,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep backup delete 42")]
-pub(crate) struct DeleteArgs {
-    /// Backup ID
-    #[arg(value_name = "ID")]
-    id: u64,
-
-    #[command(flatten)]
-    target: TargetArgs,
-
-    #[command(flatten)]
-    store: StoreArgs,
+    source: SourceArgs,
 }
 
 impl BackupCommand {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         match self {
             Self::Create(args) => args.run(format),
-            Self::List(args) => args.run(format),
-            Self::Ranges(args) => args.run(format),
-            Self::Show(args) => args.run(format),
+            Self::List(source) => source.list(format),
+            Self::Ranges(source) => source.ranges(format),
+            Self::Show(OneArgs { id, source }) => source.show(id, format),
             Self::Verify(args) => args.run(format),
-            Self::Delete(args) => args.run(format),
+            Self::Delete(OneArgs { id, source }) => source.delete(id, format),
         }
     }
 }
 
-impl TargetArgs {
-    fn ask(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        let addresses = self.connection.management_or_gateway(self.management.as_deref())?;
-        http::ask(&addresses, (method, path), body, PATIENCE, advice)
-    }
-
-    pub(super) fn show(&self, id: u64) -> Result<Value, Failure> {
-        self.ask("GET", &format!("/actuator/backups/{id}"), None)
-    }
-
-    /// Runs a request on the store itself.
-    fn offline<T>(
-        &self,
-        store: &StoreArgs,
-        request: impl FnOnce(OfflineStore<'_>) -> Result<T, BackupError>,
-    ) -> Result<T, Failure> {
-        let implicit = std::env::var("SKEP_MANAGEMENT");
-        let implicit = implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT);
-        if self.management.as_deref().is_some_and(|it| it != implicit) {
-            return Err(Failure::Usage(
-                "--management names a node, and --config or a --backup flag a store; give only one of them"
-                    .to_owned(),
-            ));
-        }
-        let store = store.open()?;
-        if let Some(folder) = store.location().filter(|it| !Path::new(it).is_dir()) {
-            let advice = "Check the path, and that the share is mounted.";
-            return Err(Failure::guided(
-                4,
-                format!("the backup folder {folder} does not exist"),
-                advice,
-            ));
-        }
-        request(OfflineStore { store: &*store, now_ms: SystemClock.now_ms() }).map_err(refused)
-    }
-}
-
-fn advice(status: u16) -> &'static str {
-    match status {
+fn client(target: &ManagementArgs) -> Result<ApiClient, Failure> {
+    target.client(TIMEOUT, |status| match status {
         400 | 501 => "No backup was taken.",
         404 | 409 => "See `skep backup list`.",
         503 => "Retry in a moment.",
         _ => "Check the node's log.",
-    }
+    })
+}
+
+fn get_backup(target: &ManagementArgs, id: u64) -> Result<Value, Failure> {
+    client(target)?.get(&format!("/actuator/backups/{id}"))
 }
 
 impl CreateArgs {
@@ -229,9 +168,11 @@ impl CreateArgs {
     fn start(&self) -> Result<u64, Failure> {
         // Earlier releases need an id, so the node chooses one only if the time is refused.
         let id = self.id.unwrap_or_else(|| u64::try_from(SystemClock.now_ms()).unwrap_or(1));
-        match self.target.ask("POST", "/actuator/backups", Some(&json!({ "backupId": id }))) {
+        let post =
+            |path, body: Option<Value>| client(&self.target)?.send("POST", path, body.as_ref());
+        match post("/actuator/backups", Some(json!({ "backupId": id }))) {
             Err(conflict) if self.id.is_none() && conflict.exit_code() == 5 => {
-                match self.target.ask("POST", "/actuator/backups/next", None) {
+                match post("/actuator/backups/next", None) {
                     Ok(started) => typed::<ScheduledBackup>(&started)?.backup_id.ok_or(conflict),
                     Err(failure) if failure.exit_code() == 3 => Err(conflict),
                     Err(failure) => Err(failure),
@@ -244,8 +185,8 @@ impl CreateArgs {
     fn wait_for(&self, id: u64) -> Result<Value, Failure> {
         let began = Instant::now();
         loop {
-            // A node that is restarted meanwhile is no reason to give up.
-            let seen = self.target.show(id);
+            // Errors are retried: the node may be restarting.
+            let seen = get_backup(&self.target, id);
             if let Ok(backup) = &seen
                 && typed::<Backup>(backup)?.state != "IN_PROGRESS"
             {
@@ -259,23 +200,43 @@ impl CreateArgs {
                     &format!("The backup continues. See `skep backup show {id}`."),
                 ));
             }
-            std::thread::sleep(LOOK_PAUSE);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 }
 
-/// What the parts of a backup take together.
-pub(super) fn bytes_of(backup: &Backup) -> u64 {
+/// The total size of a backup's partitions and documents.
+fn bytes_of(backup: &Backup) -> u64 {
     backup.details.iter().filter_map(|part| part.bytes).chain(backup.document_bytes).sum()
 }
 
-impl ListArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
+impl SourceArgs {
+    /// Runs a request on the store itself.
+    fn offline<T>(
+        &self,
+        request: impl FnOnce(OfflineStore<'_>) -> Result<T, BackupError>,
+    ) -> Result<T, Failure> {
+        let implicit = std::env::var("SKEP_MANAGEMENT");
+        let implicit = implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT);
+        if self.target.management.as_deref().is_some_and(|it| it != implicit) {
+            let message = "--management names a node, and --config or a --backup flag a store; give only one of them";
+            return Err(Failure::Usage(message.to_owned()));
+        }
+        let store = self.store.open()?;
+        if let Some(folder) = store.location().filter(|it| !Path::new(it).is_dir()) {
+            let message = format!("the backup folder {folder} does not exist");
+            let advice = "Check the path, and that the share is mounted.";
+            return Err(Failure::guided(4, message, advice));
+        }
+        request(OfflineStore { store: &*store, now_ms: SystemClock.now_ms() }).map_err(refused)
+    }
+
+    fn list(&self, format: Format) -> Result<(), Failure> {
         let backups: Value = if self.store.has_flag() {
-            let stored = self.target.offline(&self.store, |store| store.list())?;
+            let stored = self.offline(|store| store.list())?;
             stored.iter().map(|backup| json!(backup_response(backup))).collect()
         } else {
-            self.target.ask("GET", "/actuator/backups", None)?
+            client(&self.target)?.get("/actuator/backups")?
         };
         let mut rows = backups.as_array().cloned().unwrap_or_default();
         if format == Format::Table {
@@ -302,29 +263,25 @@ impl ListArgs {
             &rows,
         )
     }
-}
 
-impl RangesArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
+    fn ranges(&self, format: Format) -> Result<(), Failure> {
         let ranges: Value = if self.store.has_flag() {
-            let ranges = self.target.offline(&self.store, |store| store.ranges())?;
+            let ranges = self.offline(|store| store.ranges())?;
             json!(ranges_response(&ranges))
         } else {
-            self.target.ask("GET", "/actuator/backups/ranges", None)?
+            client(&self.target)?.get("/actuator/backups/ranges")?
         };
         format.list(
             &["clusterId", "lineage", "own", "from", "to", "restorePoints", "longestGapMs"],
             &ranges.as_array().cloned().unwrap_or_default(),
         )
     }
-}
 
-impl ShowArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
+    fn show(&self, id: u64, format: Format) -> Result<(), Failure> {
         let backup = if self.store.has_flag() {
-            json!(backup_response(&self.target.offline(&self.store, |store| store.get(self.id))?))
+            json!(backup_response(&self.offline(|store| store.get(id))?))
         } else {
-            self.target.show(self.id)?
+            get_backup(&self.target, id)?
         };
         if format == Format::Json {
             return format.record(&backup);
@@ -338,17 +295,14 @@ impl ShowArgs {
             &rows,
         )
     }
-}
 
-impl DeleteArgs {
-    fn run(self, format: Format) -> Result<(), Failure> {
+    fn delete(&self, id: u64, format: Format) -> Result<(), Failure> {
         if self.store.has_flag() {
-            self.target.offline(&self.store, |store| store.delete(self.id))?;
+            self.offline(|store| store.delete(id))?;
         } else {
-            self.target.ask("DELETE", &format!("/actuator/backups/{}", self.id), None)?;
+            client(&self.target)?.send("DELETE", &format!("/actuator/backups/{id}"), None)?;
         }
-        let sentence = format!("Deleted backup {}.", self.id);
-        format.done(&sentence, &json!({ "backupId": self.id }))
+        format.done(&format!("Deleted backup {id}."), &json!({ "backupId": id }))
     }
 }
 

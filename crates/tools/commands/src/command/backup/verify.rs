@@ -9,13 +9,15 @@ use skep_backup::{FolderStore, Restored, verify};
 use skep_broker_api::{BackupError, BackupStore, Environment};
 use skep_env::OsDisk;
 use skep_rest_model::management::Backup;
+use skep_server as server;
+use skep_terminal::http::typed;
 
-use super::backup::TargetArgs;
-use super::backup_store::StoreArgs;
+use super::get_backup;
+use super::store::StoreArgs;
+use crate::command::restore::documents_of;
+use crate::connection::ManagementArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::rest::typed;
-use skep_server as server;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -25,7 +27,7 @@ pub(crate) struct VerifyArgs {
     id: u64,
 
     #[command(flatten)]
-    target: TargetArgs,
+    target: ManagementArgs,
 
     /// Folder for the trial restore; needs as much space as the backup [default: the system's temporary folder, or else SKEP_DATA_DIR]
     #[arg(long, value_name = "FOLDER")]
@@ -76,7 +78,7 @@ impl VerifyArgs {
                 " Partition {partition} had lost a part of its history before the backup."
             );
         }
-        sentence += &super::restore::documents_of(&restored);
+        sentence += &documents_of(&restored);
         format.done(&sentence, &outcome(&restored))
     }
 
@@ -84,7 +86,7 @@ impl VerifyArgs {
         if let Some(store) = self.store.find(None)? {
             return Ok(store);
         }
-        let backup: Backup = typed(&self.target.show(self.id)?)?;
+        let backup: Backup = typed(&get_backup(&self.target, self.id)?)?;
         if let Some(store) = self.store.find(backup.backup_url.as_deref())? {
             return Ok(store);
         }

@@ -1,50 +1,35 @@
-//! REST calls, for operations that the gRPC protocol lacks. The HTTP client is `skep_terminal::http`.
+//! Finds the REST API of the gateway at `--address`, for operations that the gRPC protocol lacks.
 
 use std::time::Duration;
 
 use clap::Args;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
-use skep_client::{Credentials, ErrorKind};
-use skep_rest_model::Problem;
-use skep_terminal::access;
-use skep_terminal::http::{NO_SUCH_PATH, Response};
-use skep_terminal::server::Server;
+use skep_client::Credentials;
 
-use crate::connection::ConnectionArgs;
+use super::{ConnectionArgs, GRPC_PORT_DEFAULT, REST_PORT_DEFAULT};
 use crate::failure::Failure;
-
-/// The default REST port of a gateway.
-const PORT_DEFAULT: u16 = 8080;
-
-/// The default gRPC port of a gateway.
-const GRPC_PORT_DEFAULT: u16 = 26_500;
+use crate::http::{ApiClient, Response};
+use crate::server::Server;
 
 /// The options of every command that uses the REST API.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Connection")]
-pub(crate) struct RestArgs {
+pub struct RestArgs {
     /// REST address of the gateway [default: ZEEBE_REST_ADDRESS, else through the gateway at --address]
     #[arg(long, env = "SKEP_REST_ADDRESS", value_name = "HOST:PORT")]
     rest_address: Option<String>,
 }
 
 impl RestArgs {
-    /// Sends a request with a body of JSON; gives that of the answer, null when it has none.
-    pub(crate) fn call(
-        &self,
-        connection: &ConnectionArgs,
-        request: (&str, &str),
-        body: Option<&str>,
-    ) -> Result<Value, Failure> {
-        send(&self.server(connection)?, request, body, connection.options().request_timeout)
+    /// A client of the REST API, for the resources that the gateway's gRPC port serves too.
+    pub fn client(&self, connection: &ConnectionArgs) -> Result<ApiClient, Failure> {
+        ApiClient::rest(&self.server(connection)?, connection.request_timeout)
     }
 
-    /// The REST API of the gateway, for the resources that its gRPC port serves too.
-    pub(crate) fn server(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
+    /// The address that [`RestArgs::client`] sends to.
+    pub fn server(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
         if self.given(connection).is_none()
-            && let Some(server) =
-                tunnel(&connection.gateway()?, connection.options().request_timeout)?
+            && let Some(server) = tunnel(&connection.gateway()?, connection.request_timeout)?
         {
             return Ok(server);
         }
@@ -52,34 +37,30 @@ impl RestArgs {
     }
 
     /// The REST port of the gateway.
-    pub(crate) fn port(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
-        let timeout = connection.options().request_timeout;
-        let server = match self.find(connection, timeout)? {
-            Some(server) => server,
-            None => {
-                let gateway = connection.gateway()?;
-                // Forgetting --tls must not redirect the command to whatever is on the default port.
-                gateway.check_plaintext(timeout)?;
-                // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
-                if gateway.port() != GRPC_PORT_DEFAULT {
-                    return Err(unknown_rest_port(&gateway));
-                }
-                let (scheme, host) = (gateway.scheme(), gateway.host());
-                connection.rest(&format!("{scheme}://{host}:{PORT_DEFAULT}"))?
-            }
-        };
-        Ok(server)
+    pub fn port(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
+        let timeout = connection.request_timeout;
+        if let Some(server) = self.find(connection, timeout)? {
+            return Ok(server);
+        }
+        let gateway = connection.gateway()?;
+        // Forgetting --tls must not redirect the command to whatever is on the default port.
+        gateway.check_plaintext(timeout)?;
+        // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
+        if gateway.port() != GRPC_PORT_DEFAULT {
+            return Err(unknown_rest_port(&gateway));
+        }
+        connection.rest(&format!("{}://{}:{REST_PORT_DEFAULT}", gateway.scheme(), gateway.host()))
     }
 
     /// A public resource of this gateway, without credentials; `None` unless it can be read.
-    pub(crate) fn get_public(
+    pub fn get_public(
         &self,
         connection: &ConnectionArgs,
         path: &str,
         timeout: Duration,
     ) -> Option<Value> {
         let server = self.find(connection, timeout).ok()??.with_credentials(Credentials::default());
-        send(&server, ("GET", path), None, timeout).ok()
+        ApiClient::rest(&server, timeout).ok()?.get(path).ok()
     }
 
     /// The REST API that the settings or the gateway name.
@@ -98,38 +79,6 @@ impl RestArgs {
         let given = self.rest_address.clone().filter(|address| !address.is_empty());
         given.or_else(|| connection.official_rest_address())
     }
-}
-
-/// The typed form of a response. `--output json` prints the response itself, which may have more fields.
-pub(crate) fn typed<T: DeserializeOwned>(json: &Value) -> Result<T, Failure> {
-    skep_rest_model::read(json).map_err(|error| {
-        Failure::Local(format!(
-            "unexpected response ({error}); use the `skep` of the server's release"
-        ))
-    })
-}
-
-fn send(
-    server: &Server,
-    request: (&str, &str),
-    body: Option<&str>,
-    timeout: Duration,
-) -> Result<Value, Failure> {
-    let mut cause = String::new();
-    for node in server.resolve()? {
-        match node.send(request, body, timeout)? {
-            Ok(response) => return read(response.status.as_u16(), &response.text()),
-            Err(error) => {
-                cause = error.to_string();
-                if !error.is_unsent() {
-                    break;
-                }
-            }
-        }
-    }
-    Err(Failure::Unreachable(format!(
-        "no response from the REST API at {server}; set its address with --rest-address ({cause})"
-    )))
 }
 
 /// The response of a gateway to a REST request on its gRPC port.
@@ -198,32 +147,6 @@ fn rest_port(response: &Response, grpc_port: u16) -> Option<u16> {
     port_after(rest).filter(|_| response.status == 421 && port_after(grpc) == Some(grpc_port))
 }
 
-/// The answer, or the problem that it tells.
-fn read(status: u16, text: &str) -> Result<Value, Failure> {
-    access::check(status, text)?;
-    let json: Option<Value> = serde_json::from_str(text).ok();
-    if (200..300).contains(&status) {
-        return Ok(json.unwrap_or(Value::Null));
-    }
-    let (code, kind) = match status {
-        404 => (4, ErrorKind::NotFound),
-        409 => (5, ErrorKind::Conflict),
-        429 => (6, ErrorKind::Exhausted),
-        502..=504 => (7, ErrorKind::Unavailable),
-        400..500 => (3, ErrorKind::Invalid),
-        _ => (1, ErrorKind::Internal),
-    };
-    let problem = json.and_then(|json| typed::<Problem>(&json).ok());
-    let detail = problem.map(|it| it.detail).filter(|it| !it.is_empty());
-    let message = detail.unwrap_or_else(|| format!("the REST API responded with status {status}"));
-    let advice = if message.starts_with(NO_SUCH_PATH) {
-        "The server may be of an older release that lacks this command, or this is not its REST port."
-    } else {
-        kind.advice()
-    };
-    Err(Failure::guided(code, message, advice))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -236,13 +159,5 @@ mod tests {
         assert_eq!((rest_port(&response, 1), rest_port(&response, 9)), (Some(2), None));
         response.headers.insert("skep-ports", "grpc=1, rest=3, management=4".parse().unwrap());
         assert_eq!((rest_port(&response, 1), rest_port(&response, 9)), (Some(3), None));
-    }
-
-    #[test]
-    fn a_problem_has_its_exit_code_and_words() {
-        let failure = read(409, r#"{"detail": "it is completed"}"#).expect_err("a problem");
-        assert_eq!((failure.exit_code(), failure.message()), (5, "it is completed"));
-        assert_eq!(read(400, "").expect_err("a problem").kind(), "invalid");
-        assert_eq!(read(204, "").expect("done"), Value::Null);
     }
 }

@@ -6,13 +6,13 @@ use clap::Args;
 use serde_json::json;
 use skep_backup::{OfflineStore, StoppedSettings, back_up_stopped};
 use skep_broker_api::{BackupError, Environment};
-use skep_config::{DocumentLocation, DocumentOptions};
+use skep_config::DocumentOptions;
 use skep_gateway::management::backup_response;
 use skep_server as server;
 
-use super::backup::bytes_of;
-use super::backup_store::{StoreArgs, refused};
-use super::backup_verify::scratch_in;
+use super::bytes_of;
+use super::store::{StoreArgs, refused};
+use super::verify::scratch_in;
 use crate::failure::Failure;
 use crate::output::Format;
 
@@ -55,11 +55,7 @@ impl StoppedArgs {
         }
         let (store, scratch) = (self.store.open()?, scratch_in(self.scratch_dir.as_ref())?);
         server::provide_temporary_folder(scratch.path());
-        let location = DocumentLocation::resolve(
-            &self.documents,
-            &super::serve::environment(),
-            self.store.file.path(),
-        )?;
+        let location = self.store.documents(&self.documents)?;
         let absolute = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
         let settings = StoppedSettings {
             backup_id,

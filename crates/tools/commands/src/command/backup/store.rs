@@ -6,17 +6,17 @@ use clap::Args;
 use skep_backup::FolderStore;
 use skep_broker_api::{BackupError, BackupStore};
 use skep_config::settings::BACKUP_URL;
-use skep_config::{BackupLocation, StoreOptions};
+use skep_config::{BackupLocation, DocumentLocation, DocumentOptions, StoreOptions};
 use skep_env::OsDisk;
 use skep_object_storage::Bucket;
 
-use super::serve::{ConfigFile, environment};
+use crate::command::serve::{ConfigFile, environment};
 use crate::failure::Failure;
 
 #[derive(Debug, Args)]
-pub(super) struct StoreArgs {
+pub(crate) struct StoreArgs {
     #[command(flatten)]
-    pub(super) file: ConfigFile,
+    file: ConfigFile,
 
     #[command(flatten)]
     options: StoreOptions,
@@ -24,12 +24,12 @@ pub(super) struct StoreArgs {
 
 impl StoreArgs {
     /// Whether the command line describes a store, with flags or with a file.
-    pub(super) fn has_flag(&self) -> bool {
+    pub(crate) fn has_flag(&self) -> bool {
         !self.options.is_empty() || self.file.is_flag()
     }
 
     /// The store of the flags, the environment or the file. `url` stands in for a missing `--backup-url`.
-    pub(super) fn find(&self, url: Option<&str>) -> Result<Option<Box<dyn BackupStore>>, Failure> {
+    pub(crate) fn find(&self, url: Option<&str>) -> Result<Option<Box<dyn BackupStore>>, Failure> {
         let options =
             url.into_iter().fold(self.options.clone(), |options, url| options.or(&BACKUP_URL, url));
         Ok(match BackupLocation::resolve(&options, &environment(), self.file.path())? {
@@ -43,7 +43,15 @@ impl StoreArgs {
         })
     }
 
-    pub(super) fn open(&self) -> Result<Box<dyn BackupStore>, Failure> {
+    /// The document store of these flags, the environment or the file; `None` for the default.
+    pub(crate) fn documents(
+        &self,
+        options: &DocumentOptions,
+    ) -> Result<Option<DocumentLocation>, Failure> {
+        DocumentLocation::resolve(options, &environment(), self.file.path())
+    }
+
+    pub(crate) fn open(&self) -> Result<Box<dyn BackupStore>, Failure> {
         self.find(None)?.ok_or_else(|| {
             Failure::guided(
                 2,
@@ -55,7 +63,7 @@ impl StoreArgs {
 }
 
 /// The failure of a direct request to the store, with the exit code that a node's response would give.
-pub(super) fn refused(error: BackupError) -> Failure {
+pub(crate) fn refused(error: BackupError) -> Failure {
     let (code, advice) = match error {
         BackupError::NotFound { .. } => (4, "Check the ID and the store."),
         BackupError::Conflict { .. } => (5, "See `skep backup list`."),
