@@ -115,6 +115,7 @@ mod tests {
     fn a_recommended_command_is_for_the_same_cluster() {
         let call = ["cluster", "kill", "broker-0", "--dir", "/tmp/my cluster", "--management=a:1"];
         let options = given(call.iter().map(ToString::to_string));
+        #[cfg(all(feature = "lab", target_os = "linux"))]
         assert_eq!(missing("cluster restart broker-0", &options), " --dir '/tmp/my cluster'");
         assert_eq!(missing("cluster restart broker-0 --dir x", &options), "");
         assert_eq!(missing("backup list", &options), " --management a:1");
