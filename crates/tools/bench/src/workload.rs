@@ -127,8 +127,15 @@ mod tests {
             assert_eq!(jobs, expected as usize, "{file}");
             let published = workload.start() == Start::Publish;
             assert_eq!(xml.contains(MESSAGE_NAME), published, "{file}");
-            let named = workload.to_possible_value().expect("a visible value");
-            assert_eq!(named.get_name(), crate::name(workload));
         }
+    }
+
+    #[test]
+    fn reports_have_the_released_names() {
+        let names = Vec::from_iter(Workload::value_variants().iter().map(crate::name));
+        assert_eq!(
+            names.join(" "),
+            "one_task simple_process timer_process msg_one_task ten_tasks create_only realistic"
+        );
     }
 }
