@@ -3,7 +3,7 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | [`command`] | arguments and output of `skep cluster`, `chaos`, `zbchaos` and `testbench` |
+//! | [`command`] | arguments and output of `skep chaos`, `zbchaos` and `testbench`, and of `skep cluster` for local clusters |
 //! | [`cluster`] | starts the nodes of a local cluster, one process each; injects and heals faults |
 //! | [`kubernetes`] | finds, reaches and replaces the pods of a Helm release |
 //! | [`zbchaos`] | zbchaos-compatible commands and arguments |
