@@ -116,7 +116,7 @@ impl MovedJobLimit {
             Err(rejected) => Err(rejected),
         };
         let warning =
-            format!("the job type '{job_type}' is paused, until `skep job-limits resume`");
+            format!("the job type '{job_type}' is paused, until `skep resume jobs`");
         Ok(match result {
             Ok(status) => outcome(status).warned(self.paused.then_some(warning)),
             Err(Rejected(reason)) => outcome(Status::Rejected).because(reason),

@@ -179,7 +179,6 @@ const LAW: &[(&str, &[&str])] = &[
         &[
             "ports",
             "text",
-            "tls",
             "http",
             "terminal",
             "protocol",
@@ -214,6 +213,7 @@ const LAW: &[(&str, &[&str])] = &[
             "rest-model",
             "config",
             "server",
+            "tls",
             "http",
             "object-storage",
             "connectors",
