@@ -1,42 +1,41 @@
-//! What is known of backups: who asked for them, how nodes said that they are, and what came out of
-//! those that were said to be complete.
+//! Evidence about backups: requests, the statuses that nodes reported, and the result of restoring the completed ones.
 
 use skep_protocol::PartitionId;
 
 use crate::replay::Row;
 
-/// How a node says that a backup is.
+/// A backup's status, as a node reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BackupSaid {
-    /// Somebody works on it.
+    /// It is being taken.
     InProgress,
     /// It can be restored.
     Completed,
-    /// It cannot be, or nobody works on it any more.
+    /// It cannot be restored, or was abandoned.
     Failed,
 }
 
-/// One answer of a node about a backup.
+/// One status report for a backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Said {
     /// When, simulated milliseconds.
     pub at_ms: u64,
-    /// Who.
+    /// The reporting node.
     pub node: u32,
-    /// What.
+    /// The reported status.
     pub state: BackupSaid,
     /// Why it failed.
     pub reason: Option<String>,
 }
 
-/// What a restore made of a partition.
+/// A restored partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RestoredPart {
     /// The partition.
     pub partition: PartitionId,
     /// The position that it was restored up to.
     pub position: u64,
-    /// Index of the entry behind which the partition begins its new life.
+    /// The index of the last entry before the restore.
     pub entry_index: u64,
     /// The rows of its tables, sorted: table, key, value.
     pub rows: Vec<Row>,
@@ -45,34 +44,34 @@ pub struct RestoredPart {
 /// A backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backup {
-    /// Its number.
+    /// Its id.
     pub id: u64,
-    /// When it was asked for, simulated milliseconds; `None`: nobody remembers.
+    /// When it was requested, simulated milliseconds, if known.
     pub requested_ms: Option<u64>,
-    /// Whoever asked was told that it has begun.
+    /// The request was acknowledged.
     pub is_accepted: bool,
-    /// What was said of it, in time.
+    /// Its status reports, in time order.
     pub said: Vec<Said>,
-    /// What a restore of it made, or why there was none; only of those that were said to be complete.
+    /// The result of restoring it; only for backups reported as complete.
     pub restored: Option<Result<Vec<RestoredPart>, String>>,
 }
 
 impl Backup {
-    /// Whether any node said that it is complete.
+    /// Whether any node reported it as complete.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.said.iter().any(|said| said.state == BackupSaid::Completed)
     }
 }
 
-/// Backups by what became of them.
+/// Backup counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct BackupCounts {
-    /// Asked for, each number once.
+    /// Requested, counting each id once.
     pub asked: u64,
-    /// Said to be complete.
+    /// Reported as complete.
     pub complete: u64,
-    /// Begun, and said to have failed.
+    /// Accepted, and reported as failed.
     pub failed: u64,
 }
 

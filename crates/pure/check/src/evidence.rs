@@ -1,5 +1,4 @@
-//! Everything that checkers look at: what replicas committed, what their states are, what clients
-//! were told, and how the run ended.
+//! The input of the checkers: committed entries, replica states, client responses, and how the run ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,6 +10,7 @@ use crate::backup::Backup;
 use crate::check::folds::Folds;
 use crate::history::Call;
 pub use crate::log::Log;
+use crate::replay::Row;
 
 /// An entry of the log of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,12 +21,12 @@ pub struct EntryId {
     pub index: u64,
 }
 
-/// A replica of a partition in one life of its node.
+/// A partition's replica in one incarnation of its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Replica {
     /// Number of the node.
     pub node: u32,
-    /// Which life of it, from 0.
+    /// The node's incarnation, counted from 0.
     pub life: u32,
     /// The partition.
     pub partition: PartitionId,
@@ -38,29 +38,29 @@ impl fmt::Display for Replica {
     }
 }
 
-/// What a replica told.
+/// An event reported by a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Told {
     /// It committed an entry.
     Entry(EntryId, Bytes),
-    /// It took over the state of another one, as of this entry.
+    /// It installed another replica's snapshot, as of this entry.
     Replaced(EntryId),
 }
 
-/// What replicas told, as far as checkers need it: each entry is compared and read once, when it is told.
+/// The replicas' reports, as far as the checkers need them. Each entry is compared and decoded once, on arrival.
 #[derive(Default)]
 pub struct Recorded {
     /// The log of each partition.
     pub logs: BTreeMap<PartitionId, Log>,
-    /// The last entry that each replica told of, in each life of its node.
+    /// The last entry that each replica reported, per incarnation.
     last: BTreeMap<Replica, u64>,
-    /// The first thing that a replica told and must not have told.
-    pub(crate) torn: Option<String>,
+    /// The first report that violated the log's consistency.
+    pub(crate) inconsistency: Option<String>,
     pub(crate) folds: Folds,
 }
 
 impl Recorded {
-    /// Takes note of what a replica tells.
+    /// Records a replica's report.
     pub fn tell(&mut self, replica: Replica, told: Told) {
         let partition = replica.partition;
         let log = self.logs.entry(partition).or_insert_with(|| Log::new(partition));
@@ -72,9 +72,10 @@ impl Recorded {
                 let from = log.records.len();
                 let agrees = log.add(id, &batch);
                 let follows = before.is_none_or(|before| before + 1 == id.index);
-                if self.torn.is_none() {
-                    self.torn = if follows { agrees.err() } else { Some(after(before, id)) }
-                        .map(|what| format!("{replica}{what}"));
+                if self.inconsistency.is_none() {
+                    self.inconsistency =
+                        if follows { agrees.err() } else { Some(after(before, id)) }
+                            .map(|what| format!("{replica}{what}"));
                 }
                 for record in log.records.get(from..).unwrap_or_default() {
                     self.folds.note(partition, record);
@@ -85,8 +86,8 @@ impl Recorded {
         }
     }
 
-    /// A replica starts to report its log from the beginning: one that has left a node may come
-    /// back within the same life of that node.
+    /// A replica starts to report its log from the beginning: one that has left a node may return within the same
+    /// incarnation.
     pub fn replica_started(&mut self, replica: Replica) {
         self.last.remove(&replica);
     }
@@ -96,7 +97,7 @@ impl Recorded {
     pub fn reported_position(&mut self, replica: Replica, index: u64, position: u64) {
         let actual = self.logs.get(&replica.partition).and_then(|log| log.position_after(index));
         if let Some(actual) = actual.filter(|actual| *actual != position) {
-            self.torn.get_or_insert_with(|| {
+            self.inconsistency.get_or_insert_with(|| {
                 format!(
                     "{replica} reports position {position} at entry {index}, which ends at {actual}"
                 )
@@ -104,8 +105,8 @@ impl Recorded {
         }
     }
 
-    /// What a cluster that begins with these cuts through the logs has behind it: for each partition
-    /// the last position and the last entry, in whose place everything behind the position is gone.
+    /// The history of a cluster that is restored at this cut. The cut gives each partition's last position and last
+    /// entry; everything after the position is dropped.
     #[must_use]
     pub fn up_to(&self, cuts: &BTreeMap<PartitionId, (u64, u64)>) -> Self {
         let mut recorded = Self::default();
@@ -115,15 +116,15 @@ impl Recorded {
             let mut tell = |index, batch| {
                 recorded.tell(replica, Told::Entry(EntryId { term: 0, index }, batch));
             };
-            // Nobody tells of them again, so it does not matter which entry had which record.
+            // These entries are never reported again, so the assignment of records to entries does not matter.
             (0..*index).for_each(|index| tell(index, Bytes::new()));
-            tell(*index, log.again(*position));
+            tell(*index, log.encode_up_to(*position));
             recorded.logs.entry(*partition).and_modify(|log| log.restored_at = Some(*position));
         }
         recorded
     }
 
-    /// Forgets the entries that none of these nodes has told: the other nodes are lost.
+    /// Forgets the entries that none of these nodes has reported, because the other nodes are lost.
     pub fn keep_known_to(&mut self, nodes: &BTreeSet<u32>) {
         self.folds = Folds::default();
         for (partition, log) in &mut self.logs {
@@ -132,13 +133,13 @@ impl Recorded {
         }
     }
 
-    /// The records of a partition, as far as all before them are known and nobody has taken them.
+    /// A partition's records in the gapless prefix of its log, except those already taken.
     #[must_use]
     pub fn records(&self, partition: PartitionId) -> &[Record] {
         self.logs.get(&partition).map_or(&[], |log| &log.records)
     }
 
-    /// All records that nobody has taken, with their partitions.
+    /// All records that have not been taken, with their partitions.
     pub fn all(&self) -> impl Iterator<Item = (PartitionId, &Record)> {
         self.logs
             .iter()
@@ -160,15 +161,15 @@ pub struct FinalState {
     /// The last position in it.
     pub position: u64,
     /// Its rows: table, key, value.
-    pub rows: Vec<(u8, Vec<u8>, Vec<u8>)>,
+    pub rows: Vec<Row>,
 }
 
 /// How a run ended.
 #[derive(Clone, Debug, Default)]
 pub struct End {
-    /// Simulated milliseconds from the end of all faults until all was done; `None`: it never was.
+    /// Simulated milliseconds from the end of all faults to full recovery; `None` if it never recovered.
     pub healed_after_ms: Option<u64>,
-    /// What was not done when the patience ended.
+    /// The work left unfinished at the timeout.
     pub left: Vec<String>,
     /// When all faults were over, epoch milliseconds.
     pub healing_from_ms: i64,
@@ -178,36 +179,29 @@ pub struct End {
     pub panics: Vec<String>,
 }
 
-/// Everything that checkers look at.
+/// The input of the checkers.
+#[derive(Default)]
 pub struct Evidence {
     /// How many partitions there were at the start: keys are spread over these.
     pub partitions: u32,
     /// How many there are at the end.
     pub partitions_at_end: u32,
-    /// What clients did.
+    /// The clients' calls.
     pub calls: Vec<Call>,
-    /// What replicas committed.
+    /// The replicas' committed entries.
     pub recorded: Recorded,
-    /// What their states are.
+    /// The replicas' final states.
     pub states: Vec<FinalState>,
-    /// The backups that somebody asked for or found.
+    /// The backups that were requested or discovered.
     pub backups: Vec<Backup>,
     /// How it ended.
     pub end: End,
 }
 
 impl Evidence {
-    /// Nothing yet, of a cluster with so many partitions.
+    /// Empty evidence for a cluster with this many partitions.
     #[must_use]
     pub fn of(partitions: u32) -> Self {
-        Self {
-            partitions,
-            partitions_at_end: partitions,
-            calls: Vec::new(),
-            recorded: Recorded::default(),
-            states: Vec::new(),
-            backups: Vec::new(),
-            end: End::default(),
-        }
+        Self { partitions, partitions_at_end: partitions, ..Self::default() }
     }
 }

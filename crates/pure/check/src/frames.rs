@@ -1,8 +1,7 @@
-//! Evidence as it is kept in files: every broker has one of its own in each of its lives.
+//! The file format of evidence: one file per broker and incarnation.
 //!
-//! A frame is the length of what follows, then kind, partition, term and index of the entry, and its
-//! batch. Who writes them reads the logs of the broker: what it had not written when its process died is in the
-//! file of the next life.
+//! A frame is a length prefix, then the entry's kind, partition, term and index, then its batch. The writer reads the
+//! broker's logs, so entries that it had not written before a crash are in the next incarnation's file.
 
 use std::path::{Path, PathBuf};
 
@@ -11,10 +10,8 @@ use skep_protocol::PartitionId;
 
 use crate::evidence::{EntryId, Told};
 
-/// What stands before the name of every file.
 const PREFIX: &str = "broker-";
 
-/// What stands behind it.
 const SUFFIX: &str = ".evidence";
 
 /// Bytes of kind, partition, term and index.
@@ -23,23 +20,23 @@ pub const HEAD: usize = 1 + 4 + 8 + 8;
 /// An entry was committed.
 pub const ENTRY: u8 = 0;
 
-/// The state was replaced by that of another node.
+/// The state was replaced by another node's snapshot.
 pub const REPLACED: u8 = 1;
 
-/// The file of a broker in one of its lives.
+/// The file of one incarnation of a broker.
 #[must_use]
 pub fn file(folder: &Path, node: u32, life: u32) -> PathBuf {
     folder.join(format!("{PREFIX}{node}-{life}{SUFFIX}"))
 }
 
-/// Node and life of a file.
+/// The node and incarnation that a file belongs to.
 #[must_use]
 pub fn life_of(name: &str) -> Option<(u32, u32)> {
     let (node, life) = name.strip_prefix(PREFIX)?.strip_suffix(SUFFIX)?.split_once('-')?;
     Some((node.parse().ok()?, life.parse().ok()?))
 }
 
-/// Gives what each whole frame tells of a partition, and answers how many bytes they have.
+/// Decodes all complete frames for the callback, and returns the number of bytes consumed.
 pub fn read(bytes: &Bytes, mut give: impl FnMut(PartitionId, Told)) -> u64 {
     let mut read = 0;
     loop {

@@ -1,8 +1,8 @@
-//! What clients did and what they were told: the outside of a run.
+//! The client history of a run: calls and their responses.
 
 use skep_protocol::{Key, PartitionId};
 
-/// What a call was about, as far as a checker has to know.
+/// The kind of a call, as far as the checkers distinguish them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallKind {
     /// DEPLOYMENT CREATE.
@@ -16,7 +16,7 @@ pub enum CallKind {
         /// The job.
         job: Key,
     },
-    /// Something that has to succeed by now, when all attempts at it are done.
+    /// A call that must have succeeded once all its retries are done.
     Expected,
     /// JOB_BATCH ACTIVATE.
     Activate,
@@ -27,50 +27,42 @@ pub enum CallKind {
 /// How a call ended, as its client sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// Done: the event that fulfilled it.
+    /// Succeeded, with the event that fulfilled it.
     Acknowledged {
         /// Key of the event.
         key: Key,
-        /// Its position on the partition that was asked.
+        /// Its position on the called partition.
         position: u64,
         /// Value type and intent of the event.
         event: (&'static str, &'static str),
     },
-    /// Jobs were handed over.
+    /// Jobs were activated.
     Jobs(Vec<Key>),
-    /// The engine refused it.
+    /// The engine rejected it.
     Rejected(String),
-    /// Certainly not taken: nothing of it may ever be seen.
+    /// Definitely not accepted: it must never have an effect.
     NotTaken(String),
-    /// Lost, timed out or not answered: it may have happened, or may happen yet.
+    /// Lost or timed out: it may have taken effect, or still may.
     Unknown(String),
 }
 
 /// One call of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// The partition that was asked.
+    /// The called partition.
     pub partition: PartitionId,
     /// Operation reference; unique, but for repetitions of a creation. 0: none.
     pub reference: u64,
-    /// What it was about.
+    /// Its kind.
     pub kind: CallKind,
-    /// For people.
+    /// A description for messages.
     pub what: String,
     /// When it was made, simulated milliseconds.
     pub invoked_ms: u64,
-    /// When it was answered.
+    /// When it returned.
     pub returned_ms: u64,
     /// How it ended.
     pub reply: Reply,
-}
-
-impl Call {
-    /// Whether this call may have had an effect.
-    #[must_use]
-    pub fn may_have_happened(&self) -> bool {
-        !matches!(self.reply, Reply::NotTaken(_) | Reply::Rejected(_))
-    }
 }
 
 /// Calls by reply.
@@ -78,11 +70,11 @@ impl Call {
 pub struct ReplyCounts {
     /// Answered with an event or with jobs.
     pub acknowledged: u64,
-    /// Refused by the engine.
+    /// Rejected by the engine.
     pub rejected: u64,
-    /// Certainly not taken.
+    /// Definitely not accepted.
     pub not_taken: u64,
-    /// Nobody knows.
+    /// Outcome unknown.
     pub unknown: u64,
 }
 

@@ -1,8 +1,8 @@
-//! What clients were told, and whether all of it can be true: the judge of a run that sees a cluster only from outside.
+//! A black-box checker: records the responses that clients receive and checks that they are consistent.
 //!
-//! A client has wishes. Each is a number, and stands for one process instance with one job. What was acknowledged has to
-//! be done once, what was refused never, and what got no answer at most once. There is no clock: what the ledger was told
-//! before a call began came first.
+//! Each request has a number and stands for one process instance with one job. An acknowledged request must take effect
+//! exactly once, a refused one never, and an unanswered one at most once. There is no clock: whatever was recorded
+//! before a call began happened before that call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -13,28 +13,28 @@ use crate::check::names::{ACKNOWLEDGED, DUPLICATES, JOBS, REFUSED};
 /// How a call ended, as its client sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It happened.
+    /// It took effect.
     Acknowledged,
-    /// It did not happen, because what it is about is not there.
+    /// It had no effect, because its subject does not exist.
     NotFound,
-    /// It certainly did not happen.
+    /// It definitely had no effect.
     Refused,
-    /// Nobody knows.
+    /// The outcome is unknown.
     InDoubt,
 }
 
 #[derive(Debug, Default)]
-struct Wish {
+struct Request {
     answer: Option<Answer>,
-    /// The instance that stands for it.
+    /// Its process instance.
     instance: Option<i64>,
-    /// The job that stands for it.
+    /// Its job.
     job: Option<i64>,
-    /// Its job is over.
+    /// Its job has ended.
     is_done: bool,
 }
 
-impl Wish {
+impl Request {
     fn is_refused(&self) -> bool {
         matches!(self.answer, Some(Answer::Refused | Answer::NotFound))
     }
@@ -42,44 +42,44 @@ impl Wish {
 
 #[derive(Debug, Default)]
 struct Job {
-    /// The wish that it stands for.
-    wish: u64,
+    /// The request that it belongs to.
+    request: u64,
     /// A completion was acknowledged.
     is_completed: bool,
-    /// A completion may have happened or not.
+    /// A completion has an unknown outcome.
     is_in_doubt: bool,
-    /// Completions that are under way.
-    under_way: u32,
-    /// When it was known to be over: completed, or gone.
-    over_at: Option<u64>,
+    /// Completions in flight.
+    in_flight: u32,
+    /// When it was known to be completed or gone.
+    ended_at: Option<u64>,
 }
 
-/// See the module.
+/// The state of all requests and their jobs.
 #[derive(Debug, Default)]
 pub struct Ledger {
     last: u64,
     moment: u64,
-    wishes: BTreeMap<u64, Wish>,
+    requests: BTreeMap<u64, Request>,
     jobs: BTreeMap<i64, Job>,
-    /// Wishes that have no answer yet, or were acknowledged and are not done.
+    /// Requests that await a response, or were acknowledged and are not done.
     open: BTreeSet<u64>,
     account: Account,
 }
 
-/// What the ledger was told in a while.
+/// The ledger's totals for one period.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
-    /// Wishes that were acknowledged.
+    /// Acknowledged requests.
     pub acknowledged: u64,
-    /// Wishes that were refused.
+    /// Refused requests.
     pub refused: u64,
-    /// Wishes that got no answer.
+    /// Requests without a response.
     pub unanswered: u64,
     /// Completions that were acknowledged.
     pub completed: u64,
-    /// Wishes that were acknowledged and are not done.
+    /// Acknowledged requests that are not done.
     pub lost: u64,
-    /// Every broken promise, by the names that all checkers have for them.
+    /// All violations, under the checkers' names.
     pub findings: Vec<Violation>,
 }
 
@@ -90,19 +90,19 @@ impl Account {
 }
 
 impl Ledger {
-    /// The number of a new wish.
+    /// Registers a new request and returns its number.
     pub fn ask(&mut self) -> u64 {
         self.last += 1;
         self.open.insert(self.last);
-        self.wishes.insert(self.last, Wish::default());
+        self.requests.insert(self.last, Request::default());
         self.last
     }
 
-    /// A wish was answered, perhaps with the key of its instance.
+    /// Records a request's response, with its instance key if known.
     pub fn answered(&mut self, number: u64, answer: Answer, instance: Option<i64>) {
-        let Some(wish) = self.wishes.get_mut(&number) else { return };
-        wish.answer = Some(answer);
-        if answer != Answer::Acknowledged || wish.is_done {
+        let Some(request) = self.requests.get_mut(&number) else { return };
+        request.answer = Some(answer);
+        if answer != Answer::Acknowledged || request.is_done {
             self.open.remove(&number);
         }
         match answer {
@@ -110,67 +110,67 @@ impl Ledger {
             Answer::Refused | Answer::NotFound => self.account.refused += 1,
             Answer::InDoubt => self.account.unanswered += 1,
         }
-        if let (true, Some(job)) = (wish.is_refused(), wish.job) {
+        if let (true, Some(job)) = (request.is_refused(), request.job) {
             self.account.find(REFUSED, format!("request {number} was rejected, but has job {job}"));
         }
         if let Some(instance) = instance {
-            self.belongs(number, instance);
+            self.note_instance(number, instance);
         }
     }
 
-    /// A wish has one instance.
-    fn belongs(&mut self, number: u64, instance: i64) {
-        let Some(wish) = self.wishes.get_mut(&number) else { return };
-        if let Some(other) = wish.instance.replace(instance).filter(|other| *other != instance) {
+    /// A request must have only one instance.
+    fn note_instance(&mut self, number: u64, instance: i64) {
+        let Some(request) = self.requests.get_mut(&number) else { return };
+        if let Some(other) = request.instance.replace(instance).filter(|other| *other != instance) {
             let what = format!("request {number} created two instances: {other} and {instance}");
             self.account.find(DUPLICATES, what);
         }
     }
 
-    /// The moment before a call that may hand out jobs.
+    /// The logical time, to be read before a call that may activate jobs.
     pub fn moment(&mut self) -> u64 {
         self.moment += 1;
         self.moment
     }
 
-    /// The job of a wish was handed out by a call that began at this moment.
+    /// Records that a request's job was activated by a call that began at this logical time.
     pub fn delivered(&mut self, began: u64, number: u64, instance: i64, job: i64) {
-        let Some(wish) = self.wishes.get_mut(&number) else {
+        let Some(request) = self.requests.get_mut(&number) else {
             let what = format!("job {job} belongs to request {number}, which was never sent");
             return self.account.find(REFUSED, what);
         };
-        match wish.job.replace(job) {
+        match request.job.replace(job) {
             Some(other) if other != job => {
                 let what =
                     format!("request {number} was executed twice: by jobs {other} and {job}");
                 self.account.find(DUPLICATES, what);
             }
-            None if wish.is_refused() => {
+            None if request.is_refused() => {
                 self.account
                     .find(REFUSED, format!("request {number} was rejected, but has job {job}"));
             }
             _ => {}
         }
         let known = self.jobs.entry(job).or_default();
-        known.wish = number;
-        if known.over_at.is_some_and(|over_at| over_at < began) {
+        known.request = number;
+        if known.ended_at.is_some_and(|ended_at| ended_at < began) {
             let what =
                 format!("job {job} of request {number} was activated again after its completion");
             self.account.find(JOBS, what);
         }
-        self.belongs(number, instance);
+        self.note_instance(number, instance);
     }
 
-    /// The completion of a job is sent.
+    /// Records that a job's completion is being sent.
     pub fn completing(&mut self, job: i64) {
-        self.jobs.entry(job).or_default().under_way += 1;
+        self.jobs.entry(job).or_default().in_flight += 1;
     }
 
-    /// The completion of a job was answered.
+    /// Records the response to a job's completion.
     pub fn completed(&mut self, job: i64, answer: Answer) {
         let now = self.moment();
         let known = self.jobs.entry(job).or_default();
-        known.under_way = known.under_way.saturating_sub(1);
+        known.in_flight = known.in_flight.saturating_sub(1);
         match answer {
             Answer::Refused => return,
             Answer::InDoubt => {
@@ -184,7 +184,7 @@ impl Ledger {
                 }
             }
             Answer::NotFound => {
-                if !known.is_completed && !known.is_in_doubt && known.under_way == 0 {
+                if !known.is_completed && !known.is_in_doubt && known.in_flight == 0 {
                     let what = format!(
                         "job {job} was activated and no longer exists, but no worker completed it"
                     );
@@ -192,43 +192,44 @@ impl Ledger {
                 }
             }
         }
-        known.over_at.get_or_insert(now);
-        if let Some(wish) = self.wishes.get_mut(&known.wish) {
-            wish.is_done = true;
-            if wish.answer.is_some() {
-                self.open.remove(&known.wish);
+        known.ended_at.get_or_insert(now);
+        if let Some(request) = self.requests.get_mut(&known.request) {
+            request.is_done = true;
+            if request.answer.is_some() {
+                self.open.remove(&known.request);
             }
         }
     }
 
-    /// How many wishes have no answer yet, or were acknowledged and are not done.
+    /// The number of requests that await a response, or were acknowledged and are not done.
     #[must_use]
     pub fn open(&self) -> usize {
         self.open.len()
     }
 
-    /// Jobs that may have been completed or not: only another completion tells.
+    /// Jobs whose completion has an unknown outcome, which only a retry can resolve.
     #[must_use]
     pub fn doubtful_jobs(&self) -> Vec<i64> {
-        let doubtful = self.jobs.iter().filter(|(_, job)| job.is_in_doubt && job.over_at.is_none());
+        let doubtful =
+            self.jobs.iter().filter(|(_, job)| job.is_in_doubt && job.ended_at.is_none());
         doubtful.map(|(key, _)| *key).collect()
     }
 
-    /// Instances that were acknowledged and have to be over.
+    /// Acknowledged instances that must have ended.
     #[must_use]
     pub fn finished_instances(&self) -> Vec<i64> {
-        let finished = self.wishes.iter().filter(|(number, wish)| {
-            wish.answer == Some(Answer::Acknowledged) && !self.open.contains(number)
+        let finished = self.requests.iter().filter(|(number, request)| {
+            request.answer == Some(Answer::Acknowledged) && !self.open.contains(number)
         });
-        finished.filter_map(|(_, wish)| wish.instance).collect()
+        finished.filter_map(|(_, request)| request.instance).collect()
     }
 
-    /// Takes down what somebody found in another way.
+    /// Records a violation that was detected elsewhere.
     pub fn report(&mut self, checker: &'static str, what: String) {
         self.account.find(checker, what);
     }
 
-    /// How far the run is, in one line.
+    /// The run's progress in one line.
     #[must_use]
     pub fn summary(&self) -> String {
         let account = &self.account;
@@ -244,23 +245,24 @@ impl Ledger {
         )
     }
 
-    /// What was told since the last time; what was acknowledged and is not done by now is lost. Wishes are kept: the job
-    /// of one that is done must not come again.
+    /// The totals since the last call. Acknowledged requests that are not done by now count as lost. Requests are
+    /// retained, so that a finished job that reappears is detected.
     pub fn take(&mut self) -> Account {
         let mut account = mem::take(&mut self.account);
-        let is_answered =
-            |number: &u64| self.wishes.get(number).is_some_and(|wish| wish.answer.is_some());
-        let (lost, asking): (Vec<u64>, Vec<u64>) =
+        let is_answered = |number: &u64| {
+            self.requests.get(number).is_some_and(|request| request.answer.is_some())
+        };
+        let (lost, unanswered): (Vec<u64>, Vec<u64>) =
             mem::take(&mut self.open).into_iter().partition(is_answered);
-        self.open = asking.into_iter().collect();
+        self.open = unanswered.into_iter().collect();
         for number in lost {
             account.lost += 1;
             account.find(
                 ACKNOWLEDGED,
                 format!("request {number} was acknowledged, but was not executed"),
             );
-            // Once is enough.
-            self.wishes.remove(&number);
+            // Report each loss only once.
+            self.requests.remove(&number);
         }
         account
     }
@@ -270,7 +272,7 @@ impl Ledger {
 mod tests {
     use super::{Account, Answer, Ledger};
 
-    /// A ledger with a wish that was acknowledged, whose job 20 was handed out.
+    /// A ledger with an acknowledged request whose job 20 was activated.
     fn at_work() -> (Ledger, u64) {
         let mut ledger = Ledger::default();
         let number = ledger.ask();
@@ -320,12 +322,12 @@ mod tests {
     #[test]
     fn what_is_acknowledged_and_not_done_is_lost_once() {
         let (mut ledger, _) = at_work();
-        let under_way = ledger.ask();
+        let in_flight = ledger.ask();
         let account = ledger.take();
         assert_eq!(account.lost, 1);
         assert!(account.findings[0].what.contains("was not executed"), "{account:?}");
         assert_eq!(ledger.take(), Account::default());
-        ledger.answered(under_way, Answer::Acknowledged, None);
+        ledger.answered(in_flight, Answer::Acknowledged, None);
         assert_eq!(ledger.take().lost, 1);
     }
 

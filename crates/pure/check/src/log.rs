@@ -1,4 +1,4 @@
-//! The log of a partition, put together from what its replicas told.
+//! A partition's log, assembled from its replicas' reports.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,14 +12,14 @@ use tracing::{Level, enabled, trace};
 use crate::evidence::EntryId;
 use crate::records::Reader;
 
-/// What the records are logged under.
+/// The log target for records.
 const RECORDS: &str = "skep_check::records";
 
-/// Entries of a partition that are compared with what a later life of a node tells again, even when
-/// every node has told them: more than any node has between two of its checkpoints. Some 4 MiB.
-const ENTRIES_REMEMBERED: usize = 1 << 16;
+/// Entries per partition that are retained after all nodes have reported them, for comparison with what a restarted
+/// node reports again: more than any node has between two checkpoints. About 4 MiB.
+const ENTRIES_RETAINED: usize = 1 << 16;
 
-/// What is remembered of an entry, to compare it with what other replicas tell.
+/// A summary of an entry, for comparison with other replicas' reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Summary {
     term: u64,
@@ -35,27 +35,28 @@ impl Summary {
     }
 }
 
-/// See the module.
+/// The committed entries and decoded records of one partition.
+#[derive(Default)]
 pub struct Log {
-    /// By index, what the first that told it told. Those that all nodes told are forgotten in time.
+    /// The first report of each entry, by index. Entries that all nodes have reported are eventually evicted.
     entries: BTreeMap<u64, Summary>,
-    /// Entries that nobody needs to remember any more, from the first.
+    /// The length of the evicted prefix.
     forgotten: u64,
-    /// The last position up to each entry that was read and is not forgotten.
+    /// The last position up to each decoded entry that has not been evicted.
     ends: VecDeque<u64>,
-    /// Those that were told before one that precedes them.
+    /// Entries that were reported out of order.
     early: BTreeMap<u64, Bytes>,
-    /// Entries that were read, from the first.
+    /// The length of the decoded prefix.
     read: u64,
-    /// The highest entry that each node told of.
+    /// The highest entry that each node has reported.
     reached: BTreeMap<u32, u64>,
-    /// The records of all entries that were read, but for those that were taken.
+    /// The decoded records, except those already taken.
     pub records: Vec<Record>,
     /// Records that were taken.
     taken: u64,
     /// The position at which the cluster was restored from a backup.
     pub(crate) restored_at: Option<u64>,
-    /// What they say.
+    /// The reference model of these records.
     pub reader: Reader,
     /// An entry that cannot be decoded, or a position that does not follow the one before.
     pub(crate) damaged: Option<String>,
@@ -65,26 +66,13 @@ pub struct Log {
 
 impl Log {
     pub(crate) fn new(partition: PartitionId) -> Self {
-        Self {
-            entries: BTreeMap::new(),
-            forgotten: 0,
-            ends: VecDeque::new(),
-            early: BTreeMap::new(),
-            read: 0,
-            reached: BTreeMap::new(),
-            records: Vec::new(),
-            taken: 0,
-            restored_at: None,
-            reader: Reader::new(partition),
-            damaged: None,
-            distributing: BTreeSet::new(),
-        }
+        Self { reader: Reader::new(partition), ..Self::default() }
     }
 
-    /// Takes note of an entry that a replica told.
+    /// Records an entry that a replica reported.
     ///
     /// # Errors
-    /// Another replica told another one of this index.
+    /// Another replica reported a different entry at this index.
     pub(crate) fn add(&mut self, id: EntryId, batch: &Bytes) -> Result<(), String> {
         if id.index < self.forgotten {
             return Ok(());
@@ -134,15 +122,15 @@ impl Log {
         self.records.push(record);
     }
 
-    /// A node told of this entry: what all of them told needs no memory, but for the newest.
+    /// Records a node's progress, and evicts all but the newest of the entries that every node has reported.
     pub(crate) fn reached(&mut self, node: u32, index: u64) {
         let reached = self.reached.entry(node).or_default();
         *reached = index.max(*reached);
-        if self.entries.len() <= ENTRIES_REMEMBERED {
+        if self.entries.len() <= ENTRIES_RETAINED {
             return;
         }
         let all = self.reached.values().min().copied().unwrap_or_default().min(self.read);
-        while self.entries.len() > ENTRIES_REMEMBERED
+        while self.entries.len() > ENTRIES_RETAINED
             && let Some(oldest) = self.entries.first_entry().filter(|it| *it.key() < all)
         {
             self.forgotten = oldest.key() + 1;
@@ -151,7 +139,7 @@ impl Log {
         }
     }
 
-    /// For a person who looks into one run: `--log skep_check::records=trace`.
+    /// For debugging a run: `--log skep_check::records=trace`.
     fn print(&self, record: &Record) {
         if !enabled!(target: RECORDS, Level::TRACE) {
             return;
@@ -179,40 +167,40 @@ impl Log {
         }
     }
 
-    /// The first index that nobody told, and the first that somebody did after it.
+    /// The first gap: the first index that nobody reported, and the next that was reported.
     #[must_use]
     pub fn missing(&self) -> Option<(u64, u64)> {
         self.early.keys().next().map(|told| (self.read, *told))
     }
 
-    /// The position of the last record up to an entry, if that was read and is not forgotten.
+    /// The position of the last record up to an entry, if that is decoded and not evicted.
     pub(crate) fn position_after(&self, index: u64) -> Option<u64> {
         self.ends.get(usize::try_from(index.checked_sub(self.forgotten)?).ok()?).copied()
     }
 
-    /// Entries that were read.
+    /// The number of decoded entries.
     #[must_use]
     pub fn entries(&self) -> u64 {
         self.read
     }
 
-    /// Records that were read, with those that were taken.
+    /// The number of decoded records, including those taken.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.taken + self.records.len() as u64
     }
 
-    /// Hands over the records that were read since the last time: they are not kept.
+    /// Removes and returns the records decoded since the last call.
     pub fn take(&mut self) -> Vec<Record> {
         self.taken = self.count();
         std::mem::take(&mut self.records)
     }
 
     /// The records up to a position as bytes, in one entry.
-    pub(crate) fn again(&self, to: u64) -> Bytes {
+    pub(crate) fn encode_up_to(&self, to: u64) -> Bytes {
         let mut batch = Vec::new();
         let end = usize::try_from(to).unwrap_or(usize::MAX).min(self.records.len());
-        // What is encoded together has one time, one reference and one caller.
+        // Records in one batch share their timestamp, reference and caller.
         let together = |one: &Record, other: &Record| {
             (one.timestamp_ms, one.operation_reference, &one.caller)
                 == (other.timestamp_ms, other.operation_reference, &other.caller)
@@ -222,7 +210,7 @@ impl Log {
         Bytes::from(batch)
     }
 
-    /// The log without the entries that none of these nodes has told.
+    /// The log without the entries that none of these nodes has reported.
     pub(crate) fn known_to(&self, nodes: &BTreeSet<u32>) -> Self {
         let reached = nodes.iter().filter_map(|node| self.reached.get(node)).max();
         let read = reached.map_or(0, |index| index + 1).clamp(self.forgotten, self.read);
@@ -248,7 +236,7 @@ impl Log {
         self.distributing.first().copied()
     }
 
-    /// How many are not finished.
+    /// The number of unfinished distributions.
     pub(crate) fn distributing(&self) -> usize {
         self.distributing.len()
     }
@@ -268,21 +256,21 @@ mod tests {
     #[test]
     fn what_every_node_told_is_forgotten_and_what_one_has_not_is_not() {
         let mut log = Log::new(1);
-        let end = ENTRIES_REMEMBERED as u64 + 10;
+        let end = ENTRIES_RETAINED as u64 + 10;
         for index in 0..end {
             assert_eq!(log.add(EntryId { term: 1, index }, &Bytes::new()), Ok(()));
             log.reached(0, index);
         }
-        assert_eq!(log.entries.len(), ENTRIES_REMEMBERED, "a single node has told all");
+        assert_eq!(log.entries.len(), ENTRIES_RETAINED, "a single node has told all");
         log.reached(1, 3);
         for index in end..end + 10 {
             assert_eq!(log.add(EntryId { term: 1, index }, &Bytes::new()), Ok(()));
             log.reached(0, index);
         }
-        assert_eq!(log.entries.len(), ENTRIES_REMEMBERED + 10, "node 1 is behind");
+        assert_eq!(log.entries.len(), ENTRIES_RETAINED + 10, "node 1 is behind");
         let other = Bytes::from_static(b"x");
         assert!(log.add(EntryId { term: 1, index: 20 }, &other).is_err(), "it is compared");
         log.reached(1, end);
-        assert_eq!(log.entries.len(), ENTRIES_REMEMBERED);
+        assert_eq!(log.entries.len(), ENTRIES_RETAINED);
     }
 }

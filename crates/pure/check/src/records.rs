@@ -1,5 +1,4 @@
-//! What the records of a partition say, read by a state machine that knows nothing of the engine's and
-//! panics at a record that must not follow what was before: here that becomes a text.
+//! Wraps the reference model of `reader`, turning its panics into error messages.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,27 +8,28 @@ use skep_protocol::{PartitionId, Record};
 use crate::reader::{self, Dump, Rows, history::History};
 
 /// The records of one partition, read so far.
+#[derive(Default)]
 pub struct Reader {
-    /// What lives after them.
+    /// The model's state after them.
     pub history: History,
-    /// The first record that must not follow what was before.
+    /// The first invalid record.
     pub offence: Option<String>,
 }
 
 impl Reader {
-    /// Of a partition on which nothing happened yet.
+    /// A reader for an empty partition.
     #[must_use]
     pub fn new(partition: PartitionId) -> Self {
         Self { history: History::new(partition), offence: None }
     }
 
-    /// Reads the next record; nothing is read after an offence.
+    /// Reads the next record; ignores all records after a violation.
     pub fn note(&mut self, record: &Record) {
         if self.offence.is_some() {
             return;
         }
         let history = &mut self.history;
-        if let Err(panic) = quietly(|| history.note(record)) {
+        if let Err(panic) = catch_silently(|| history.note(record)) {
             let (value_type, intent) =
                 (record.payload.value_type().name(), record.payload.intent_name());
             self.offence = Some(format!(
@@ -39,12 +39,12 @@ impl Reader {
         }
     }
 
-    /// Whether rows of state say what the records say.
+    /// Checks state rows against the reference model.
     ///
     /// # Errors
-    /// What differs.
+    /// The difference.
     pub(crate) fn agrees_with(&self, rows: &Dump) -> Result<(), String> {
-        quietly(|| reader::check(&self.history, &Rows::new(rows)))
+        catch_silently(|| reader::check(&self.history, &Rows::new(rows)))
     }
 }
 
@@ -52,14 +52,14 @@ thread_local! {
     static QUIET: std::cell::Cell<bool> = const { std::cell::Cell::new(false) };
 }
 
-/// Whether a panic on this thread now would be a finding of the reader and no fault of anything.
+/// Whether a panic on this thread would be a violation found by the reader, rather than a crash.
 #[must_use]
 pub fn is_reading() -> bool {
     QUIET.get()
 }
 
-/// Runs a check that panics, and gives the text of its panic.
-fn quietly(check: impl FnOnce()) -> Result<(), String> {
+/// Runs a check that may panic, and returns the panic's message.
+fn catch_silently(check: impl FnOnce()) -> Result<(), String> {
     static HOOK: std::sync::Once = std::sync::Once::new();
     HOOK.call_once(|| {
         let usual = std::panic::take_hook();

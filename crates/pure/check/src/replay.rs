@@ -1,4 +1,4 @@
-//! What the log of a partition makes of an empty state, and what its records say of that.
+//! Replays a partition's log from an empty state, and checks the result against the reference model.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::records::Reader;
 /// Table, key and value.
 pub type Row = (u8, Vec<u8>, Vec<u8>);
 
-/// A replay that goes on as the log does.
+/// An incremental replay.
 pub struct Replay {
     partition: PartitionId,
     engine: Engine,
@@ -22,10 +22,10 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// From the empty state.
+    /// Starts from the empty state.
     ///
     /// # Errors
-    /// The engine cannot begin.
+    /// The engine cannot be initialised.
     pub fn new(partition: PartitionId, partitions: u32) -> Result<Self, String> {
         let settings = Settings { partition_id: partition, partitions };
         let engine =
@@ -58,10 +58,10 @@ impl Replay {
         Ok(())
     }
 
-    /// Replays records as far as a position, and answers those that come after it.
+    /// Replays records up to a position, and returns the rest.
     ///
     /// # Errors
-    /// The position is behind what was replayed, or the records end before it.
+    /// The position has been passed already, or the records end before it.
     pub fn to<'a>(&mut self, position: u64, records: &'a [Record]) -> Result<&'a [Record], String> {
         let new = position.checked_sub(self.position).and_then(|new| usize::try_from(new).ok());
         let Some((now, later)) = new.and_then(|new| records.split_at_checked(new)) else {
@@ -94,10 +94,10 @@ impl Replay {
         self.restore_mark = marked.strip_prefix(meta.as_slice()).unwrap_or_default().to_vec();
     }
 
-    /// Whether rows of the state at this position say what the records say.
+    /// Checks state rows at this position against the reference model.
     ///
     /// # Errors
-    /// What differs.
+    /// The difference.
     pub fn agrees_with(&self, rows: &Vec<Row>) -> Result<(), String> {
         if self.reader.offence.is_some() {
             return Ok(());

@@ -1,53 +1,43 @@
-//! No acknowledged command is lost: what a client was told to have happened is in the log, caused by
-//! its command, at the position that it was told or before.
+//! No acknowledged command is lost: its effect is in the log, caused by that command, at or before the position in the
+//! response.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_protocol::{JobBatchIntent, Key, PartitionId, Payload, RecordType};
 
-use super::{Checker, names};
 use crate::evidence::Evidence;
 use crate::history::{Call, CallKind, Reply};
 
-/// See the module.
-pub(crate) struct AcknowledgedIsNotLost;
-
-impl Checker for AcknowledgedIsNotLost {
-    fn name(&self) -> &'static str {
-        names::ACKNOWLEDGED
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let activated = activated(evidence);
-        let events = events(evidence);
-        for call in evidence.calls.iter().filter(|call| call.kind != CallKind::Expected) {
-            match &call.reply {
-                Reply::Acknowledged { key, position, event } => {
-                    let reference = if is_late(*event) { 0 } else { call.reference };
-                    let found = events.get(&(call.partition, *key, *event, reference));
-                    if found.is_none_or(|found| found > position) {
-                        return Err(lost(evidence, call, *key, *position, *event));
-                    }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let activated = activated(evidence, |_, _| true);
+    let events = events(evidence);
+    for call in evidence.calls.iter().filter(|call| call.kind != CallKind::Expected) {
+        match &call.reply {
+            Reply::Acknowledged { key, position, event } => {
+                let reference = if is_late(*event) { 0 } else { call.reference };
+                let found = events.get(&(call.partition, *key, *event, reference));
+                if found.is_none_or(|found| found > position) {
+                    return Err(lost(evidence, call, *key, *position, *event));
                 }
-                Reply::Jobs(jobs) => {
-                    if let Some(job) = jobs.iter().find(|job| !activated.contains(job)) {
-                        return Err(format!(
-                            "{} at {} ms got job {job}, whose activation is not in the log",
-                            call.what, call.invoked_ms
-                        ));
-                    }
-                }
-                _ => {}
             }
+            Reply::Jobs(jobs) => {
+                if let Some(job) = jobs.iter().find(|job| !activated.contains(job)) {
+                    return Err(format!(
+                        "{} at {} ms got job {job}, whose activation is not in the log",
+                        call.what, call.invoked_ms
+                    ));
+                }
+            }
+            _ => {}
         }
-        Ok(())
     }
+    Ok(())
 }
 
 type Names = (&'static str, &'static str);
 
-/// Whether such an answer comes with a later command, which has a reference of its own: a result with the last one of its
-/// instance, the change of a user task or its variables with the answer of its last listener.
+/// Whether this response is sent by a later command, which has its own reference: a result by its instance's last
+/// command, an update of a user task or its variables by the completion of its last listener.
 fn is_late(event: Names) -> bool {
     matches!(
         event,
@@ -56,11 +46,11 @@ fn is_late(event: Names) -> bool {
     )
 }
 
-/// The first position of each event or command: of this partition, key and kind, caused by this reference.
+/// The first position of each event or command, by partition, key, kind and causing reference.
 fn events(evidence: &Evidence) -> BTreeMap<(PartitionId, Key, Names, u64), u64> {
     let mut events = BTreeMap::new();
     for (partition, record) in evidence.recorded.all() {
-        // Some commands are acknowledged by themselves: they were taken, and go on in slices.
+        // Some commands are their own acknowledgement: they were accepted, and continue in slices.
         if record.record_type != RecordType::Rejection {
             let names = (record.payload.value_type().name(), record.payload.intent_name());
             let reference = if is_late(names) { 0 } else { record.operation_reference };
@@ -71,10 +61,16 @@ fn events(evidence: &Evidence) -> BTreeMap<(PartitionId, Key, Names, u64), u64> 
     events
 }
 
-fn activated(evidence: &Evidence) -> BTreeSet<Key> {
+/// The jobs that were activated at the positions that `is_included` selects.
+pub(super) fn activated(
+    evidence: &Evidence,
+    is_included: impl Fn(PartitionId, u64) -> bool,
+) -> BTreeSet<Key> {
     let mut jobs = BTreeSet::new();
-    for (_, record) in evidence.recorded.all() {
-        if let Payload::JobBatch(JobBatchIntent::Activated, batch) = &record.payload {
+    for (partition, record) in evidence.recorded.all() {
+        if let Payload::JobBatch(JobBatchIntent::Activated, batch) = &record.payload
+            && is_included(partition, record.position)
+        {
             jobs.extend(batch.job_keys.iter().copied());
         }
     }
@@ -126,7 +122,7 @@ mod tests {
         );
         made.call(CallKind::Publish, acknowledged(8, 2));
         made.call(CallKind::Publish, Reply::Unknown("time is up".to_owned()));
-        assert_eq!(AcknowledgedIsNotLost.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -136,7 +132,7 @@ mod tests {
             let by_another = Record { operation_reference: reference, ..published(8, "") };
             made.entry(1, vec![published(7, ""), by_another]);
             made.call(CallKind::Publish, acknowledged(key, position));
-            assert!(AcknowledgedIsNotLost.check(&made.evidence).is_err());
+            assert!(check(&made.evidence).is_err());
         }
     }
 
@@ -146,8 +142,8 @@ mod tests {
         let batch = JobBatchRecord { job_keys: vec![5], ..JobBatchRecord::default() };
         made.entry(1, vec![event(1, Payload::JobBatch(JobBatchIntent::Activated, batch))]);
         made.call(CallKind::Activate, Reply::Jobs(vec![5]));
-        assert_eq!(AcknowledgedIsNotLost.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.call(CallKind::Activate, Reply::Jobs(vec![6]));
-        assert!(AcknowledgedIsNotLost.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,36 +1,27 @@
-//! A backup that was said to be complete is whole: it can be restored, it is what the logs of its
-//! partitions make up to its cut, its partitions agree with each other, and what was acknowledged
-//! before it was asked for is in it. One that is not complete says so and why, and none is in
-//! progress for ever.
+//! A backup reported as complete can be restored, equals the replay of the logs up to its cut, is consistent across
+//! partitions, and contains everything acknowledged before it was requested. Any other backup is reported as failed
+//! with a reason, and none stays in progress forever.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use skep_protocol::{CheckpointIntent, JobBatchIntent, PartitionId, Payload};
+use skep_protocol::{CheckpointIntent, PartitionId, Payload};
 
-use super::{Checker, cut, names};
+use super::replicas::extra_row;
+use super::{acknowledged, cut};
 use crate::backup::{Backup, BackupSaid, RestoredPart};
 use crate::evidence::Evidence;
 use crate::history::{CallKind, Reply};
 use crate::replay::{Replay, Row};
 
-/// See the module.
-pub(crate) struct BackupsAreWhole;
-
-impl Checker for BackupsAreWhole {
-    fn name(&self) -> &'static str {
-        names::BACKUPS
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    for backup in &evidence.backups {
+        check_backup(evidence, backup).map_err(|what| format!("backup {}: {what}", backup.id))?;
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        for backup in &evidence.backups {
-            one(evidence, backup).map_err(|what| format!("backup {}: {what}", backup.id))?;
-        }
-        Ok(())
-    }
+    Ok(())
 }
 
-fn one(evidence: &Evidence, backup: &Backup) -> Result<(), String> {
-    said(backup)?;
+fn check_backup(evidence: &Evidence, backup: &Backup) -> Result<(), String> {
+    check_statuses(backup)?;
     if !backup.is_complete() {
         return Ok(());
     }
@@ -42,14 +33,14 @@ fn one(evidence: &Evidence, backup: &Backup) -> Result<(), String> {
     let cut: BTreeMap<PartitionId, u64> =
         parts.iter().map(|part| (part.partition, part.position)).collect();
     for part in parts {
-        is_of_the_log(evidence, backup.id, part)?;
+        matches_replay(evidence, backup.id, part)?;
     }
     cut::is_consistent(evidence, &cut)?;
     has_what_was_acknowledged(evidence, backup, &cut)
 }
 
-/// What nodes say of it fits together.
-fn said(backup: &Backup) -> Result<(), String> {
+/// The nodes' status reports are consistent.
+fn check_statuses(backup: &Backup) -> Result<(), String> {
     let mut complete = None;
     let mut last = BTreeMap::new();
     for said in &backup.said {
@@ -81,8 +72,8 @@ fn said(backup: &Backup) -> Result<(), String> {
     Ok(())
 }
 
-/// A part is what the log of its partition makes of nothing, up to its checkpoint.
-fn is_of_the_log(evidence: &Evidence, id: u64, part: &RestoredPart) -> Result<(), String> {
+/// A restored partition equals the replay of its log up to its checkpoint.
+fn matches_replay(evidence: &Evidence, id: u64, part: &RestoredPart) -> Result<(), String> {
     let (partition, position) = (part.partition, part.position);
     let log = evidence.recorded.logs.get(&partition);
     let at = log.and_then(|log| log.at(position)).map(|record| &record.payload);
@@ -104,34 +95,28 @@ fn is_of_the_log(evidence: &Evidence, id: u64, part: &RestoredPart) -> Result<()
     if rows == part.rows {
         return Ok(());
     }
-    let only = |rows: &[Row], others: &[Row]| {
-        let row = rows.iter().find(|row| !others.contains(row));
-        row.map(|(table, key, _)| format!("a row of table {table} with key {key:02x?}"))
-    };
     Err(format!(
         "its part of partition {partition} has {:?} that replay up to position {position} does not give, replay gives {:?} that it does not have",
-        only(&part.rows, &rows),
-        only(&rows, &part.rows)
+        extra_row(&part.rows, &rows),
+        extra_row(&rows, &part.rows)
     ))
 }
 
-/// What clients were told before somebody asked for the backup is in it.
+/// The backup contains everything acknowledged before it was requested.
 fn has_what_was_acknowledged(
     evidence: &Evidence,
     backup: &Backup,
     cut: &BTreeMap<PartitionId, u64>,
 ) -> Result<(), String> {
     let Some(requested_ms) = backup.requested_ms else { return Ok(()) };
-    let mut activated = None;
+    let activated =
+        acknowledged::activated(evidence, |partition, at| cut::contains(cut, partition, at));
     let before = evidence.calls.iter().filter(|call| call.returned_ms < requested_ms);
     for call in before.filter(|call| call.kind != CallKind::Expected) {
         let end = cut.get(&call.partition).copied().unwrap_or(0);
         let is_in = match &call.reply {
             Reply::Acknowledged { position, .. } => *position <= end,
-            Reply::Jobs(jobs) => {
-                let activated = activated.get_or_insert_with(|| activated_by(evidence, cut));
-                jobs.iter().all(|job| activated.contains(job))
-            }
+            Reply::Jobs(jobs) => jobs.iter().all(|job| activated.contains(job)),
             _ => true,
         };
         if !is_in {
@@ -143,18 +128,6 @@ fn has_what_was_acknowledged(
         }
     }
     Ok(())
-}
-
-/// Jobs that were handed out up to the cut.
-fn activated_by(evidence: &Evidence, cut: &BTreeMap<PartitionId, u64>) -> BTreeSet<u64> {
-    let mut jobs = BTreeSet::new();
-    for (partition, record) in evidence.recorded.all() {
-        let Payload::JobBatch(JobBatchIntent::Activated, batch) = &record.payload else { continue };
-        if cut.get(&partition).is_some_and(|end| record.position <= *end) {
-            jobs.extend(batch.job_keys.iter().copied());
-        }
-    }
-    jobs
 }
 
 #[cfg(test)]
@@ -211,7 +184,7 @@ mod tests {
     }
 
     fn offence(made: &Made) -> String {
-        BackupsAreWhole.check(&made.evidence).unwrap_err()
+        check(&made.evidence).unwrap_err()
     }
 
     #[test]
@@ -222,7 +195,7 @@ mod tests {
         call.returned_ms = 9;
         let call = made.call(CallKind::Publish, Reply::Acknowledged { key: 2, position: 3, event });
         call.returned_ms = 10;
-        assert_eq!(BackupsAreWhole.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -266,7 +239,7 @@ mod tests {
     fn one_that_fails_says_why_and_none_goes_on_for_ever() {
         let mut failed = made();
         failed.evidence.backups[0].said = vec![said(30, BackupSaid::Failed)];
-        assert_eq!(BackupsAreWhole.check(&failed.evidence), Ok(()));
+        assert_eq!(check(&failed.evidence), Ok(()));
         failed.evidence.backups[0].said[0].reason = None;
         assert!(offence(&failed).contains("without a reason"));
         let mut endless = made();

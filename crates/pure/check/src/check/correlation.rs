@@ -1,45 +1,29 @@
-//! A message is correlated at most once to each process, whatever its versions, instances and
-//! partitions.
+//! A message is correlated at most once per process, across its versions, instances and partitions.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use skep_protocol::{
     Key, MessageIntent, MessageStartEventSubscriptionIntent, PartitionId, Payload,
-    ProcessMessageSubscriptionIntent, Record, RecordType,
+    ProcessMessageSubscriptionIntent, Record,
 };
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// See the module.
-pub(crate) struct MessageCorrelatesOnce;
-
-impl Checker for MessageCorrelatesOnce {
-    fn name(&self) -> &'static str {
-        names::CORRELATION
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        evidence.recorded.folds.correlations.whole().map(drop)
-    }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    evidence.recorded.folds.correlations.state().map(drop)
 }
 
-/// How long a correlation is remembered after its message, in milliseconds: longer than a command can
-/// be on its way, or wait to be sent again to a partition that is away while faults last.
-const REMEMBERED_MS: i64 = 15 * 60 * 1000;
+/// How long a correlation is retained after its message, milliseconds: longer than a command can be in flight, or wait
+/// for a retry while faults keep a partition unavailable.
+const RETENTION_MS: i64 = 15 * 60 * 1000;
 
-/// Where a message was correlated.
-struct Place {
-    partition: PartitionId,
-    position: u64,
-}
-
-/// What was correlated, for as long as it could be again.
+/// Correlations, retained for as long as they could be repeated.
 #[derive(Default)]
 pub(crate) struct Correlations {
-    places: BTreeMap<(Key, String), Place>,
-    /// Those that may be forgotten when their message is gone, oldest first.
+    /// Partition and position of each correlation, by message and process.
+    positions: BTreeMap<(Key, String), (PartitionId, u64)>,
+    /// Candidates for eviction once their message has expired, oldest first.
     by_age: VecDeque<(i64, (Key, String))>,
     /// Messages that have not expired.
     messages: BTreeSet<Key>,
@@ -47,9 +31,6 @@ pub(crate) struct Correlations {
 
 impl Fold for Correlations {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         match &record.payload {
             Payload::Message(MessageIntent::Published, _) => _ = self.messages.insert(record.key),
             Payload::Message(MessageIntent::Expired | MessageIntent::Deleted, _) => {
@@ -62,10 +43,10 @@ impl Fold for Correlations {
         let (position, timestamp_ms) = (record.position, record.timestamp_ms);
         let id = (message, process.to_owned());
         self.by_age.push_back((timestamp_ms, id.clone()));
-        match self.places.insert(id, Place { partition, position }) {
+        match self.positions.insert(id, (partition, position)) {
             Some(first) => Err(format!(
                 "message {message} is correlated to process {process} at position {} of partition {} and at position {position} of partition {partition}",
-                first.position, first.partition
+                first.1, first.0
             )),
             None => Ok(()),
         }
@@ -73,16 +54,16 @@ impl Fold for Correlations {
 }
 
 impl Correlations {
-    /// Forgets what cannot come again; what has a message that lives is looked at again later.
+    /// Evicts correlations that cannot be repeated. Those whose message is still live are rechecked later.
     fn forget(&mut self, now_ms: i64) {
         while let Some((since_ms, _)) = self.by_age.front()
-            && since_ms.saturating_add(REMEMBERED_MS) < now_ms
+            && since_ms.saturating_add(RETENTION_MS) < now_ms
             && let Some((_, id)) = self.by_age.pop_front()
         {
             if self.messages.contains(&id.0) {
                 self.by_age.push_back((now_ms, id));
             } else {
-                self.places.remove(&id);
+                self.positions.remove(&id);
             }
         }
     }
@@ -90,9 +71,6 @@ impl Correlations {
 
 /// The message and process of a correlation.
 fn correlation(record: &Record) -> Option<(Key, &str)> {
-    if record.record_type != RecordType::Event {
-        return None;
-    }
     match &record.payload {
         Payload::ProcessMessageSubscription(
             ProcessMessageSubscriptionIntent::Correlated,
@@ -136,20 +114,20 @@ mod tests {
     fn once_for_each_process() {
         let mut made = Made::new(2);
         made.entry(1, vec![taken(1, "a"), taken(1, "b"), taken(2, "a"), started(2, "b")]);
-        assert_eq!(MessageCorrelatesOnce.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
     fn a_correlation_is_forgotten_after_its_message_only() {
         let later = |record: Record, times: i64| {
-            let timestamp_ms = times * (REMEMBERED_MS + 1);
+            let timestamp_ms = times * (RETENTION_MS + 1);
             Record { timestamp_ms, ..record }
         };
         let mut made = Made::new(1);
         made.entry(1, vec![published(7, ""), taken(7, "a"), later(taken(8, "a"), 1)]);
         let kept = |made: &Made| {
-            let fold = made.evidence.recorded.folds.correlations.whole();
-            fold.map(|it| it.places.keys().map(|(message, _)| *message).collect::<Vec<_>>())
+            let fold = made.evidence.recorded.folds.correlations.state();
+            fold.map(|it| it.positions.keys().map(|(message, _)| *message).collect::<Vec<_>>())
         };
         assert_eq!(kept(&made), Ok(vec![7, 8]), "the message lives");
         let mut expired = published(7, "");
@@ -165,7 +143,7 @@ mod tests {
         for again in [taken(1, "a"), started(1, "a")] {
             let mut made = Made::new(2);
             made.entry(1, vec![taken(1, "a")]).entry(2, vec![again]);
-            assert!(MessageCorrelatesOnce.check(&made.evidence).is_err());
+            assert!(check(&made.evidence).is_err());
         }
     }
 }

@@ -1,8 +1,7 @@
-//! A cut through all partitions is consistent: none has the effect of a command of another one that
-//! the other one does not know to have sent.
+//! A cut across all partitions is consistent: no partition has the effect of a command whose sending is not in the cut.
 //!
-//! What partitions send each other is read from the events on both sides: a deployment that is
-//! distributed and its acknowledgement, a subscription that is opened, a message that is correlated.
+//! Commands between partitions are inferred from the events on both sides: distributing and acknowledging a deployment,
+//! opening a subscription, correlating a message.
 
 use std::collections::BTreeMap;
 
@@ -13,24 +12,24 @@ use skep_protocol::{
 
 use crate::evidence::Evidence;
 
-/// A step of what two partitions do together, by what both call it.
+/// A step of a protocol between two partitions, under a key that both share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     /// A distribution begins.
     Started(Key),
-    /// A partition has it.
+    /// A partition has received it.
     Received(Key, PartitionId),
-    /// A subscription is wanted: its key on the side of the instance.
+    /// A subscription is requested, identified by its key on the instance's partition.
     Creating(Key),
-    /// The message's side has it.
+    /// The message's partition has opened it.
     Opened(Key),
-    /// The message's side sends a message to it.
+    /// The message's partition sends a message to it.
     Correlating(Key, Key),
-    /// The instance took it.
+    /// The instance has consumed the message.
     Correlated(Key, Key),
 }
 
-/// The step that a record makes, and the one that must have been made elsewhere before it.
+/// A record's step, and the step on another partition that must precede it.
 fn steps(partition: PartitionId, record: &Record) -> (Option<Step>, Option<Step>) {
     if record.record_type != RecordType::Event {
         return (None, None);
@@ -78,11 +77,11 @@ fn steps(partition: PartitionId, record: &Record) -> (Option<Step>, Option<Step>
     }
 }
 
-/// Whether everything that happened up to the cut because of another partition was sent up to the
-/// cut there. A partition that the cut does not name has nothing in it.
+/// Checks that every effect in the cut has its cause in the cut. A partition that the cut does not name counts as
+/// empty.
 ///
 /// # Errors
-/// The first thing that has no cause.
+/// The first effect without its cause.
 pub(crate) fn is_consistent(
     evidence: &Evidence,
     cut: &BTreeMap<PartitionId, u64>,
@@ -93,17 +92,14 @@ pub(crate) fn is_consistent(
             made.entry(step).or_insert((partition, record.position));
         }
     }
-    let is_in = |partition: PartitionId, position: u64| {
-        cut.get(&partition).is_some_and(|end| position <= *end)
-    };
     for (partition, record) in evidence.recorded.all() {
-        if !is_in(partition, record.position) {
+        if !contains(cut, partition, record.position) {
             continue;
         }
         let Some(needed) = steps(partition, record).1 else { continue };
-        // What has no cause at all is found by other promises.
+        // Other checkers report effects that have no cause at all.
         let Some((other, position)) = made.get(&needed).copied() else { continue };
-        if !is_in(other, position) {
+        if !contains(cut, other, position) {
             return Err(format!(
                 "it has {} {} at position {} of partition {partition}, but not {needed:?} at position {position} of partition {other}, which it came from",
                 record.payload.value_type().name(),
@@ -113,6 +109,15 @@ pub(crate) fn is_consistent(
         }
     }
     Ok(())
+}
+
+/// Whether a position of a partition is within the cut.
+pub(super) fn contains(
+    cut: &BTreeMap<PartitionId, u64>,
+    partition: PartitionId,
+    position: u64,
+) -> bool {
+    cut.get(&partition).is_some_and(|end| position <= *end)
 }
 
 #[cfg(test)]

@@ -1,47 +1,37 @@
-//! Deployments reach all partitions: each has the same definitions, versions without gaps, and
-//! nothing is still to be distributed at the end. Partitions that were added later have everything, too.
+//! Deployments reach all partitions, including those added later: each has the same definitions, versions have no gaps,
+//! and no distribution is pending at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use skep_protocol::{DecisionIntent, Key, PartitionId, Payload, ProcessIntent, Record, RecordType};
+use skep_protocol::{DecisionIntent, Key, PartitionId, Payload, ProcessIntent, Record};
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::{Evidence, Log};
 
-/// See the module.
-pub(crate) struct DistributionIsComplete;
-
-impl Checker for DistributionIsComplete {
-    fn name(&self) -> &'static str {
-        names::DISTRIBUTION
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let deployed = evidence.recorded.folds.deployed.state()?;
+    let logs = &evidence.recorded.logs;
+    if let Some(key) = logs.values().find_map(Log::pending_distribution) {
+        let all: usize = logs.values().map(Log::distributing).sum();
+        return Err(format!("distribution {key} and {} others are not finished", all - 1));
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let deployed = evidence.recorded.folds.deployed.whole()?;
-        let logs = &evidence.recorded.logs;
-        if let Some(key) = logs.values().find_map(Log::pending_distribution) {
-            let all: usize = logs.values().map(Log::distributing).sum();
-            return Err(format!("distribution {key} and {} others are not finished", all - 1));
+    deployed.is_everywhere(evidence.partitions_at_end)?;
+    match deployed.incomplete.first() {
+        Some(resource) => {
+            let versions = deployed.versions.get(resource);
+            let last = versions.and_then(|versions| versions.last_key_value());
+            Err(format!(
+                "{} {} lacks some versions up to {}",
+                resource.0,
+                resource.1,
+                last.map_or(0, |(version, _)| *version)
+            ))
         }
-        deployed.is_everywhere(evidence.partitions_at_end)?;
-        match deployed.incomplete.first() {
-            Some(resource) => {
-                let versions = deployed.versions.get(resource);
-                let last = versions.and_then(|versions| versions.last_key_value());
-                Err(format!(
-                    "{} {} lacks some versions up to {}",
-                    resource.0,
-                    resource.1,
-                    last.map_or(0, |(version, _)| *version)
-                ))
-            }
-            None => Ok(()),
-        }
+        None => Ok(()),
     }
 }
 
-/// Kind and id of what is deployed.
+/// The kind and id of a deployed resource.
 type Resource = (&'static str, String);
 
 /// Key of a definition, and the partitions that have it.
@@ -50,7 +40,7 @@ struct Definition {
     on: Vec<PartitionId>,
 }
 
-/// What is deployed: as much as the state of a partition has of it.
+/// The deployed definitions. Its size is bounded by that of a partition's state.
 #[derive(Default)]
 pub(crate) struct Deployed {
     versions: BTreeMap<Resource, BTreeMap<u32, Definition>>,
@@ -58,15 +48,12 @@ pub(crate) struct Deployed {
     all: usize,
     /// How many of them each partition has.
     on: BTreeMap<PartitionId, usize>,
-    /// What has a version that does not follow another one: versions begin with 1 and leave none out.
+    /// Resources with a gap in their versions, which must start at 1 and be consecutive.
     incomplete: BTreeSet<Resource>,
 }
 
 impl Fold for Deployed {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         let (resource, version) = match &record.payload {
             Payload::Process(ProcessIntent::Created, value) => {
                 (("process", value.bpmn_process_id.clone()), value.version)
@@ -154,7 +141,7 @@ mod tests {
         let mut made = Made::new(2);
         made.entry(1, vec![version(1, 1), version(2, 2)]);
         made.entry(2, vec![version(1, 1), version(2, 2)]);
-        assert_eq!(DistributionIsComplete.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -168,7 +155,7 @@ mod tests {
         ] {
             let mut made = Made::new(2);
             made.entry(1, first.clone()).entry(2, second.clone());
-            assert!(DistributionIsComplete.check(&made.evidence).is_err(), "{first:?} {second:?}");
+            assert!(check(&made.evidence).is_err(), "{first:?} {second:?}");
         }
     }
 
@@ -176,8 +163,8 @@ mod tests {
     fn a_distribution_has_to_be_finished() {
         let mut made = Made::new(1);
         made.entry(1, vec![distribution(CommandDistributionIntent::Started)]);
-        assert!(DistributionIsComplete.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
         made.entry(1, vec![distribution(CommandDistributionIntent::Finished)]);
-        assert_eq!(DistributionIsComplete.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 }

@@ -1,36 +1,25 @@
-//! No duplicate instance: however often a creation or a message with an id was sent, there is one.
+//! No duplicates: a creation, or a message with an id, takes effect once however often it is sent.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use skep_engine::limits::OPERATION_REFERENCE_WINDOW_MS;
 use skep_protocol::{
     Key, MessageIntent, MessageRecord, PartitionId, Payload, ProcessInstanceCreationIntent, Record,
-    RecordType,
 };
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// See the module.
-pub(crate) struct NoDuplicateInstance;
-
-impl Checker for NoDuplicateInstance {
-    fn name(&self) -> &'static str {
-        names::DUPLICATES
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        evidence.recorded.folds.unique.whole().map(drop)
-    }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    evidence.recorded.folds.unique.state().map(drop)
 }
 
-/// What is there once, for as long as the cluster promises so.
+/// Creations and messages, retained for as long as the cluster guarantees deduplication.
 #[derive(Default)]
 pub(crate) struct Unique {
     /// Instance by the reference of its creation.
     instances: BTreeMap<u64, Key>,
-    /// When they were made, oldest first.
+    /// Their creation times, oldest first.
     references: VecDeque<(i64, u64)>,
     /// Messages that have not expired, by name, correlation key and id.
     messages: BTreeMap<(String, String, String), Key>,
@@ -38,9 +27,6 @@ pub(crate) struct Unique {
 
 impl Fold for Unique {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         match &record.payload {
             Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Created, _)
                 if record.operation_reference != 0 =>
@@ -58,7 +44,7 @@ impl Fold for Unique {
                     None => Ok(()),
                 }
             }
-            // An id is known until its message's deadline or deletion.
+            // An id is reserved until its message expires or is deleted.
             Payload::Message(
                 MessageIntent::Expired | MessageIntent::ExpiryPostponed | MessageIntent::Deleted,
                 message,
@@ -113,9 +99,9 @@ mod tests {
     fn one_instance_for_each_reference() {
         let mut made = Made::new(2);
         made.entry(1, vec![created(1, 1), created(2, 2), created(3, 0), created(4, 0)]);
-        assert_eq!(NoDuplicateInstance.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.entry(2, vec![created(5, 2)]);
-        assert!(NoDuplicateInstance.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 
     #[test]
@@ -123,9 +109,9 @@ mod tests {
         let later = |record: Record, timestamp_ms| Record { timestamp_ms, ..record };
         let mut made = Made::new(1);
         made.entry(1, vec![created(1, 7), later(created(2, 7), OPERATION_REFERENCE_WINDOW_MS + 1)]);
-        assert_eq!(NoDuplicateInstance.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.entry(1, vec![later(created(3, 7), 2 * OPERATION_REFERENCE_WINDOW_MS + 1)]);
-        assert!(NoDuplicateInstance.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 
     #[test]
@@ -135,9 +121,9 @@ mod tests {
             1,
             vec![published(1, "a"), published(2, "b"), published(3, ""), published(4, "")],
         );
-        assert_eq!(NoDuplicateInstance.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.entry(1, vec![published(5, "b")]);
-        assert!(NoDuplicateInstance.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 
     #[test]
@@ -148,6 +134,6 @@ mod tests {
             *intent = MessageIntent::Expired;
         }
         made.entry(1, vec![published(1, "a"), expired, published(2, "a")]);
-        assert_eq!(NoDuplicateInstance.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 }

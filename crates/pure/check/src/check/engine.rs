@@ -1,29 +1,19 @@
-//! The engine never fails: it writes an ERROR record when it panicked on a command, and no task of a
-//! node panics.
+//! The engine never fails: there is no ERROR record, which a panic on a command would write, and no task of a node
+//! panics.
 
 use skep_protocol::{PartitionId, Payload, Record, RejectionType};
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// See the module.
-pub(crate) struct EngineNeverFails;
-
-impl Checker for EngineNeverFails {
-    fn name(&self) -> &'static str {
-        names::ENGINE
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    if let Some(panic) = evidence.end.panics.first() {
+        return Err(format!("a task panicked: {panic}"));
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        if let Some(panic) = evidence.end.panics.first() {
-            return Err(format!("a task panicked: {panic}"));
-        }
-        evidence.recorded.folds.failures.whole().map(drop)
-    }
+    evidence.recorded.folds.failures.state().map(drop)
 }
 
-/// Nothing has to be remembered.
+/// A stateless fold.
 #[derive(Default)]
 pub(crate) struct Failures;
 
@@ -50,11 +40,11 @@ mod tests {
     fn an_error_record_or_a_panic_is_a_failure() {
         let mut made = Made::new(1);
         made.entry(1, vec![published(1, "")]);
-        assert_eq!(EngineNeverFails.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.evidence.end.panics.push("index out of range".to_owned());
-        assert!(EngineNeverFails.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
         made.evidence.end.panics.clear();
         made.entry(1, vec![event(2, Payload::Error(ErrorIntent::Created, ErrorRecord::default()))]);
-        assert!(EngineNeverFails.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,7 +1,6 @@
-//! What checkers remember of the records: each record is looked at once, when it is read, and what is
-//! kept is what is open, not all that was.
+//! Incremental checker state. Each record is visited once, and only what is still open is retained.
 
-use skep_protocol::{PartitionId, Record};
+use skep_protocol::{PartitionId, Record, RecordType};
 
 use super::correlation::Correlations;
 use super::distribution::Deployed;
@@ -12,39 +11,39 @@ use super::keys::Keys;
 use super::sends::Sends;
 use super::timers::Timers;
 
-/// What a checker remembers.
+/// A checker's incremental state.
 pub(crate) trait Fold {
-    /// Looks at the next record of a partition.
+    /// Processes the next record of a partition.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// The violation that the record causes.
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String>;
 }
 
-/// A fold, until the first offence: what follows one says nothing any more.
+/// A fold that stops at its first violation, after which later records are meaningless.
 #[derive(Default)]
 pub(crate) struct Folded<F> {
     fold: F,
-    offence: Option<String>,
+    violation: Option<String>,
 }
 
 impl<F: Fold> Folded<F> {
     fn note(&mut self, partition: PartitionId, record: &Record) {
-        if self.offence.is_none() {
-            self.offence = self.fold.note(partition, record).err();
+        if self.violation.is_none() {
+            self.violation = self.fold.note(partition, record).err();
         }
     }
 
-    /// What is remembered.
+    /// The fold's state.
     ///
     /// # Errors
-    /// The offence.
-    pub(crate) fn whole(&self) -> Result<&F, String> {
-        self.offence.clone().map_or(Ok(&self.fold), Err)
+    /// The first violation.
+    pub(crate) fn state(&self) -> Result<&F, String> {
+        self.violation.clone().map_or(Ok(&self.fold), Err)
     }
 }
 
-/// Those of all checkers that look at single records.
+/// The folds of all checkers that inspect single records.
 #[derive(Default)]
 pub(crate) struct Folds {
     pub(crate) keys: Folded<Keys>,
@@ -58,8 +57,13 @@ pub(crate) struct Folds {
 }
 
 impl Folds {
-    /// The next record of a partition.
+    /// Processes the next record of a partition.
     pub(crate) fn note(&mut self, partition: PartitionId, record: &Record) {
+        self.failures.note(partition, record);
+        // The other folds see only events.
+        if record.record_type != RecordType::Event {
+            return;
+        }
         self.keys.note(partition, record);
         self.unique.note(partition, record);
         self.jobs.note(partition, record);
@@ -67,6 +71,5 @@ impl Folds {
         self.timers.note(partition, record);
         self.deployed.note(partition, record);
         self.sends.note(partition, record);
-        self.failures.note(partition, record);
     }
 }

@@ -11,14 +11,10 @@ use skep_protocol::{
     PartitionId, Payload, Record, RecordType,
 };
 
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
 /// The partition through which all others coordinate.
 const FIRST: PartitionId = 1;
-
-/// Checks every activation against the limit that its partition has.
-pub(crate) struct JobLimitsHold;
 
 /// A job between its activation and its next event, by positions.
 struct Activation<'a> {
@@ -30,7 +26,7 @@ struct Activation<'a> {
     to: u64,
 }
 
-/// What a partition's log says.
+/// The relevant events of one partition's log.
 #[derive(Default)]
 struct Timeline<'a> {
     activations: Vec<Activation<'a>>,
@@ -126,25 +122,19 @@ impl<'a> Timeline<'a> {
     }
 }
 
-impl Checker for JobLimitsHold {
-    fn name(&self) -> &'static str {
-        names::JOB_LIMITS
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let recorded = &evidence.recorded;
+    let limited = recorded.records(FIRST).iter().filter_map(|record| match &record.payload {
+        Payload::JobLimit(_, limit) => Some(limit.job_type.as_str()),
+        _ => None,
+    });
+    let limited = BTreeSet::from_iter(limited);
+    if limited.is_empty() {
+        return Ok(());
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let recorded = &evidence.recorded;
-        let limited = recorded.records(FIRST).iter().filter_map(|record| match &record.payload {
-            Payload::JobLimit(_, limit) => Some(limit.job_type.as_str()),
-            _ => None,
-        });
-        let limited = BTreeSet::from_iter(limited);
-        if limited.is_empty() {
-            return Ok(());
-        }
-        let timelines =
-            recorded.logs.iter().map(|(id, log)| (*id, Timeline::of(&log.records, &limited)));
-        check_activations(&timelines.collect())
-    }
+    let timelines =
+        recorded.logs.iter().map(|(id, log)| (*id, Timeline::of(&log.records, &limited)));
+    check_activations(&timelines.collect())
 }
 
 fn check_activations(timelines: &BTreeMap<PartitionId, Timeline<'_>>) -> Result<(), String> {
@@ -231,7 +221,7 @@ mod tests {
             made.entry(2, vec![one(), job(5, JobIntent::Created), activated(5)]).entry(2, end);
             made.entry(3, vec![one(), job(6, JobIntent::Created), distribution(11, Received)]);
             made.entry(3, vec![activated(6)]);
-            JobLimitsHold.check(&made.evidence)
+            check(&made.evidence)
         };
         let (end, report) = (job(5, JobIntent::Completed), distribution(21, Started));
         assert_eq!(check(vec![end.clone(), report.clone()]), Ok(()));
@@ -245,7 +235,7 @@ mod tests {
             let created = [5, 6].map(|key| job(key, JobIntent::Created));
             made.entry(1, vec![limit(record)]).entry(1, created.into());
             made.entry(1, vec![activated(5), Record { timestamp_ms, ..activated(6) }]);
-            JobLimitsHold.check(&made.evidence)
+            check(&made.evidence)
         };
         let rate = JobLimitRecord { rate_count: 1, rate_period_ms: 100, ..Default::default() };
         assert_eq!(check(rate.clone(), 100), Ok(()));

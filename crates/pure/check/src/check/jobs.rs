@@ -1,47 +1,36 @@
-//! A job completes at most once: in the log, and for the workers that were told so. Nothing happens
-//! to it afterwards.
+//! A job completes at most once, both in the log and in the responses to workers, and has no events afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use skep_protocol::{JobBatchIntent, JobIntent, Key, PartitionId, Payload, Record, RecordType};
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 use crate::history::{CallKind, Reply};
 
-/// See the module.
-pub(crate) struct JobCompletesOnce;
-
-impl Checker for JobCompletesOnce {
-    fn name(&self) -> &'static str {
-        names::JOBS
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        evidence.recorded.folds.jobs.whole()?;
-        let completed = completed(evidence);
-        let mut told: BTreeMap<Key, u64> = BTreeMap::new();
-        for call in &evidence.calls {
-            let CallKind::Complete { job } = call.kind else { continue };
-            if !matches!(call.reply, Reply::Acknowledged { .. }) {
-                continue;
-            }
-            if let Some(first_ms) = told.insert(job, call.invoked_ms) {
-                return Err(format!(
-                    "the completion of job {job} was acknowledged twice: to the calls at {first_ms} and {} ms",
-                    call.invoked_ms
-                ));
-            }
-            if !completed.contains(&job) {
-                return Err(format!(
-                    "the completion of job {job} at {} ms was acknowledged, but is not in the log",
-                    call.invoked_ms
-                ));
-            }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    evidence.recorded.folds.jobs.state()?;
+    let completed = completed(evidence);
+    let mut acknowledged: BTreeMap<Key, u64> = BTreeMap::new();
+    for call in &evidence.calls {
+        let CallKind::Complete { job } = call.kind else { continue };
+        if !matches!(call.reply, Reply::Acknowledged { .. }) {
+            continue;
         }
-        Ok(())
+        if let Some(first_ms) = acknowledged.insert(job, call.invoked_ms) {
+            return Err(format!(
+                "the completion of job {job} was acknowledged twice: to the calls at {first_ms} and {} ms",
+                call.invoked_ms
+            ));
+        }
+        if !completed.contains(&job) {
+            return Err(format!(
+                "the completion of job {job} at {} ms was acknowledged, but is not in the log",
+                call.invoked_ms
+            ));
+        }
     }
+    Ok(())
 }
 
 /// Jobs that completed.
@@ -52,15 +41,12 @@ fn completed(evidence: &Evidence) -> BTreeSet<Key> {
     events.filter(|(_, record)| completed(record)).map(|(_, record)| record.key).collect()
 }
 
-/// Jobs that were made and have not ended.
+/// Jobs that were created and have not ended.
 #[derive(Default)]
 pub(crate) struct Jobs(BTreeSet<Key>);
 
 impl Fold for Jobs {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         match &record.payload {
             Payload::Job(JobIntent::Created, _) => _ = self.0.insert(record.key),
             Payload::Job(intent, _) => {
@@ -101,7 +87,7 @@ mod tests {
         event(key, Payload::Job(intent, JobRecord::default()))
     }
 
-    fn told() -> Reply {
+    fn acknowledged() -> Reply {
         Reply::Acknowledged { key: 5, position: 2, event: ("JOB", "COMPLETED") }
     }
 
@@ -109,11 +95,11 @@ mod tests {
     fn one_completion_is_fine() {
         let mut made = Made::new(1);
         made.entry(1, vec![job(5, JobIntent::Created), job(5, JobIntent::Completed)]);
-        made.call(CallKind::Complete { job: 5 }, told());
+        made.call(CallKind::Complete { job: 5 }, acknowledged());
         made.call(CallKind::Complete { job: 5 }, Reply::Rejected("not found".to_owned()));
-        assert_eq!(JobCompletesOnce.check(&made.evidence), Ok(()));
-        made.call(CallKind::Complete { job: 5 }, told());
-        assert!(JobCompletesOnce.check(&made.evidence).is_err(), "told twice");
+        assert_eq!(check(&made.evidence), Ok(()));
+        made.call(CallKind::Complete { job: 5 }, acknowledged());
+        assert!(check(&made.evidence).is_err(), "told twice");
     }
 
     #[test]
@@ -124,20 +110,20 @@ mod tests {
                 1,
                 vec![job(5, JobIntent::Created), job(5, JobIntent::Completed), job(5, after)],
             );
-            assert!(JobCompletesOnce.check(&made.evidence).is_err(), "{after:?}");
+            assert!(check(&made.evidence).is_err(), "{after:?}");
         }
         let mut made = Made::new(1);
         let batch = JobBatchRecord { job_keys: vec![5], ..JobBatchRecord::default() };
         let activated = event(6, Payload::JobBatch(JobBatchIntent::Activated, batch));
         made.entry(1, vec![job(5, JobIntent::Created), job(5, JobIntent::Canceled), activated]);
-        assert!(JobCompletesOnce.check(&made.evidence).is_err(), "handed out again");
+        assert!(check(&made.evidence).is_err(), "handed out again");
     }
 
     #[test]
     fn an_acknowledged_completion_is_in_the_log() {
         let mut made = Made::new(1);
         made.entry(1, vec![job(5, JobIntent::Created)]);
-        made.call(CallKind::Complete { job: 5 }, told());
-        assert!(JobCompletesOnce.check(&made.evidence).is_err());
+        made.call(CallKind::Complete { job: 5 }, acknowledged());
+        assert!(check(&made.evidence).is_err());
     }
 }

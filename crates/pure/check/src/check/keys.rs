@@ -1,38 +1,26 @@
-//! Each key once: what is made has a key that nothing was made with before, of the partition that
-//! made it.
+//! Keys are unique, and belong to the partition that generated them.
 
 use std::collections::BTreeMap;
 
 use skep_protocol::{
-    IncidentIntent, JobIntent, Key, MessageIntent, PartitionId, Payload,
-    ProcessInstanceCreationIntent, ProcessInstanceIntent, Record, RecordType, TimerIntent,
-    VariableIntent, key,
+    IncidentIntent, JobIntent, Key, MessageIntent, PartitionId, Payload, ProcessInstanceIntent,
+    Record, TimerIntent, VariableIntent, key,
 };
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// See the module.
-pub(crate) struct EachKeyOnce;
-
-impl Checker for EachKeyOnce {
-    fn name(&self) -> &'static str {
-        names::KEYS
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        evidence.recorded.folds.keys.whole().map(drop)
-    }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    evidence.recorded.folds.keys.state().map(drop)
 }
 
-/// The last thing that each partition made: keys ascend, so a key that was used is not above it.
+/// The last entity that each partition created. Keys ascend, so a reused key cannot be higher.
 #[derive(Default)]
 pub(crate) struct Keys(BTreeMap<PartitionId, (Key, &'static str, u64)>);
 
 impl Fold for Keys {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        let Some(what) = made_by(record) else { return Ok(()) };
+        let Some(what) = created_by(record) else { return Ok(()) };
         if key::partition_of(record.key) != partition {
             return Err(format!(
                 "partition {partition} created a {what} with key {}, which belongs to another \
@@ -52,11 +40,8 @@ impl Fold for Keys {
     }
 }
 
-/// What this record makes.
-fn made_by(record: &Record) -> Option<&'static str> {
-    if record.record_type != RecordType::Event {
-        return None;
-    }
+/// The kind of entity that this record creates.
+fn created_by(record: &Record) -> Option<&'static str> {
     match &record.payload {
         Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, _) => {
             Some("element instance")
@@ -66,9 +51,7 @@ fn made_by(record: &Record) -> Option<&'static str> {
         Payload::Incident(IncidentIntent::Created, _) => Some("incident"),
         Payload::Variable(VariableIntent::Created, _) => Some("variable"),
         Payload::Message(MessageIntent::Published, _) => Some("message"),
-        // Its key is that of the creation itself; the instance it names was made above.
-        Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Created, _)
-        | Payload::Decision(..) => None,
+        // The instance that PROCESS_INSTANCE_CREATION names is the element instance above.
         _ => None,
     }
 }
@@ -84,15 +67,15 @@ mod tests {
         let mut made = Made::new(2);
         made.entry(1, vec![published(compose(1, 1), ""), published(compose(1, 2), "")]);
         made.entry(2, vec![published(compose(2, 1), "")]);
-        assert_eq!(EachKeyOnce.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.entry(1, vec![published(compose(1, 2), "")]);
-        assert!(EachKeyOnce.check(&made.evidence).unwrap_err().contains("position 2"));
+        assert!(check(&made.evidence).unwrap_err().contains("position 2"));
     }
 
     #[test]
     fn the_key_of_another_partition_is_an_offence() {
         let mut made = Made::new(2);
         made.entry(1, vec![published(compose(2, 1), "")]);
-        assert!(EachKeyOnce.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! The checkers: each promise of the cluster has one, with a name, over the same evidence.
+//! The checkers: one for each invariant of the cluster, all reading the same evidence.
 
 mod acknowledged;
 mod backups;
@@ -22,102 +22,77 @@ mod testing;
 mod timers;
 mod tokens;
 
+use std::fmt;
+
 use crate::evidence::Evidence;
 
-/// A promise that was broken.
+/// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Violation {
     /// Name of the checker.
     pub checker: &'static str,
-    /// What is wrong.
+    /// A description of the violation.
     pub what: String,
 }
 
-/// Holds a run against one promise.
-pub trait Checker {
-    /// Its name, as reports show it.
-    fn name(&self) -> &'static str;
-
-    /// Looks for the first thing that breaks the promise.
-    ///
-    /// # Errors
-    /// What is wrong.
-    fn check(&self, evidence: &Evidence) -> Result<(), String>;
+impl fmt::Display for Violation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.checker, self.what)
+    }
 }
 
-/// All checkers, in the order in which reports show them: the first one that fails is usually
-/// nearest to the cause.
-pub const ALL: [&dyn Checker; 16] = [
-    &stream::StreamIsGapFree,
-    &replicas::ReplicaStateIsReplay,
-    &keys::EachKeyOnce,
-    &acknowledged::AcknowledgedIsNotLost,
-    &refused::RefusedLeavesNoTrace,
-    &duplicates::NoDuplicateInstance,
-    &jobs::JobCompletesOnce,
-    &job_limits::JobLimitsHold,
-    &tokens::TokensAreConserved,
-    &correlation::MessageCorrelatesOnce,
-    &timers::TimersAreOnTime,
-    &distribution::DistributionIsComplete,
-    &sends::SendsAreRepeated,
-    &backups::BackupsAreWhole,
-    &engine::EngineNeverFails,
-    &liveness::EverythingHeals,
-];
-
-/// Those that need nothing but what replicas committed, and hold at any time, whatever clients do.
-pub const OF_RECORDS: [&dyn Checker; 7] = [
-    &stream::StreamIsGapFree,
-    &keys::EachKeyOnce,
-    &duplicates::NoDuplicateInstance,
-    &jobs::JobCompletesOnce,
-    &tokens::TokensAreConserved,
-    &correlation::MessageCorrelatesOnce,
-    &engine::EngineNeverFails,
-];
-
-/// Those that hold besides as soon as faults have been over for a while.
-pub const OF_RECORDS_HEALED: [&dyn Checker; 1] = [&sends::SendsAreRepeated];
-
-/// Those that hold besides as soon as a cluster is at rest.
-pub const OF_RECORDS_AT_REST: [&dyn Checker; 3] =
-    [&timers::TimersAreOnTime, &distribution::DistributionIsComplete, &liveness::EverythingHeals];
-
-/// How much of a cluster's trouble is over.
+/// How far a cluster has recovered from faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Calm {
-    /// Faults may be under way.
+    /// Faults may be active.
     Troubled,
-    /// There are none, since [`healing_from_ms`](crate::evidence::End::healing_from_ms).
+    /// No fault has been active since [`healing_from_ms`](crate::evidence::End::healing_from_ms).
     Healed,
-    /// And nothing is under way any more.
+    /// The cluster is also idle.
     AtRest,
 }
 
-/// Holds a run against all promises.
+/// The name of an invariant, the function that returns its first violation, and the phase from which the committed log
+/// alone must satisfy it. Without a phase it needs more evidence, which only the simulator has.
+type Checker = (&'static str, fn(&Evidence) -> Result<(), String>, Option<Calm>);
+
+/// All checkers in report order: the first one that fails is usually nearest to the cause.
+const CHECKERS: [Checker; 16] = [
+    (names::STREAM, stream::check, Some(Calm::Troubled)),
+    (names::REPLICAS, replicas::check, None),
+    (names::KEYS, keys::check, Some(Calm::Troubled)),
+    (names::ACKNOWLEDGED, acknowledged::check, None),
+    (names::REFUSED, refused::check, None),
+    (names::DUPLICATES, duplicates::check, Some(Calm::Troubled)),
+    (names::JOBS, jobs::check, Some(Calm::Troubled)),
+    (names::JOB_LIMITS, job_limits::check, None),
+    (names::TOKENS, tokens::check, Some(Calm::Troubled)),
+    (names::CORRELATION, correlation::check, Some(Calm::Troubled)),
+    (names::TIMERS, timers::check, Some(Calm::AtRest)),
+    (names::DISTRIBUTION, distribution::check, Some(Calm::AtRest)),
+    (names::SENDS, sends::check, Some(Calm::Healed)),
+    (names::BACKUPS, backups::check, None),
+    (names::ENGINE, engine::check, Some(Calm::Troubled)),
+    (names::LIVENESS, liveness::check, Some(Calm::AtRest)),
+];
+
+/// Checks a run against all invariants.
 #[must_use]
 pub fn all(evidence: &Evidence) -> Vec<Violation> {
-    broken(&ALL, evidence)
+    violations(&CHECKERS, evidence)
 }
 
-/// Holds what replicas committed against the promises that need nothing else.
+/// Checks the committed log against the invariants that hold in this phase, those of earlier phases first.
 #[must_use]
 pub fn of_records(evidence: &Evidence, calm: Calm) -> Vec<Violation> {
-    let mut found = broken(&OF_RECORDS, evidence);
-    if calm >= Calm::Healed {
-        found.extend(broken(&OF_RECORDS_HEALED, evidence));
-    }
-    if calm == Calm::AtRest {
-        found.extend(broken(&OF_RECORDS_AT_REST, evidence));
-    }
-    found
+    let mut checkers = CHECKERS.to_vec();
+    checkers.retain(|(.., from)| from.is_some_and(|from| from <= calm));
+    checkers.sort_by_key(|(.., from)| *from);
+    violations(&checkers, evidence)
 }
 
-fn broken(checkers: &[&dyn Checker], evidence: &Evidence) -> Vec<Violation> {
-    let broken = |checker: &&dyn Checker| {
-        let what = checker.check(evidence).err()?;
-        Some(Violation { checker: checker.name(), what })
-    };
-    checkers.iter().filter_map(broken).collect()
+fn violations(checkers: &[Checker], evidence: &Evidence) -> Vec<Violation> {
+    let violation =
+        |(checker, check, _): &Checker| Some(Violation { checker, what: check(evidence).err()? });
+    checkers.iter().filter_map(violation).collect()
 }

@@ -1,4 +1,4 @@
-//! What the promises are called, by the checkers and by whoever finds one broken in another way.
+//! The names of the invariants, shared by the checkers and by other code that detects violations.
 
 /// See `stream`.
 pub const STREAM: &str = "stream is gap-free";

@@ -1,36 +1,25 @@
-//! The state of every replica is what the replay of the log gives, byte for byte, and says what the
-//! records say.
+//! Every replica's state equals the replay of the log byte for byte, and agrees with the reference model.
 
 use std::collections::BTreeMap;
 
 use skep_protocol::PartitionId;
 
-use super::{Checker, names};
 use crate::evidence::{Evidence, FinalState, Log};
 use crate::replay::{Replay, Row};
 
-/// See the module.
-pub(crate) struct ReplicaStateIsReplay;
-
-impl Checker for ReplicaStateIsReplay {
-    fn name(&self) -> &'static str {
-        names::REPLICAS
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let mut states: BTreeMap<PartitionId, Vec<&FinalState>> = BTreeMap::new();
+    for state in &evidence.states {
+        states.entry(state.partition).or_default().push(state);
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let mut states: BTreeMap<PartitionId, Vec<&FinalState>> = BTreeMap::new();
-        for state in &evidence.states {
-            states.entry(state.partition).or_default().push(state);
-        }
-        for (partition, mut states) in states {
-            states.sort_by_key(|state| (state.position, state.node));
-            let Some(log) = evidence.recorded.logs.get(&partition) else {
-                return Err(format!("partition {partition} has state, but no log"));
-            };
-            compare(partition, evidence.partitions, log, &states)?;
-        }
-        Ok(())
+    for (partition, mut states) in states {
+        states.sort_by_key(|state| (state.position, state.node));
+        let Some(log) = evidence.recorded.logs.get(&partition) else {
+            return Err(format!("partition {partition} has state, but no log"));
+        };
+        compare(partition, evidence.partitions, log, &states)?;
     }
+    Ok(())
 }
 
 /// Replays the log once, stopping at the position of each state.
@@ -64,14 +53,14 @@ fn compare(
     Ok(())
 }
 
+/// Describes the first of `rows` that `others` lacks.
+pub(super) fn extra_row(rows: &[Row], others: &[Row]) -> Option<String> {
+    let (table, key, _) = rows.iter().find(|row| !others.contains(row))?;
+    Some(format!("a row of table {table} with key {key:02x?}"))
+}
+
 fn difference(state: &[Row], replayed: &[Row]) -> String {
-    let only = |rows: &[Row], others: &[Row]| {
-        let row = rows.iter().find(|row| !others.contains(row));
-        row.map_or_else(
-            || "nothing".to_owned(),
-            |(table, key, _)| format!("a row of table {table} with key {key:02x?}"),
-        )
-    };
+    let only = |rows, others| extra_row(rows, others).unwrap_or_else(|| "nothing".to_owned());
     format!(
         "the replica has {} that replay does not give, replay gives {} that the replica does not have",
         only(state, replayed),
@@ -108,7 +97,7 @@ mod tests {
         let (mut made, rows) = made();
         made.evidence.states.push(state(rows.clone(), 1));
         made.evidence.states.push(FinalState { node: 1, ..state(rows, 1) });
-        assert_eq!(ReplicaStateIsReplay.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -117,13 +106,13 @@ mod tests {
         let value = &mut rows.last_mut().expect("a row").2;
         value.push(0);
         made.evidence.states.push(state(rows, 1));
-        assert!(ReplicaStateIsReplay.check(&made.evidence).unwrap_err().contains("table"));
+        assert!(check(&made.evidence).unwrap_err().contains("table"));
     }
 
     #[test]
     fn state_beyond_the_log_is_not() {
         let (mut made, rows) = made();
         made.evidence.states.push(state(rows, 2));
-        assert!(ReplicaStateIsReplay.check(&made.evidence).unwrap_err().contains("ends at 1"));
+        assert!(check(&made.evidence).unwrap_err().contains("ends at 1"));
     }
 }

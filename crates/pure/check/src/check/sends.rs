@@ -1,5 +1,4 @@
-//! What another partition did not answer is sent again: when everything is healed, nothing that was
-//! sent from one partition to another waits for long to be answered.
+//! Commands between partitions are retried: after recovery, none stays unacknowledged for long.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -7,61 +6,51 @@ use std::fmt;
 use skep_protocol::{
     CommandDistributionIntent, Key, MessageSubscriptionIntent, MessageSubscriptionRecord,
     PartitionId, Payload, ProcessMessageSubscriptionIntent, ProcessMessageSubscriptionRecord,
-    Record, RecordType,
+    Record,
 };
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// What is not answered this long after all is healed was forgotten, in milliseconds: it is sent
-/// again every few seconds.
-const ANSWER_MAX_MS: i64 = 15_000;
+/// A command that is still unacknowledged this long after recovery was forgotten, milliseconds: retries come every few
+/// seconds.
+const ACKNOWLEDGEMENT_MAX_MS: i64 = 15_000;
 
-/// Late answers that are remembered: those of the newest faults.
+/// Late acknowledgements retained; the newest are kept.
 const LATE_MAX: usize = 10_000;
 
-/// See the module.
-pub(crate) struct SendsAreRepeated;
-
-impl Checker for SendsAreRepeated {
-    fn name(&self) -> &'static str {
-        names::SENDS
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let sends = evidence.recorded.folds.sends.state()?;
+    let healed_ms = evidence.end.healing_from_ms;
+    for late in &sends.late {
+        let waited_ms = late.at_ms - late.since_ms.max(healed_ms);
+        if waited_ms > ACKNOWLEDGEMENT_MAX_MS {
+            return Err(format!(
+                "{} waited {waited_ms} ms for an acknowledgement in a healed cluster \
+                 (position {} of partition {})",
+                late.send, late.position, late.partition
+            ));
+        }
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let sends = evidence.recorded.folds.sends.whole()?;
-        let healed_ms = evidence.end.healing_from_ms;
-        for late in &sends.late {
-            let waited_ms = late.at_ms - late.since_ms.max(healed_ms);
-            if waited_ms > ANSWER_MAX_MS {
-                return Err(format!(
-                    "{} waited {waited_ms} ms for an acknowledgement in a healed cluster \
-                     (position {} of partition {})",
-                    late.send, late.position, late.partition
-                ));
-            }
-        }
-        let never = sends.waiting.iter().find(|(_, since_ms)| {
-            evidence.end.now_ms - (**since_ms).max(healed_ms) > ANSWER_MAX_MS
-        });
-        match never {
-            Some((send, _)) => Err(format!("{send} was never acknowledged")),
-            None => Ok(()),
-        }
+    let never = sends.waiting.iter().find(|(_, since_ms)| {
+        evidence.end.now_ms - (**since_ms).max(healed_ms) > ACKNOWLEDGEMENT_MAX_MS
+    });
+    match never {
+        Some((send, _)) => Err(format!("{send} was never acknowledged")),
+        None => Ok(()),
     }
 }
 
-/// Something that is sent to another partition until it answers.
+/// A command that is sent to another partition until it is acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Send {
-    /// The subscription of an element instance for a message, to be opened.
+    /// Opens an element instance's message subscription.
     Open(Key, String),
-    /// The same, to be closed.
+    /// Closes that subscription.
     Close(Key, String),
-    /// A subscription on the message's side and the message that it is to take.
+    /// Correlates a message to a subscription on the message's partition.
     Correlate(Key, Key),
-    /// An element instance and the message that it took.
+    /// An element instance and the message that it consumed.
     Taken(Key, Key),
     /// A distribution to a partition.
     Distribute(Key, PartitionId),
@@ -87,7 +76,7 @@ impl fmt::Display for Send {
     }
 }
 
-/// A send that was answered late.
+/// A command that was acknowledged late.
 struct Late {
     send: Send,
     since_ms: i64,
@@ -96,8 +85,8 @@ struct Late {
     position: u64,
 }
 
-/// What waits for an answer, and since when; and what got one so late that it depends on when the
-/// cluster was healed whether it was too late.
+/// Unacknowledged commands with their send times, and late acknowledgements, which can be judged only once the time of
+/// recovery is known.
 #[derive(Default)]
 pub(crate) struct Sends {
     waiting: BTreeMap<Send, i64>,
@@ -106,15 +95,12 @@ pub(crate) struct Sends {
 
 impl Fold for Sends {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         match &record.payload {
             Payload::ProcessMessageSubscription(intent, value) => {
-                self.on_the_instances_side(partition, record, *intent, value);
+                self.on_process_subscription(partition, record, *intent, value);
             }
             Payload::MessageSubscription(intent, value) => {
-                self.on_the_messages_side(partition, record, *intent, value);
+                self.on_message_subscription(partition, record, *intent, value);
             }
             Payload::CommandDistribution(intent, value) => {
                 let send = Send::Distribute(record.key, value.partition_id);
@@ -138,7 +124,7 @@ impl Sends {
     fn end(&mut self, send: &Send, partition: PartitionId, record: &Record) {
         let Some((send, since_ms)) = self.waiting.remove_entry(send) else { return };
         let at_ms = record.timestamp_ms;
-        if at_ms.saturating_sub(since_ms) <= ANSWER_MAX_MS {
+        if at_ms.saturating_sub(since_ms) <= ACKNOWLEDGEMENT_MAX_MS {
             return;
         }
         if self.late.len() >= LATE_MAX {
@@ -147,7 +133,7 @@ impl Sends {
         self.late.push_back(Late { send, since_ms, at_ms, partition, position: record.position });
     }
 
-    fn on_the_instances_side(
+    fn on_process_subscription(
         &mut self,
         partition: PartitionId,
         record: &Record,
@@ -176,7 +162,7 @@ impl Sends {
         }
     }
 
-    fn on_the_messages_side(
+    fn on_message_subscription(
         &mut self,
         partition: PartitionId,
         record: &Record,
@@ -220,7 +206,7 @@ mod tests {
         made.evidence.end.healing_from_ms = 100_000;
         made.evidence.end.now_ms = 120_000;
         made.entry(1, vec![subscription(Creating, 0), subscription(Created, 110_000)]);
-        assert_eq!(SendsAreRepeated.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -228,11 +214,11 @@ mod tests {
         use ProcessMessageSubscriptionIntent::{Creating, Deleting};
         let mut made = Made::new(1);
         made.entry(1, vec![subscription(Creating, 0), subscription(Deleting, 20_000)]);
-        assert!(SendsAreRepeated.check(&made.evidence).unwrap_err().contains("20000 ms"));
+        assert!(check(&made.evidence).unwrap_err().contains("20000 ms"));
         let mut made = Made::new(1);
         made.evidence.end.now_ms = 20_000;
         made.entry(1, vec![subscription(Creating, 0)]);
-        assert!(SendsAreRepeated.check(&made.evidence).unwrap_err().contains("never"));
+        assert!(check(&made.evidence).unwrap_err().contains("never"));
     }
 
     fn distribution(
@@ -251,13 +237,13 @@ mod tests {
         made.evidence.end.now_ms = 20_000;
         made.entry(1, vec![distribution(Distributing, 2, 0), distribution(Distributing, 3, 0)]);
         made.entry(1, vec![distribution(Acknowledged, 2, 10)]);
-        let never = SendsAreRepeated.check(&made.evidence).unwrap_err();
+        let never = check(&made.evidence).unwrap_err();
         assert_eq!(never, "distribution 9 to partition 3 was never acknowledged");
         made.evidence.end.healing_from_ms = 6_000;
-        assert_eq!(SendsAreRepeated.check(&made.evidence), Ok(()), "there is time left");
+        assert_eq!(check(&made.evidence), Ok(()), "there is time left");
         made.entry(1, vec![distribution(Acknowledged, 3, 22_000)]);
         made.evidence.end.now_ms = 60_000;
-        assert!(SendsAreRepeated.check(&made.evidence).unwrap_err().contains("16000 ms"));
+        assert!(check(&made.evidence).unwrap_err().contains("16000 ms"));
     }
 
     #[test]
@@ -288,9 +274,9 @@ mod tests {
             let mut made = Made::new(1);
             made.evidence.end.now_ms = 20_000;
             made.entry(1, vec![at(ask, 0)]);
-            assert!(SendsAreRepeated.check(&made.evidence).is_err());
+            assert!(check(&made.evidence).is_err());
             made.entry(1, vec![at(answer, 1)]);
-            assert_eq!(SendsAreRepeated.check(&made.evidence), Ok(()));
+            assert_eq!(check(&made.evidence), Ok(()));
         }
     }
 }

@@ -1,35 +1,24 @@
-//! The stream of committed entries has no gap, no second version and no repetition, on every replica
-//! and in every life: what one replica committed, all committed. The position that a replica reports
-//! as committed is that of the log.
+//! All replicas, across restarts, commit the same entries without gaps or repeats. The commit position that a replica
+//! reports matches the log.
 
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// See the module.
-pub(crate) struct StreamIsGapFree;
-
-impl Checker for StreamIsGapFree {
-    fn name(&self) -> &'static str {
-        names::STREAM
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    if let Some(inconsistency) = &evidence.recorded.inconsistency {
+        return Err(inconsistency.clone());
     }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        if let Some(torn) = &evidence.recorded.torn {
-            return Err(torn.clone());
+    for (partition, log) in &evidence.recorded.logs {
+        if let Some((missing, reported)) = log.missing() {
+            return Err(format!(
+                "partition {partition}: no replica reported entry {missing}, but entry {reported} \
+                 was reported"
+            ));
         }
-        for (partition, log) in &evidence.recorded.logs {
-            if let Some((missing, told)) = log.missing() {
-                return Err(format!(
-                    "partition {partition}: no replica reported entry {missing}, but entry {told} \
-                     was reported"
-                ));
-            }
-            if let Some(damaged) = &log.damaged {
-                return Err(format!("partition {partition}: {damaged}"));
-            }
+        if let Some(damaged) = &log.damaged {
+            return Err(format!("partition {partition}: {damaged}"));
         }
-        Ok(())
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -58,10 +47,10 @@ mod tests {
         let mut made = made();
         let (first, second) = (entry(&made, 0), entry(&made, 1));
         made.tell(1, 0, 1, first).tell(1, 0, 1, second.clone());
-        // A new life begins at its checkpoint; a snapshot skips what it contains.
+        // A new incarnation starts at its checkpoint; a snapshot skips what it contains.
         made.tell(0, 1, 1, second.clone());
         made.tell(2, 0, 1, Told::Replaced(EntryId { term: 1, index: 0 })).tell(2, 0, 1, second);
-        assert_eq!(StreamIsGapFree.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -69,17 +58,17 @@ mod tests {
         let mut repeated = made();
         let second = entry(&repeated, 1);
         repeated.tell(0, 0, 1, second.clone());
-        assert!(StreamIsGapFree.check(&repeated.evidence).is_err());
+        assert!(check(&repeated.evidence).is_err());
         let mut gap = made();
         gap.tell(0, 0, 1, Told::Entry(EntryId { term: 1, index: 3 }, Bytes::new()));
-        assert!(StreamIsGapFree.check(&gap.evidence).is_err());
+        assert!(check(&gap.evidence).is_err());
     }
 
     #[test]
     fn another_entry_in_the_same_place_is_an_offence() {
         let mut made = made();
         made.tell(1, 0, 1, Told::Entry(EntryId { term: 1, index: 0 }, Bytes::from_static(b"x")));
-        assert!(StreamIsGapFree.check(&made.evidence).unwrap_err().contains("another replica"));
+        assert!(check(&made.evidence).unwrap_err().contains("another replica"));
     }
 
     #[test]
@@ -87,9 +76,9 @@ mod tests {
         let mut made = made();
         let replica = Replica { node: 0, life: 0, partition: 1 };
         made.evidence.recorded.reported_position(replica, 0, 1);
-        assert_eq!(StreamIsGapFree.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.evidence.recorded.reported_position(replica, 0, 2);
-        assert!(StreamIsGapFree.check(&made.evidence).unwrap_err().contains("ends at 1"));
+        assert!(check(&made.evidence).unwrap_err().contains("ends at 1"));
     }
 
     #[test]
@@ -100,6 +89,6 @@ mod tests {
         let mut batch = Vec::new();
         skep_protocol::codec::encode_entry(&records, &mut batch);
         made.tell(0, 0, 1, Told::Entry(EntryId { term: 1, index: 0 }, Bytes::from(batch)));
-        assert!(StreamIsGapFree.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,51 +1,37 @@
-//! Timers fire neither early nor never: not before their due date by the clock of the leader that
-//! fires them, and not left behind when the run ends long after it.
+//! Timers never fire before their due date by the firing leader's clock, and none is long overdue at the end of a run.
 
 use std::collections::BTreeMap;
 
-use skep_protocol::{Key, PartitionId, Payload, Record, RecordType, TimerIntent};
+use skep_protocol::{Key, PartitionId, Payload, Record, TimerIntent};
 
 use super::folds::Fold;
-use super::{Checker, names};
 use crate::evidence::Evidence;
 
-/// A timer that is due this long at the end of a run is lost, in milliseconds: any leader has looked
-/// many times since, even one whose clock is behind by the largest skew that faults make.
+/// A timer that is overdue by this much at the end of a run is lost, milliseconds: every leader has checked many times
+/// since, even with the largest injected clock skew.
 const LATE_MS: i64 = 10_000;
 
-/// See the module.
-pub(crate) struct TimersAreOnTime;
-
-impl Checker for TimersAreOnTime {
-    fn name(&self) -> &'static str {
-        names::TIMERS
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        let waiting = &evidence.recorded.folds.timers.whole()?.0;
-        let lost = |(_, (_, due_ms)): &(&u64, &(u32, i64))| {
-            due_ms.saturating_add(LATE_MS) < evidence.end.now_ms
-        };
-        match waiting.iter().find(lost) {
-            Some((key, (partition, due_ms))) => Err(format!(
-                "timer {key} of partition {partition} was due {} ms before the end and never fired",
-                evidence.end.now_ms - due_ms
-            )),
-            None => Ok(()),
-        }
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    let waiting = &evidence.recorded.folds.timers.state()?.0;
+    let lost = |(_, (_, due_ms)): &(&u64, &(u32, i64))| {
+        due_ms.saturating_add(LATE_MS) < evidence.end.now_ms
+    };
+    match waiting.iter().find(lost) {
+        Some((key, (partition, due_ms))) => Err(format!(
+            "timer {key} of partition {partition} was due {} ms before the end and never fired",
+            evidence.end.now_ms - due_ms
+        )),
+        None => Ok(()),
     }
 }
 
-/// Timers that wait: partition and due date.
+/// Pending timers, with partition and due date.
 #[derive(Default)]
 pub(crate) struct Timers(BTreeMap<Key, (PartitionId, i64)>);
 
 impl Fold for Timers {
     fn note(&mut self, partition: PartitionId, record: &Record) -> Result<(), String> {
         let Payload::Timer(intent, value) = &record.payload else { return Ok(()) };
-        if record.record_type != RecordType::Event {
-            return Ok(());
-        }
         match intent {
             TimerIntent::Created | TimerIntent::Updated => {
                 self.0.insert(record.key, (partition, value.due_date_ms));
@@ -86,17 +72,17 @@ mod tests {
         let mut made = Made::new(1);
         made.evidence.end.now_ms = 1_000_000;
         made.entry(1, vec![timer(TimerIntent::Created, 0), timer(TimerIntent::Triggered, 1_000)]);
-        assert_eq!(TimersAreOnTime.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         let mut made = Made::new(1);
         made.entry(1, vec![timer(TimerIntent::Created, 0), timer(TimerIntent::Canceled, 10)]);
-        assert_eq!(TimersAreOnTime.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
     fn early_is_not() {
         let mut made = Made::new(1);
         made.entry(1, vec![timer(TimerIntent::Created, 0), timer(TimerIntent::Triggered, 999)]);
-        assert!(TimersAreOnTime.check(&made.evidence).unwrap_err().contains("1 ms early"));
+        assert!(check(&made.evidence).unwrap_err().contains("1 ms early"));
     }
 
     #[test]
@@ -108,7 +94,7 @@ mod tests {
             1,
             vec![timer(TimerIntent::Created, 0), postponed, timer(TimerIntent::Triggered, 1_000)],
         );
-        assert!(TimersAreOnTime.check(&made.evidence).unwrap_err().contains("1000 ms early"));
+        assert!(check(&made.evidence).unwrap_err().contains("1000 ms early"));
     }
 
     #[test]
@@ -116,8 +102,8 @@ mod tests {
         let mut made = Made::new(1);
         made.entry(1, vec![timer(TimerIntent::Created, 0)]);
         made.evidence.end.now_ms = 1_000 + LATE_MS;
-        assert_eq!(TimersAreOnTime.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
         made.evidence.end.now_ms += 1;
-        assert!(TimersAreOnTime.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,33 +1,23 @@
-//! Tokens are conserved: an active scope has a token or an element instance in it, what has ended has
-//! none, and no record contradicts the life of what it is about.
+//! Tokens are conserved: an active scope contains a token or an element instance, an ended one contains none, and no
+//! record violates its entity's lifecycle.
 
 use skep_protocol::{ElementType, ErrorType, NO_KEY};
 
-use super::{Checker, names};
 use crate::evidence::Evidence;
 use crate::reader::history::{History, Life};
 
-/// See the module.
-pub(crate) struct TokensAreConserved;
-
-impl Checker for TokensAreConserved {
-    fn name(&self) -> &'static str {
-        names::TOKENS
-    }
-
-    fn check(&self, evidence: &Evidence) -> Result<(), String> {
-        for (partition, log) in &evidence.recorded.logs {
-            if let Some(offence) = &log.reader.offence {
-                return Err(format!("partition {partition}: {offence}"));
-            }
-            scopes_have_tokens(&log.reader.history)
-                .map_err(|reason| format!("partition {partition}: {reason}"))?;
+pub(super) fn check(evidence: &Evidence) -> Result<(), String> {
+    for (partition, log) in &evidence.recorded.logs {
+        if let Some(offence) = &log.reader.offence {
+            return Err(format!("partition {partition}: {offence}"));
         }
-        Ok(())
+        scopes_have_tokens(&log.reader.history)
+            .map_err(|reason| format!("partition {partition}: {reason}"))?;
     }
+    Ok(())
 }
 
-/// At the end of the log no slice is half done, so every scope that is active waits for something.
+/// At the end of the log no slice is half done, so every active scope waits for something.
 fn scopes_have_tokens(history: &History) -> Result<(), String> {
     if !history.batches.is_empty() {
         return Ok(());
@@ -39,7 +29,7 @@ fn scopes_have_tokens(history: &History) -> Result<(), String> {
                 && incident.error_type != ErrorType::Unknown as i32
         });
         let waits = !element.children.is_empty() || element.tokens > 0 || stopped;
-        // What runs in an ad-hoc sub-process is chosen by somebody who may take their time.
+        // An ad-hoc sub-process may be empty while a client decides what to activate.
         let is_ad_hoc = record.element_type() == ElementType::AdHocSubProcess;
         if record.element_type().is_scope()
             && !is_ad_hoc
@@ -80,9 +70,9 @@ mod tests {
             1,
             vec![process(instance, ElementActivating), process(instance, ElementActivated)],
         );
-        assert!(TokensAreConserved.check(&made.evidence).unwrap_err().contains("without a token"));
+        assert!(check(&made.evidence).unwrap_err().contains("without a token"));
         made.entry(1, vec![element(task, instance, 0, ElementActivating)]);
-        assert_eq!(TokensAreConserved.check(&made.evidence), Ok(()));
+        assert_eq!(check(&made.evidence), Ok(()));
     }
 
     #[test]
@@ -94,7 +84,7 @@ mod tests {
             vec![process(instance, ElementActivating), process(instance, ElementActivated)],
         );
         made.entry(1, vec![element(task, instance, 1, ElementActivating)]);
-        assert!(TokensAreConserved.check(&made.evidence).unwrap_err().contains("token"));
+        assert!(check(&made.evidence).unwrap_err().contains("token"));
     }
 
     #[test]
@@ -107,6 +97,6 @@ mod tests {
         );
         made.entry(1, vec![element(task, instance, 0, ElementActivating)]);
         made.entry(1, vec![process(instance, ElementCompleting)]);
-        assert!(TokensAreConserved.check(&made.evidence).is_err());
+        assert!(check(&made.evidence).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! What must hold after every step: state says what the history says.
+//! Invariants that hold after every step: the engine's state agrees with the history.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -25,7 +25,7 @@ pub fn check(history: &History, rows: &Rows<'_>) {
     user_tasks_belong_to_elements(history, rows);
 }
 
-/// The counters of scopes are the children and tokens that the records tell of.
+/// Each scope's counters match the children and tokens in the history.
 fn tokens_are_conserved(history: &History, rows: &Rows<'_>) {
     for (key, value) in rows.of(table::ELEMENT_INSTANCES) {
         let key = number(key, 0);
@@ -215,7 +215,7 @@ fn decisions_are_the_deployed_ones(history: &History, rows: &Rows<'_>) {
     expect_same(rows.keys(table::DECISIONS), history.decisions.keys().copied(), "decisions");
 }
 
-/// Nothing is left but what a client may still come back to.
+/// No state is left except what a client may still refer to.
 pub fn nothing_is_left(history: &History, dump: &Dump) {
     let stays = [
         table::META,
@@ -246,8 +246,8 @@ pub fn nothing_is_left(history: &History, dump: &Dump) {
     }
 }
 
-/// What is deployed is everywhere, in the same state. Partitions that came later have not seen the
-/// versions that were deleted before.
+/// Every deployment is on all partitions, in the same state. Partitions added later lack the versions that were deleted
+/// before.
 pub fn partitions_have_the_same(dumps: impl Iterator<Item = Dump>) {
     let deployed = |dump: Dump| -> Dump {
         let tables = [

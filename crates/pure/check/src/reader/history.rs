@@ -1,4 +1,4 @@
-//! What the records of a partition say, read by a state machine that knows nothing of the engine's.
+//! A reference model of a partition, built from its records independently of the engine.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,22 +7,22 @@ use skep_protocol::*;
 /// Lifecycle of an element instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Life {
-    /// It begins.
+    /// It is starting.
     Activating,
-    /// It is at work, or waits.
+    /// It is running or waiting.
     Activated,
-    /// It ends by itself.
+    /// It is completing.
     Completing,
-    /// It is ended.
+    /// It is being terminated.
     Terminating,
 }
 
 /// An element instance.
 #[derive(Clone, Debug)]
 pub struct Element {
-    /// How far it is.
+    /// Its lifecycle state.
     pub life: Life,
-    /// What began it.
+    /// The record that activated it.
     pub record: ProcessInstanceRecord,
     /// Element instances in it.
     pub children: BTreeSet<Key>,
@@ -33,39 +33,39 @@ pub struct Element {
 /// State of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JobLife {
-    /// It can be handed out.
+    /// It can be activated.
     Activatable,
     /// A worker has it.
     Activated,
     /// Without retries, in its back-off, or held by an incident.
     Failed,
-    /// A worker threw an error that nobody caught.
+    /// A worker threw an error that was not caught.
     ErrorThrown,
 }
 
 /// A job that has not ended.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// How far it is.
+    /// Its state.
     pub life: JobLife,
-    /// What it is for.
+    /// Its kind.
     pub kind: JobKind,
     /// Its element instance.
     pub element: Key,
 }
 
-/// What an instance waits for.
+/// A message subscription.
 #[derive(Clone, Debug)]
 pub struct Subscription {
     /// Name of the message.
     pub name: String,
-    /// What its messages carry.
+    /// The correlation key.
     pub correlation_key: String,
     /// The process.
     pub bpmn_process_id: String,
     /// The first message ends it.
     pub interrupting: bool,
-    /// It was asked to close.
+    /// Its closing has been requested.
     pub closing: bool,
 }
 
@@ -81,7 +81,7 @@ impl Subscription {
     }
 }
 
-/// Everything that lives on a partition.
+/// All live entities of a partition.
 #[derive(Default)]
 pub struct History {
     /// The partition.
@@ -92,7 +92,7 @@ pub struct History {
     pub elements: BTreeMap<Key, Element>,
     /// Jobs that have not ended.
     pub jobs: BTreeMap<Key, Job>,
-    /// Process instances that somebody suspended: nobody gets their jobs.
+    /// Suspended process instances, whose jobs cannot be activated.
     pub suspended: BTreeSet<Key>,
     /// User task to element instance.
     pub user_tasks: BTreeMap<Key, Key>,
@@ -106,9 +106,9 @@ pub struct History {
     pub subscriptions: BTreeMap<(Key, String), Subscription>,
     /// Signal and conditional subscriptions, each with the element instance that waits.
     pub event_subscriptions: BTreeMap<Key, Key>,
-    /// Slices that go on later.
+    /// Slices that continue later.
     pub batches: BTreeSet<Key>,
-    /// The same of suspended instances, each with its instance.
+    /// The same for suspended instances, each with its instance.
     held: BTreeSet<(Key, Key)>,
     /// Instances whose held slices are released one by one.
     backlogged: BTreeSet<Key>,
@@ -118,21 +118,21 @@ pub struct History {
     pub definitions: BTreeMap<Key, String>,
     /// Decisions that were not deleted: id and version by key.
     pub decisions: BTreeMap<Key, (String, u32)>,
-    /// The last one for backups.
+    /// The id of the last backup checkpoint.
     pub checkpoint_id: u64,
-    /// The newest key that something was made with.
+    /// The highest key of a created entity.
     newest: Key,
     /// Job by element instance.
     jobs_by_element: BTreeMap<Key, Key>,
 }
 
 impl History {
-    /// Of a partition on which nothing happened yet.
+    /// The history of an empty partition.
     pub fn new(partition: PartitionId) -> Self {
         Self { partition, ..Self::default() }
     }
 
-    /// Takes note of a record; panics when it must not follow what was before.
+    /// Applies a record; panics if it is not a valid successor.
     pub fn note(&mut self, record: &Record) {
         assert_eq!(record.position, self.last_position + 1, "positions are dense");
         self.last_position = record.position;
@@ -248,7 +248,7 @@ impl History {
         }
     }
 
-    /// Nothing lives any more; positions and keys go on.
+    /// Removes all entities; positions and keys continue.
     fn purge(&mut self) {
         let Self { partition, last_position, checkpoint_id, newest, .. } = *self;
         *self = Self { partition, last_position, checkpoint_id, newest, ..Self::default() };
@@ -287,7 +287,7 @@ impl History {
         }
     }
 
-    /// What is evaluated is there, for an element that is about to activate.
+    /// An evaluated decision must exist, and its element must be activating.
     fn note_evaluation(&mut self, key: Key, value: &DecisionEvaluationRecord) {
         self.created_here(key);
         let place = (value.decision_id.clone(), value.decision_version);
@@ -303,14 +303,14 @@ impl History {
         }
     }
 
-    /// No token in a scope goes on.
+    /// Drops all tokens of a scope.
     fn interrupt(&mut self, scope: Key) {
         if let Some(scope) = self.elements.get_mut(&scope) {
             scope.tokens = 0;
         }
     }
 
-    /// Keys are unique, since they ascend, and of the partition that made them.
+    /// Keys must ascend, which makes them unique, and belong to this partition.
     fn created_here(&mut self, key: Key) {
         assert_eq!(
             key::partition_of(key),
@@ -439,7 +439,7 @@ impl History {
         }
     }
 
-    /// What was held of a process instance.
+    /// Removes and returns a process instance's held slices.
     fn take_held(&mut self, instance: Key) -> Vec<Key> {
         if self.backlogged.contains(&instance) {
             return Vec::new();
@@ -486,25 +486,21 @@ impl History {
         let life = self.jobs.get(&key).unwrap_or_else(|| panic!("job {key} is not there")).life;
         let held = self.incidents.values().any(|incident| incident.job_key == key);
         let allowed: &[JobLife] = match intent {
-            JobIntent::Completed => &[JobLife::Activatable, JobLife::Activated, JobLife::Failed],
             JobIntent::TimedOut | JobIntent::Yielded | JobIntent::TimeoutUpdated => {
                 &[JobLife::Activated]
             }
             JobIntent::RecurredAfterBackoff => &[JobLife::Failed],
-            JobIntent::Failed | JobIntent::ErrorThrown => {
+            JobIntent::Completed | JobIntent::Failed | JobIntent::ErrorThrown => {
                 &[JobLife::Activatable, JobLife::Activated, JobLife::Failed]
             }
             _ => &[JobLife::Activatable, JobLife::Activated, JobLife::Failed, JobLife::ErrorThrown],
         };
         assert!(allowed.contains(&life), "job {key} is {life:?} at {}", intent.name());
-        match intent {
-            JobIntent::Completed | JobIntent::Canceled => {
-                if let Some(job) = self.jobs.remove(&key) {
-                    self.jobs_by_element.remove(&job.element);
-                }
-                return;
+        if matches!(intent, JobIntent::Completed | JobIntent::Canceled) {
+            if let Some(job) = self.jobs.remove(&key) {
+                self.jobs_by_element.remove(&job.element);
             }
-            _ => {}
+            return;
         }
         let job = self.jobs.get_mut(&key).expect("it was there");
         job.life = match intent {
@@ -524,7 +520,7 @@ impl History {
         if intent == IncidentIntent::Created {
             self.created_here(key);
             self.expect_alive(value.element_instance_key, "incident");
-            // Start events have no instance: they are told apart by their definition.
+            // Start events have no instance, so their definition identifies them.
             let of = |value: &IncidentRecord| match value.element_instance_key {
                 NO_KEY => (value.process_definition_key, value.element_id.clone()),
                 element => (element, value.job_key.to_string()),
@@ -575,7 +571,7 @@ impl History {
             Creating => {
                 self.expect_alive(value.element_instance_key, "subscription");
                 let other = self.subscriptions.insert(id, Subscription::new(value));
-                // One that is being closed makes room: a migration may wait for the same name anew.
+                // A closing subscription may be replaced: a migration can subscribe to the same name again.
                 assert!(other.is_none_or(|other| other.closing), "a second one");
             }
             Created => assert!(self.subscriptions.contains_key(&id), "a subscription opens once"),
@@ -588,7 +584,7 @@ impl History {
                 }
             }
             Deleting => {
-                // Perhaps one that only the message's side has.
+                // It may exist only on the message's partition.
                 let subscription =
                     self.subscriptions.entry(id).or_insert_with(|| Subscription::new(value));
                 assert!(!subscription.closing, "a subscription is closed once");

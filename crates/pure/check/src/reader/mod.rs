@@ -1,5 +1,5 @@
-//! The state machine that reads records, which knows nothing of the engine's, and what must hold between the two. It
-//! panics at a record that must not follow what was before, and so do its checks: the random tests of the engine want that.
+//! A reference model that reads records independently of the engine, and invariants between it and the engine's state.
+//! Both panic on a violation, which suits the engine's randomized tests.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! Rows of an engine's dump, read from their bytes: only what the checks look at.
+//! Decodes the rows of an engine's dump, as far as the checks need them.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,7 +42,7 @@ pub(crate) mod table {
     /// The same without the highest versions, which only grow.
     pub(crate) const FILES_BY: [u8; 4] = [60, 61, 63, 64];
     pub(crate) const USER_TASKS: u8 = 59;
-    /// Operations on many instances and what became of each.
+    /// Batch operations and their per-instance results.
     pub(crate) const BATCH_OPERATIONS: [u8; 2] = [70, 71];
     pub(crate) const CONDITIONS: u8 = 67;
     pub(crate) const DISTRIBUTIONS_LAST: u8 = 50;
@@ -73,7 +73,7 @@ pub(crate) struct SubscriptionState {
     pub(crate) state: i32,
 }
 
-/// Asked to close, not confirmed: it may outlive its element.
+/// Closing was requested but not confirmed, so it may outlive its element.
 pub(crate) const CLOSING: i32 = 2;
 
 type Table<'a> = BTreeMap<Cow<'a, [u8]>, Cow<'a, [u8]>>;
@@ -85,7 +85,7 @@ pub struct Rows<'a> {
 }
 
 impl Rows<'static> {
-    /// Takes note of what a row is now, if it is there.
+    /// Sets or removes a row.
     pub fn set(&mut self, table: u8, key: Vec<u8>, value: Option<Vec<u8>>) {
         let rows = self.tables.entry(table).or_default();
         match value {
@@ -110,7 +110,7 @@ impl<'a> Rows<'a> {
         self.tables.get(&table)?.get(key).map(AsRef::as_ref)
     }
 
-    /// Whether these are the rows of a dump, all of them.
+    /// Whether these are exactly the rows of a dump.
     pub fn are(&self, dump: &Dump) -> bool {
         let rows = self.tables.iter().flat_map(|(table, rows)| {
             rows.iter().map(move |(key, value)| (*table, key.as_ref(), value.as_ref()))
