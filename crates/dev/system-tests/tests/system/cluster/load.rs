@@ -4,7 +4,7 @@ use crate::cluster::availability::{Availability, RunClock};
 use crate::cluster::models::{self, JOB_TYPE, MESSAGE};
 use crate::cluster::nodes::Cluster;
 use crate::cluster::versions::Versions;
-use crate::cluster::work::{self, answer_of, partition_of};
+use crate::cluster::work::{self, answer_of, number_of, partition_of};
 use futures::StreamExt;
 use parking_lot::Mutex;
 use skep_check::check::names::{LIVENESS, REFUSED};
@@ -429,11 +429,4 @@ async fn complete(client: Client, ledger: Arc<Mutex<Ledger>>, job_key: i64) {
         Err(error) => answer_of(&error),
     };
     ledger.lock().completed(job_key, answer);
-}
-
-/// The number in `{..."number":N...}`; the variables are written by [`Creator::create`].
-fn number_of(variables: &str) -> Option<u64> {
-    let (_, rest) = variables.split_once("\"number\":")?;
-    let digits: String = rest.trim_start().chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
 }

@@ -17,7 +17,7 @@ mod scenario;
 mod settings;
 mod upgrade;
 mod versions;
-mod work;
+pub(crate) mod work;
 
 use load::Load;
 use nodes::Cluster;
@@ -138,7 +138,7 @@ fn finish(
     report.totals(&load);
     let finished = load.ledger.lock().finished_instances();
     let findings = load.ledger.lock().take().findings;
-    report.violations.extend(findings.iter().map(|it| format!("{}: {}", it.checker, it.what)));
+    report.violations.extend(findings.iter().map(ToString::to_string));
     report.violations.extend(versions);
     finished
 }

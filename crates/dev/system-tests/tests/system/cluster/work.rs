@@ -58,3 +58,10 @@ pub(crate) async fn deploy(client: &Client, files: &[(&str, &str)]) -> Result<i3
     });
     Ok(version.unwrap_or_default())
 }
+
+/// The number in `{..."number":N...}`, the variables of a creation.
+pub(crate) fn number_of(variables: &str) -> Option<u64> {
+    let (_, rest) = variables.split_once("\"number\":")?;
+    let digits: String = rest.trim_start().chars().take_while(char::is_ascii_digit).collect();
+    digits.parse().ok()
+}

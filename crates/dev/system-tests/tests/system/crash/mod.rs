@@ -97,7 +97,7 @@ fn run(binary: &Path, folder: &Path, rounds: u32, seed: u64) -> Vec<String> {
         ledger.lock().summary()
     );
     let findings = ledger.lock().take().findings;
-    findings.into_iter().map(|it| format!("{}: {}", it.checker, it.what)).collect()
+    findings.iter().map(ToString::to_string).collect()
 }
 
 fn setting(name: &str) -> Option<u64> {

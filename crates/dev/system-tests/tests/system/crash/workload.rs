@@ -1,5 +1,6 @@
 //! The load: clients that create instances and complete jobs, each call exactly once, and write down what they were told.
 
+use crate::cluster::work::{answer_of, number_of};
 use parking_lot::Mutex;
 use skep_check::check::names::{LIVENESS, REFUSED};
 use skep_check::ledger::{Answer, Ledger};
@@ -7,7 +8,7 @@ use skep_client::proto::{
     ActivateJobsRequest, CancelProcessInstanceRequest, CompleteJobRequest,
     CreateProcessInstanceRequest, DeployResourceRequest,
 };
-use skep_client::{Client, Error, ErrorKind, Options};
+use skep_client::{Client, ErrorKind, Options};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -183,20 +184,4 @@ async fn complete(client: Client, ledger: Arc<Mutex<Ledger>>, job_key: i64) {
         Err(error) => answer_of(&error),
     };
     ledger.lock().completed(job_key, answer);
-}
-
-fn answer_of(error: &Error) -> Answer {
-    match error.kind() {
-        ErrorKind::NotFound => Answer::NotFound,
-        ErrorKind::Invalid | ErrorKind::Conflict | ErrorKind::Exhausted => Answer::Refused,
-        _ if !error.may_have_been_applied() => Answer::Refused,
-        _ => Answer::InDoubt,
-    }
-}
-
-/// The number in `{..."number":N...}`; the variables are written by [`create`].
-fn number_of(variables: &str) -> Option<u64> {
-    let (_, rest) = variables.split_once("\"number\":")?;
-    let digits: String = rest.trim_start().chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
 }
