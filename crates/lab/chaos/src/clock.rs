@@ -1,20 +1,19 @@
-//! What time it is: the one place of this crate that looks at a clock.
+//! Wall-clock time. No other module of this crate reads the clock.
 
 use jiff::{Timestamp, tz::TimeZone};
 
-/// A point in time, with microseconds as the journal has them.
+/// A timestamp with the journal's precision of microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Moment {
     epoch_us: i64,
 }
 
 impl Moment {
-    /// Now, by the machine's clock.
     pub(crate) fn now() -> Self {
         Self { epoch_us: Timestamp::now().as_microsecond() }
     }
 
-    /// ISO 8601 in UTC as the journal has it: `2022-08-02T07:35:25.123456+00:00`.
+    /// ISO 8601 in UTC, for the journal: `2022-08-02T07:35:25.123456+00:00`.
     pub(crate) fn iso(self) -> String {
         let Ok(at) = Timestamp::from_microsecond(self.epoch_us) else { return String::new() };
         let format = if self.epoch_us.rem_euclid(1_000_000) == 0 {
@@ -34,7 +33,7 @@ impl Moment {
     }
 }
 
-/// The local time as log lines have it: `2022-08-02 09:35:25`.
+/// Local time, for log lines: `2022-08-02 09:35:25`.
 pub(crate) fn local_text() -> String {
     let now = Timestamp::now().to_zoned_datetime(TimeZone::system());
     now.strftime("%Y-%m-%d %H:%M:%S").to_string()

@@ -1,16 +1,15 @@
-//! The configuration and the secrets of an experiment: plain values, and those that the environment or a
-//! probe gives.
+//! An experiment's configuration and secrets: literal values, environment variables and probe results.
 
 use serde_json::{Map, Value};
 
 use crate::document::{Document, Finding};
-use crate::options::{Judging, Variables};
+use crate::options::{Mode, Variables};
 use crate::python;
-use crate::template::Names;
+use crate::template::Scope;
 use crate::variables::converted;
 
-/// What names stand for, before probes were asked, or what is wrong.
-pub(crate) fn load(document: &Document, variables: &Variables) -> (Names, Vec<Finding>) {
+/// Resolves the configuration and the secrets, except for values that come from probes.
+pub(crate) fn load(document: &Document, variables: &Variables) -> (Scope, Vec<Finding>) {
     let mut findings = Vec::new();
     let empty = Map::new();
     let map = |name: &str| document.value.get(name).and_then(Value::as_object);
@@ -28,18 +27,18 @@ pub(crate) fn load(document: &Document, variables: &Variables) -> (Names, Vec<Fi
     let outside = &variables.secrets;
     let mut load = Secrets { document, variables, findings: &mut findings };
     let secrets = load.group(map("secrets").unwrap_or(&empty), Some(outside), "/secrets");
-    (Names { configuration, secrets }, findings)
+    (Scope { configuration, secrets }, findings)
 }
 
 fn configuration_value(value: &Value, variables: &Variables) -> Result<Value, String> {
-    if value.get("type").and_then(Value::as_str) != Some("env") {
+    if value["type"].as_str() != Some("env") {
         return Ok(value.clone());
     }
-    let key = value.get("key").and_then(Value::as_str).unwrap_or("");
-    let kind = value.get("env_var_type").and_then(Value::as_str);
+    let key = value["key"].as_str().unwrap_or("");
+    let kind = value["env_var_type"].as_str();
     match (variables.environment(key), value.get("default")) {
         (Some(text), _) => converted(kind, &text),
-        // The default goes the same way as the variable, and is usually of the right type already.
+        // The default is converted like the variable, and usually has the right type already.
         (None, Some(Value::String(text))) => converted(kind, text),
         (None, Some(Value::Number(number))) if matches!(kind, Some("int" | "integer")) => {
             converted(kind, &python::number_text(number).replace(".0", ""))
@@ -78,7 +77,7 @@ impl Secrets<'_> {
     fn secret(&mut self, value: &Value, given: Option<&Value>, path: &str) -> Option<Value> {
         let Value::Object(map) = value else { return Some(value.clone()) };
         match (given, map.get("type").and_then(Value::as_str)) {
-            // A whole group may be given, or only some of it.
+            // An override may cover a whole group or part of it.
             (Some(Value::Object(given)), None) => {
                 let mut group = self.group(map, Some(given), path);
                 for (name, value) in given {
@@ -109,21 +108,10 @@ impl Secrets<'_> {
     }
 }
 
-/// Entries whose value a probe gives.
-pub(crate) fn dynamic(configuration: &Map<String, Value>) -> Vec<(String, Value)> {
-    let is_probe = |value: &Value| value.get("type").and_then(Value::as_str) == Some("probe");
-    configuration
-        .iter()
-        .filter(|(_, value)| is_probe(value))
-        .map(|(key, value)| (key.clone(), value.clone()))
-        .collect()
-}
-
-/// The findings of loading without values from outside, as the original validates; strictly, values from
-/// outside count.
-pub(crate) fn check(document: &Document, judging: Judging, variables: &Variables) -> Vec<Finding> {
+/// Validates the configuration. The Chaos Toolkit ignores overrides here; strict mode applies them.
+pub(crate) fn check(document: &Document, mode: Mode, variables: &Variables) -> Vec<Finding> {
     let without = Variables { environment: variables.environment.clone(), ..Variables::default() };
-    load(document, if judging == Judging::Strict { variables } else { &without }).1
+    load(document, if mode == Mode::Strict { variables } else { &without }).1
 }
 
 #[cfg(test)]
@@ -133,10 +121,10 @@ mod tests {
     use super::*;
     use crate::document::read;
 
-    fn loaded(text: &str, variables: &Variables) -> (Names, Vec<String>) {
+    fn loaded(text: &str, variables: &Variables) -> (Scope, Vec<String>) {
         let document = read("x.json", text, crate::Language::Json).expect("JSON");
-        let (names, findings) = load(&document, variables);
-        (names, findings.iter().map(ToString::to_string).collect())
+        let (scope, findings) = load(&document, variables);
+        (scope, findings.iter().map(ToString::to_string).collect())
     }
 
     fn variables() -> Variables {
@@ -155,14 +143,14 @@ mod tests {
             "e": {"type": "env", "key": "SKEP_NONE", "default": 4, "env_var_type": "int"},
             "f": {"any": "map"}, "given": 1},
             "secrets": {"g": {"plain": "p", "env": {"type": "env", "key": "SKEP_T"}, "given": "s1"}}}"#;
-        let (names, findings) = loaded(text, &variables());
+        let (scope, findings) = loaded(text, &variables());
         assert_eq!(findings, [""; 0]);
         assert_eq!(
-            Value::Object(names.configuration),
+            Value::Object(scope.configuration),
             json!({"a": 1, "b": "7", "c": 7, "d": "x", "e": 4, "f": {"any": "map"}, "given": 2})
         );
         assert_eq!(
-            Value::Object(names.secrets),
+            Value::Object(scope.secrets),
             json!({"g": {"plain": "p", "env": "7", "given": "s2"}})
         );
     }

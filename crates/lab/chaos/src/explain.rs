@@ -1,31 +1,27 @@
-//! What an experiment will do, step by step, in words.
+//! Describes an experiment step by step.
 
 use serde_json::Value;
 
+use crate::document::{items, probes};
 use crate::program::Programs;
 use crate::python;
 
 /// A line for each step.
 #[must_use]
 pub fn explain(experiment: &Value, programs: &dyn Programs) -> String {
-    let mut lines = Vec::new();
-    let title = python::text(experiment.get("title").unwrap_or(&Value::Null));
-    lines.push(format!("Experiment: {title}"));
-    let hypothesis = experiment.get("steady-state-hypothesis");
-    let probes = hypothesis.and_then(|hypothesis| hypothesis.get("probes"));
-    if let Some(title) = hypothesis.and_then(|hypothesis| hypothesis.get("title")) {
+    let mut lines = vec![format!("Experiment: {}", python::text(&experiment["title"]))];
+    if let Some(title) = experiment["steady-state-hypothesis"].get("title") {
         lines.push(format!("\nHypothesis, checked before and after: {}", python::text(title)));
     }
-    steps(probes, programs, &mut lines);
+    steps(probes(experiment), programs, &mut lines);
     lines.push("\nMethod:".to_owned());
-    steps(experiment.get("method"), programs, &mut lines);
+    steps(items(&experiment["method"]), programs, &mut lines);
     lines.push("\nRollbacks:".to_owned());
-    steps(experiment.get("rollbacks"), programs, &mut lines);
+    steps(items(&experiment["rollbacks"]), programs, &mut lines);
     lines.join("\n")
 }
 
-fn steps(activities: Option<&Value>, programs: &dyn Programs, lines: &mut Vec<String>) {
-    let activities = activities.and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+fn steps(activities: &[Value], programs: &dyn Programs, lines: &mut Vec<String>) {
     if activities.is_empty() {
         lines.push("  nothing".to_owned());
     }
@@ -34,30 +30,27 @@ fn steps(activities: Option<&Value>, programs: &dyn Programs, lines: &mut Vec<St
             lines.push(format!("  {}. again: {}", index + 1, python::text(reference)));
             continue;
         }
-        let text = |key: &str| python::text(activity.get(key).unwrap_or(&Value::Null));
-        let background = if activity.get("background").is_some_and(python::truth) {
-            ", in the background"
-        } else {
-            ""
-        };
+        let text = |key: &str| python::text(&activity[key]);
+        let background =
+            if python::truth(&activity["background"]) { ", in the background" } else { "" };
         lines.push(format!("  {}. {}: {}{background}", index + 1, text("type"), text("name")));
         pause(activity, "before", lines);
-        lines.push(format!("     {}", deed(activity, programs)));
+        lines.push(format!("     {}", describe_provider(activity, programs)));
         if let Some(tolerance) = activity.get("tolerance") {
-            lines.push(format!("     tolerance: {}", good(tolerance)));
+            lines.push(format!("     tolerance: {}", describe_tolerance(tolerance)));
         }
         pause(activity, "after", lines);
     }
 }
 
 fn pause(activity: &Value, when: &str, lines: &mut Vec<String>) {
-    if let Some(pause) = activity.get("pauses").and_then(|pauses| pauses.get(when)) {
+    if let Some(pause) = activity["pauses"].get(when) {
         lines.push(format!("     waits {} s {when} it", python::text(pause)));
     }
 }
 
-fn deed(activity: &Value, programs: &dyn Programs) -> String {
-    let provider = activity.get("provider").unwrap_or(&Value::Null);
+fn describe_provider(activity: &Value, programs: &dyn Programs) -> String {
+    let provider = &activity["provider"];
     let part = |key: &str| provider.get(key).map(python::text).unwrap_or_default();
     let arguments = match provider.get("arguments") {
         None | Some(Value::Null) => String::new(),
@@ -68,7 +61,7 @@ fn deed(activity: &Value, programs: &dyn Programs) -> String {
         Some(limit) => format!(", for at most {} s", python::text(limit)),
         None => String::new(),
     };
-    match provider.get("type").and_then(Value::as_str) {
+    match provider["type"].as_str() {
         Some("process") => {
             let built_in =
                 if programs.resolve(&part("path")).is_some() { " (built in)" } else { "" };
@@ -82,10 +75,10 @@ fn deed(activity: &Value, programs: &dyn Programs) -> String {
     }
 }
 
-fn good(tolerance: &Value) -> String {
+fn describe_tolerance(tolerance: &Value) -> String {
     let target = tolerance.get("target").map_or_else(|| "the result".to_owned(), python::text);
-    let part = |key: &str| python::text(tolerance.get(key).unwrap_or(&Value::Null));
-    match (tolerance, tolerance.get("type").and_then(Value::as_str)) {
+    let part = |key: &str| python::text(&tolerance[key]);
+    match (tolerance, tolerance["type"].as_str()) {
         (Value::Number(number), _) => format!("exit code or status {number}"),
         (Value::Array(_), _) => format!("one of, or between, {}", python::text(tolerance)),
         (_, Some("regex")) => format!("{target} matches the regex {}", part("pattern")),

@@ -1,26 +1,27 @@
-//! The journal: what was done, when, and what came of it, in the shape of the original's.
+//! The journal of a run, in the Chaos Toolkit's format.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::observer::Phase;
 use crate::outcome::{Outcome, Verdict};
 
-/// The journal's name of the library that wrote it.
+/// The journal's `chaoslib-version`.
 pub(crate) const LIBRARY_VERSION: &str = concat!("skep-", env!("CARGO_PKG_VERSION"));
 
 /// How a run ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// To its end.
+    /// It ran to the end.
     Completed,
-    /// A probe of the hypothesis could not be run, or failing fast ended it.
+    /// A hypothesis probe could not run, or fail-fast stopped the run.
     Failed,
-    /// Something unexpected ended it.
+    /// An unexpected error stopped it.
     Aborted,
-    /// A signal ended it.
+    /// A signal stopped it.
     Interrupted,
 }
 
@@ -35,43 +36,40 @@ impl fmt::Display for Status {
     }
 }
 
-/// How one activity went.
+/// The status of one activity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ActivityStatus {
-    /// It gave a result, whatever that says.
+    /// It returned a result, good or bad.
     Succeeded,
-    /// It gave none.
+    /// It returned no result.
     Failed,
 }
 
 /// One execution of an activity.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct RunEntry {
     /// The activity.
-    #[serde(default)]
     pub activity: Value,
     /// Its result.
-    #[serde(default)]
     pub output: Value,
     /// When it began, ISO 8601.
-    #[serde(default)]
     pub start: String,
-    /// How it went; absent when it was interrupted.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Absent when it was interrupted.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<ActivityStatus>,
     /// Why it failed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub exception: Vec<String>,
     /// When it ended, ISO 8601.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub end: Option<String>,
     /// Seconds, without pauses.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub duration: Option<f64>,
-    /// Whether the result is within the tolerance; for probes of the hypothesis, and for those of the method when
-    /// judging strictly.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// Whether the result is within the tolerance. Set for hypothesis probes, and in strict mode for method probes.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub tolerance_met: Option<bool>,
 }
 
@@ -79,20 +77,20 @@ impl RunEntry {
     /// The activity's name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.activity.get("name").and_then(Value::as_str).unwrap_or("")
+        self.activity["name"].as_str().unwrap_or("")
     }
 
     /// `probe` or `action`.
     #[must_use]
     pub fn kind(&self) -> &str {
-        self.activity.get("type").and_then(Value::as_str).unwrap_or("")
+        self.activity["type"].as_str().unwrap_or("")
     }
 }
 
 /// One check of the hypothesis.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct State {
-    /// Whether it was met; nothing when it was interrupted.
+    /// Whether it was met; `None` when it was interrupted.
     pub steady_state_met: Option<bool>,
     /// The probes that were run.
     #[serde(default)]
@@ -111,17 +109,16 @@ pub struct SteadyStates {
     pub during: Vec<State>,
 }
 
-/// What was done, when, and what came of it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+/// The record of one run.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Journal {
-    /// What wrote it.
+    /// The library that wrote it.
     #[serde(rename = "chaoslib-version", default)]
     pub chaoslib_version: String,
     /// The operating system.
     #[serde(default)]
     pub platform: String,
-    /// The machine.
+    /// The host name.
     #[serde(default)]
     pub node: String,
     /// The experiment.
@@ -150,10 +147,10 @@ pub struct Journal {
     /// Seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duration: Option<f64>,
-    /// How it is judged; only when judging strictly, the original has no such key.
+    /// The outcome. Strict mode only: the Chaos Toolkit has no such key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
-    /// What was judged to be wrong; only when judging strictly.
+    /// The failures found. Strict mode only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<Verdict>,
 }
@@ -162,20 +159,29 @@ impl Journal {
     /// The experiment's title.
     #[must_use]
     pub fn title(&self) -> &str {
-        self.experiment.get("title").and_then(Value::as_str).unwrap_or("")
+        self.experiment["title"].as_str().unwrap_or("")
     }
 
-    /// As the file has it: two spaces of indentation.
+    /// The list of a phase. Probes of the hypothesis are recorded in its [`State`] instead.
+    pub(crate) fn entries(&mut self, phase: Phase) -> Option<&mut Vec<RunEntry>> {
+        match phase {
+            Phase::Method => Some(&mut self.run),
+            Phase::Rollbacks => Some(&mut self.rollbacks),
+            Phase::Before | Phase::During | Phase::After => None,
+        }
+    }
+
+    /// The journal file's content: JSON indented by two spaces.
     #[must_use]
     pub fn to_text(&self) -> String {
-        // A journal is made of strings, numbers and maps with strings as keys: it can be written.
+        // Cannot fail: a journal holds only strings, numbers and maps with string keys.
         serde_json::to_string_pretty(self).unwrap_or_default()
     }
 
-    /// Reads a journal, also one that the Chaos Toolkit wrote.
+    /// Parses a journal, including one written by the Chaos Toolkit.
     ///
     /// # Errors
-    /// When it is no journal.
+    /// When the text is not a journal.
     pub fn read(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| format!("invalid journal: {error}"))
     }

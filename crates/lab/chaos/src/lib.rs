@@ -1,16 +1,15 @@
 //! A runner of [Chaos Toolkit](https://chaostoolkit.org) experiments: the file format, the steady-state
 //! hypothesis, the method and the rollbacks, with process and http providers, the log lines and the
-//! journal of the original, and verdicts that are stricter than it when asked for.
+//! journal of the Chaos Toolkit, and optionally stricter verdicts.
 //!
 //! ```no_run
 //! # use std::sync::Arc;
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-//! use skep_chaos::{NoPrograms, PlainLog, RunOptions, Signals, load, run};
+//! use skep_chaos::{NoPrograms, Quiet, RunOptions, Signals, load, run};
 //!
 //! let document = load("experiment.json".as_ref())?;
 //! let options = RunOptions::default();
-//! let report =
-//!     run(document, options, Arc::new(NoPrograms), Arc::new(PlainLog), Signals::none()).await?;
+//! let report = run(document, options, Arc::new(NoPrograms), Arc::new(Quiet), Signals::none()).await?;
 //! println!("{}", report.outcome.exit_code());
 //! # Ok(())
 //! # }
@@ -52,12 +51,15 @@ mod tolerance;
 mod variables;
 pub use skep_yaml as yaml;
 
-pub use document::{Document, Finding, Language, LoadError, Position, Positions, load, read};
+pub use document::{
+    ACTIVITY_LISTS, Document, Finding, Language, LoadError, Position, Positions, activities, load,
+    read,
+};
 pub use explain::explain;
 pub use journal::{ActivityStatus, Journal, RunEntry, State, Status, SteadyStates};
-pub use log::{Level, PlainLog, line};
+pub use log::{Level, line};
 pub use observer::{Event, Observer, Phase, Quiet};
-pub use options::{Dry, HypothesisStrategy, Judging, RollbackStrategy, RunOptions, Variables};
+pub use options::{Dry, HypothesisStrategy, Mode, RollbackStrategy, RunOptions, Variables};
 pub use outcome::{Outcome, RunError, RunReport, Verdict, VerdictKind};
 pub use program::{NoPrograms, Program, Programs};
 pub use provider::http::{fetch, post};

@@ -1,23 +1,21 @@
 //! Log lines: `[2022-08-02 09:35:25 INFO] message`, without colours.
 
 use std::fmt;
-use std::io::Write;
 
 use crate::clock;
-use crate::observer::{Event, Observer};
 
-/// How much a line matters.
+/// The severity of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// What goes on inside; only shown on request.
+    /// Internals; shown only on request.
     Debug,
-    /// What is done.
+    /// Progress.
     Info,
-    /// What may be wrong.
+    /// A possible problem.
     Warning,
-    /// What went wrong.
+    /// A failure.
     Error,
-    /// What ends the experiment.
+    /// A failure that ends the experiment.
     Critical,
 }
 
@@ -33,25 +31,10 @@ impl fmt::Display for Level {
     }
 }
 
-/// A message as a line of the log, with the local time. Further lines of a message are indented.
+/// Formats a log line with the local time. Continuation lines are indented.
 #[must_use]
 pub fn line(level: Level, message: &str) -> String {
     format!("[{} {level}] {}", clock::local_text(), message.replace('\n', "\n    "))
-}
-
-/// Writes each message to stderr as a line of the log.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct PlainLog;
-
-impl Observer for PlainLog {
-    fn see(&self, event: &Event<'_>) {
-        if let Event::Said { level, message } = event
-            && *level > Level::Debug
-        {
-            // Nobody reads any more: the experiment goes on, its journal is what counts.
-            let _ = writeln!(std::io::stderr(), "{}", line(*level, message));
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
-//! What happens in a run, for whoever watches: the plain log, a live view, a test.
+//! Events of a run, for the log, the live view and tests.
 
 use std::fmt;
 
 use serde_json::Value;
 
-use crate::journal::{RunEntry, State, Status};
+use crate::journal::{RunEntry, Status};
 use crate::log::Level;
 use crate::outcome::Verdict;
 
@@ -23,93 +23,71 @@ pub enum Phase {
     Rollbacks,
 }
 
-/// Something that has just happened.
+/// An event of a run.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Event<'a> {
     /// A line of the log.
-    Said {
-        /// How much it matters.
+    Log {
+        /// The severity.
         level: Level,
-        /// The message, without time and level; never with a secret in it.
+        /// The message, without time and level, and with secrets redacted.
         message: &'a str,
     },
-    /// The run begins. The experiment is as the journal has it.
+    /// The run begins.
     RunStarted {
         /// The experiment's title, substituted.
         title: &'a str,
-        /// The whole experiment.
-        experiment: &'a Value,
     },
     /// A phase begins.
     PhaseStarted {
-        /// Which.
+        /// The phase.
         phase: Phase,
         /// How many activities it has.
         activities: usize,
     },
-    /// A phase has ended. Does not come when a signal interrupts it.
-    PhaseEnded {
-        /// Which.
-        phase: Phase,
-    },
-    /// The hypothesis was checked.
-    HypothesisChecked {
-        /// Before, during or after the method.
-        phase: Phase,
-        /// How it went.
-        state: &'a State,
-    },
     /// An activity begins.
     ActivityStarted {
-        /// Where it belongs.
+        /// Its phase.
         phase: Phase,
-        /// Names this execution among all of the run.
+        /// Identifies this execution within the run.
         id: u64,
         /// The activity.
         activity: &'a Value,
-        /// Whether it runs beside the others.
-        background: bool,
     },
     /// An activity has ended.
     ActivityEnded {
-        /// Where it belongs.
-        phase: Phase,
         /// The execution's number.
         id: u64,
-        /// What the journal says of it.
+        /// Its journal entry.
         entry: &'a RunEntry,
     },
     /// A pause begins.
     Pausing {
-        /// Where its activity belongs.
-        phase: Phase,
         /// How long, seconds; 0 in a dry run.
         seconds: f64,
-        /// Whether it comes before its activity, or after it.
-        before: bool,
     },
-    /// Something was judged, only when judging strictly.
+    /// A verdict was recorded. Strict mode only.
     Judged(&'a Verdict),
     /// The run has ended.
     Ended {
-        /// How.
+        /// The final status.
         status: Status,
         /// Whether the hypothesis was not met after the method.
         deviated: bool,
     },
 }
 
-/// Sees everything that happens in a run, in order, on whichever thread it happens.
+/// Receives every event of a run, in order, on the thread where it happens.
 pub trait Observer: Send + Sync + fmt::Debug {
     /// Called for each event; must not block for long, the run waits for it.
-    fn see(&self, event: &Event<'_>);
+    fn notify(&self, event: &Event<'_>);
 }
 
-/// Looks away.
+/// An observer that ignores all events.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Quiet;
 
 impl Observer for Quiet {
-    fn see(&self, _event: &Event<'_>) {}
+    fn notify(&self, _event: &Event<'_>) {}
 }

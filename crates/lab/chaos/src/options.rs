@@ -1,4 +1,4 @@
-//! How an experiment is run.
+//! Options of a run.
 
 use std::fmt;
 use std::str::FromStr;
@@ -15,7 +15,7 @@ pub enum HypothesisStrategy {
     BeforeMethodOnly,
     /// After it only.
     AfterMethodOnly,
-    /// Again and again while it runs, and only then.
+    /// Repeatedly while it runs, and only then.
     DuringMethodOnly,
     /// Before, while and after it runs.
     Continuously,
@@ -66,7 +66,7 @@ impl FromStr for HypothesisStrategy {
             "before-method-only" => Self::BeforeMethodOnly,
             "after-method-only" => Self::AfterMethodOnly,
             "during-method-only" => Self::DuringMethodOnly,
-            // The original's own misspelling, which it still takes.
+            // The Chaos Toolkit still accepts its old misspelling.
             "continuously" | "continously" => Self::Continuously,
             "skip" => Self::Skip,
             other => return Err(format!("unknown hypothesis strategy: '{other}'")),
@@ -74,15 +74,15 @@ impl FromStr for HypothesisStrategy {
     }
 }
 
-/// When the rollbacks are played.
+/// When the rollbacks run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum RollbackStrategy {
     /// Unless the experiment failed or was interrupted.
     #[default]
     Default,
-    /// In any case.
+    /// Always.
     Always,
-    /// In no case.
+    /// Never.
     Never,
     /// Only when the hypothesis was not met after the method.
     Deviated,
@@ -113,7 +113,7 @@ impl FromStr for RollbackStrategy {
     }
 }
 
-/// What is left out.
+/// The parts that a dry run skips.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Dry {
     /// Probes are not run.
@@ -122,7 +122,7 @@ pub enum Dry {
     Actions,
     /// Nothing is run.
     Activities,
-    /// Pauses are not waited for.
+    /// Pauses are skipped.
     Pause,
 }
 
@@ -137,55 +137,55 @@ impl fmt::Display for Dry {
     }
 }
 
-/// How the outcome is judged.
+/// Which failures count towards the outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Judging {
-    /// Whatever went wrong counts: tolerances of probes in the method, actions that say they failed,
-    /// a hypothesis that was not met at any time.
+pub enum Mode {
+    /// All failures, including tolerances of method probes, actions that report failure, and a hypothesis that was not
+    /// met at any time.
     #[default]
     Strict,
-    /// As the Chaos Toolkit does, with all that it overlooks.
+    /// Only those that the Chaos Toolkit counts.
     Compat,
 }
 
-/// Values from outside of the experiment, which win over its own.
+/// Overrides for the experiment's own values.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Variables {
     /// For `configuration`.
     pub configuration: Map<String, Value>,
     /// For `secrets`.
     pub secrets: Map<String, Value>,
-    /// Variables of the environment, for entries of type `env` and the processes that are run.
+    /// Environment variables, for entries of type `env` and for child processes.
     pub environment: Vec<(String, String)>,
 }
 
-/// How an experiment is run.
+/// Options of a run.
 #[derive(Debug, Clone)]
 pub struct RunOptions {
-    /// How the outcome is judged.
-    pub judging: Judging,
-    /// Whether the experiment is looked at before it is run.
+    /// Which failures count.
+    pub mode: Mode,
+    /// Whether to validate the experiment first.
     pub validate: bool,
-    /// When the hypothesis is checked; what the experiment says, when absent.
+    /// When the hypothesis is checked. Defaults to the experiment's setting.
     pub hypothesis_strategy: Option<HypothesisStrategy>,
-    /// When the rollbacks are played; what the experiment says, when absent.
+    /// When the rollbacks run. Defaults to the experiment's setting.
     pub rollback_strategy: Option<RollbackStrategy>,
     /// Pause between two checks while the method runs, seconds.
     pub hypothesis_frequency: f64,
-    /// Whether the first check that is not met while the method runs ends the experiment.
+    /// Whether the first failed check during the method ends the experiment.
     pub fail_fast: bool,
-    /// What is left out.
+    /// The parts to skip.
     pub dry: Option<Dry>,
-    /// Values from outside.
+    /// Overrides.
     pub variables: Variables,
-    /// Whether certificates of https servers are looked at, unless a provider says otherwise.
+    /// Whether to verify TLS certificates, unless a provider overrides it.
     pub verify_tls: bool,
 }
 
 impl Default for RunOptions {
     fn default() -> Self {
         Self {
-            judging: Judging::default(),
+            mode: Mode::default(),
             validate: true,
             hypothesis_strategy: None,
             rollback_strategy: None,

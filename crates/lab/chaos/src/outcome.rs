@@ -1,4 +1,4 @@
-//! How a run is judged, and what its exit code is.
+//! The outcome of a run and its exit code.
 
 use std::fmt;
 
@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::Finding;
 use crate::journal::{Journal, Status};
-use crate::options::Judging;
+use crate::options::Mode;
 
-/// What a run comes to.
+/// The outcome of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// All good.
+    /// Nothing failed.
     Passed,
-    /// Not good, as the Chaos Toolkit sees it: not completed, or deviated.
+    /// Failed by the Chaos Toolkit's rule: not completed, or deviated.
     Failed,
     /// The hypothesis was not met before the method, which was not run.
     GateFailed,
@@ -27,7 +27,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// The exit code for it.
+    /// The process exit code.
     #[must_use]
     pub fn exit_code(self) -> u8 {
         match self {
@@ -40,10 +40,10 @@ impl Outcome {
         }
     }
 
-    /// As the Chaos Toolkit sees it, or by the strict verdicts.
-    pub(crate) fn of(judging: Judging, journal: &Journal) -> Self {
+    /// The outcome by the Chaos Toolkit's rule, or by the strict verdicts.
+    pub(crate) fn of(mode: Mode, journal: &Journal) -> Self {
         let status = journal.status.unwrap_or(Status::Completed);
-        if judging == Judging::Compat {
+        if mode == Mode::Compat {
             let good = status == Status::Completed && !journal.deviated;
             return if good { Self::Passed } else { Self::Failed };
         }
@@ -76,57 +76,48 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// What a verdict is about.
+/// The part of the experiment that failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum VerdictKind {
     /// The hypothesis before the method.
     Gate,
-    /// The hypothesis while or after the method.
+    /// The hypothesis during or after the method.
     Deviation,
     /// An activity of the method or the rollbacks.
     Activity,
 }
 
-/// Something that was judged to be wrong.
+/// A failure found in strict mode.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// What it is about.
+    /// The part that failed.
     pub kind: VerdictKind,
     /// The activity.
     pub activity: String,
-    /// What is wrong, a sentence.
+    /// The failure, as a sentence.
     pub message: String,
 }
 
-/// What a run leaves behind.
+/// The result of a run.
 #[derive(Debug)]
 pub struct RunReport {
-    /// What was done.
+    /// The journal.
     pub journal: Journal,
-    /// What it comes to.
+    /// The outcome.
     pub outcome: Outcome,
 }
 
-/// Why there is no journal.
-#[derive(Debug)]
+/// Why a run produced no journal.
+#[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// The experiment is not valid. The lines of the log have said so.
+    /// The experiment is invalid. The findings have been logged.
+    #[error("{}", match .0.as_slice() {
+        [one] => one.to_string(),
+        many => format!("the experiment has {} errors", many.len()),
+    })]
     Invalid(Vec<Finding>),
-    /// What the Chaos Toolkit would end with a stack trace for.
+    /// An error on which the Chaos Toolkit exits with a stack trace.
+    #[error("{0}")]
     Crashed(String),
 }
-
-impl fmt::Display for RunError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Invalid(findings) => match findings.as_slice() {
-                [one] => write!(f, "{one}"),
-                many => write!(f, "the experiment has {} errors", many.len()),
-            },
-            Self::Crashed(message) => f.write_str(message),
-        }
-    }
-}
-
-impl std::error::Error for RunError {}

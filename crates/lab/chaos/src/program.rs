@@ -1,17 +1,17 @@
-//! Names that stand for a program of the caller's instead of a file on the PATH.
+//! Built-in program names, which the caller resolves instead of the PATH.
 
 use std::ffi::OsString;
 use std::fmt;
 use std::path::PathBuf;
 
-/// A program that a built-in name stands for.
+/// The command behind a built-in name.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Program {
     /// The executable.
     pub program: PathBuf,
     /// Arguments before those of the experiment.
     pub leading: Vec<OsString>,
-    /// Variables that its environment gets besides the inherited ones.
+    /// Environment variables added to the inherited ones.
     pub env: Vec<(OsString, OsString)>,
 }
 
@@ -25,13 +25,13 @@ impl fmt::Debug for Program {
     }
 }
 
-/// What is built in: a provider's `path` is asked for here first, the PATH comes second.
+/// Resolves a provider's `path` before the PATH is searched.
 pub trait Programs: Send + Sync + fmt::Debug {
-    /// The program that this `path` stands for; nothing when the name is not built in.
+    /// The command for `path`; `None` when the name is not built in.
     fn resolve(&self, path: &str) -> Option<Program>;
 }
 
-/// Nothing is built in.
+/// No built-in programs.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NoPrograms;
 

@@ -1,4 +1,4 @@
-//! Values as Python sees them, because experiments were written for it: equality, truth, texts.
+//! Python's semantics for JSON values, which experiments rely on: equality, truthiness and formatting.
 
 use std::cmp::Ordering;
 
@@ -106,7 +106,7 @@ pub(crate) fn equal(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// Which is less; nothing when Python would refuse to compare them.
+/// Compares two values; `None` where Python raises a `TypeError`.
 pub(crate) fn order(a: &Value, b: &Value) -> Option<Ordering> {
     match (a, b) {
         (Value::String(a), Value::String(b)) => Some(a.cmp(b)),

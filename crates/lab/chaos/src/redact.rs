@@ -5,40 +5,39 @@ use serde_json::{Map, Value};
 use crate::limits::SECRET_LENGTH_MIN;
 use crate::python;
 
-const INSTEAD: &str = "********";
+const MASK: &str = "********";
 
-/// Knows the secrets of an experiment.
+/// Replaces an experiment's secrets in strings and values.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Redactor {
     secrets: Vec<String>,
 }
 
 impl Redactor {
-    /// Every value among the secrets.
+    /// Collects every secret value.
     pub(crate) fn of(secrets: &Map<String, Value>) -> Self {
         let mut found = Vec::new();
         for value in secrets.values() {
             collect(value, &mut found);
         }
         found.retain(|secret| secret.chars().count() >= SECRET_LENGTH_MIN);
-        // A secret within another one has to come after it.
+        // Longest first, because one secret may contain another.
         found.sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
         found.dedup();
         Self { secrets: found }
     }
 
-    /// The text without secrets.
     pub(crate) fn text(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for secret in &self.secrets {
             if text.contains(secret) {
-                text = text.replace(secret, INSTEAD);
+                text = text.replace(secret, MASK);
             }
         }
         text
     }
 
-    /// The value without secrets, in names of maps, too.
+    /// Redacts a value, including map keys.
     pub(crate) fn value(&self, value: &Value) -> Value {
         if self.secrets.is_empty() {
             return value.clone();
@@ -50,7 +49,7 @@ impl Redactor {
                 map.iter().map(|(name, value)| (self.text(name), self.value(value))).collect(),
             ),
             Value::Number(number) if self.secrets.contains(&python::number_text(number)) => {
-                Value::String(INSTEAD.to_owned())
+                Value::String(MASK.to_owned())
             }
             other => other.clone(),
         }
@@ -63,7 +62,7 @@ fn collect(value: &Value, into: &mut Vec<String>) {
         Value::Object(map) => map.values().for_each(|value| collect(value, into)),
         Value::String(text) => {
             into.push(text.clone());
-            // As it looks within a text that is JSON.
+            // The secret as it appears inside a JSON string.
             let escaped = Value::String(text.clone()).to_string();
             into.push(escaped.trim_matches('"').to_owned());
             into.push(text.trim().to_owned());
@@ -84,7 +83,7 @@ mod tests {
         let secrets = json!({"g": {"a": "hunter2", "b": 123_456, "c": "x", "d": "hunter2hunter2", "e": "q\"q\"q"}});
         let redactor = Redactor::of(secrets.as_object().expect("a map"));
         let value = json!({"hunter2": ["<hunter2>", 123_456, "123456", "x", "hunter2hunter2", "{\"a\":\"q\\\"q\\\"q\"}"]});
-        let expected = json!({INSTEAD: [format!("<{INSTEAD}>"), INSTEAD, INSTEAD, "x", INSTEAD, format!("{{\"a\":\"{INSTEAD}\"}}")]});
+        let expected = json!({MASK: [format!("<{MASK}>"), MASK, MASK, "x", MASK, format!("{{\"a\":\"{MASK}\"}}")]});
         assert_eq!(redactor.value(&value), expected);
     }
 }

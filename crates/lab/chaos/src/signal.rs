@@ -1,4 +1,4 @@
-//! Signals to a run. The caller listens to those of the process and hands them in.
+//! Signals to a run. The caller handles the process's signals and forwards them.
 
 use std::sync::Arc;
 
@@ -6,50 +6,50 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::limits::SIGNALS_MAX;
 
-/// A wish to end the run early.
+/// A request to end the run early.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
     /// SIGINT: Ctrl-C.
     Interrupt,
     /// SIGTERM.
     Terminate,
-    /// SIGUSR1: leave, rollbacks as the strategy says.
-    Leave,
-    /// SIGUSR2: leave at once, without rollbacks and without waiting for what runs in the background.
-    LeaveNow,
+    /// SIGUSR1: exit, with rollbacks according to the strategy.
+    Exit,
+    /// SIGUSR2: exit at once, without rollbacks and without waiting for background activities.
+    ExitNow,
 }
 
-/// The end that the caller holds.
+/// The sending half, held by the caller.
 #[derive(Debug, Clone)]
 pub struct SignalSender(mpsc::Sender<Signal>);
 
 impl SignalSender {
-    /// Hands a signal to the run. `false` when it is lost: the run is over, or has many to see to.
+    /// Sends a signal. Returns `false` if the run is over or its queue is full.
     #[must_use]
     pub fn send(&self, signal: Signal) -> bool {
         self.0.try_send(signal).is_ok()
     }
 }
 
-/// The end that the run listens to.
+/// The receiving half, held by the run.
 #[derive(Debug, Clone)]
 pub struct Signals(Arc<Mutex<mpsc::Receiver<Signal>>>);
 
 impl Signals {
-    /// Both ends.
+    /// Creates both halves.
     #[must_use]
     pub fn channel() -> (SignalSender, Self) {
         let (sender, receiver) = mpsc::channel(SIGNALS_MAX);
         (SignalSender(sender), Self(Arc::new(Mutex::new(receiver))))
     }
 
-    /// There are never any.
+    /// A receiver that never gets a signal.
     #[must_use]
     pub fn none() -> Self {
         Self::channel().1
     }
 
-    /// Waits for the next one; for ever when there is nobody left who could send any.
+    /// Waits for the next signal; forever once all senders are dropped.
     pub(crate) async fn next(&self) -> Signal {
         match self.0.lock().await.recv().await {
             Some(signal) => signal,

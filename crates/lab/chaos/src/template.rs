@@ -6,28 +6,26 @@ use serde_json::{Map, Value};
 
 use crate::python;
 
-/// What names stand for: the configuration first, then each group of the secrets.
+/// Name lookup: the configuration first, then each group of secrets.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Names {
-    /// The configuration.
+pub(crate) struct Scope {
     pub(crate) configuration: Map<String, Value>,
     /// The secrets, by group.
     pub(crate) secrets: Map<String, Value>,
 }
 
-impl Names {
-    /// Whether nothing is known by any name.
+impl Scope {
     pub(crate) fn is_empty(&self) -> bool {
         self.configuration.is_empty() && self.secrets.is_empty()
     }
 
     fn get(&self, name: &str) -> Option<&Value> {
-        self.configuration.get(name).or_else(|| {
-            self.secrets.values().find_map(|group| group.as_object().and_then(|map| map.get(name)))
-        })
+        self.configuration
+            .get(name)
+            .or_else(|| self.secrets.values().find_map(|group| group.get(name)))
     }
 
-    /// Replaces names in every text within the value; names that nobody knows stay.
+    /// Substitutes names in every string of the value. Unknown names stay.
     pub(crate) fn substitute(&self, value: &Value) -> Value {
         match value {
             Value::String(text) => self.substitute_text(text),
@@ -41,7 +39,7 @@ impl Names {
         }
     }
 
-    /// A text that is one `${name}` and nothing else becomes the value, with its type.
+    /// A string that is exactly one `${name}` becomes the value, with its type.
     fn substitute_text(&self, text: &str) -> Value {
         if let Some(name) = only_placeholder(text)
             && let Some(value) = self.get(name)
@@ -74,26 +72,27 @@ impl Names {
     }
 }
 
-/// The name in `${name}`, when the text is nothing else.
+/// The name, if the string is exactly one `${name}`.
 pub(crate) fn only_placeholder(text: &str) -> Option<&str> {
     let name = text.strip_prefix("${")?.strip_suffix('}')?;
-    (name_length(name) == name.len() && !name.is_empty()).then_some(name)
+    (identifier_length(name) == name.len() && !name.is_empty()).then_some(name)
 }
 
-/// The name that follows a `$`, and how much of the text belongs to it.
+/// The name after a `$`, and the length of the placeholder.
 fn placeholder(after: &str) -> (Option<&str>, usize) {
     if let Some(inner) = after.strip_prefix('{') {
-        let length = name_length(inner);
+        let length = identifier_length(inner);
         if length > 0 && inner[length..].starts_with('}') {
             return (Some(&inner[..length]), length + 2);
         }
         return (None, 0);
     }
-    let length = name_length(after);
+    let length = identifier_length(after);
     if length == 0 { (None, 0) } else { (Some(&after[..length]), length) }
 }
 
-fn name_length(text: &str) -> usize {
+/// The length of the identifier at the start of a text.
+pub(crate) fn identifier_length(text: &str) -> usize {
     let is_name = |(index, c): (usize, char)| {
         c == '_' || c.is_ascii_alphabetic() || (index > 0 && c.is_ascii_digit())
     };
@@ -106,9 +105,9 @@ mod tests {
 
     use super::*;
 
-    fn names() -> Names {
+    fn scope() -> Scope {
         let as_map = |value: Value| value.as_object().cloned().expect("a map");
-        Names {
+        Scope {
             configuration: as_map(json!({"n": 5, "name": "x", "list": [1, 2], "both": "first"})),
             secrets: as_map(json!({"g": {"token": "t", "both": "second"}, "h": {"yes": true}})),
         }
@@ -131,7 +130,7 @@ mod tests {
             (json!({"a": ["${n}", 1, null]}), json!({"a": [5, 1, null]})),
             (json!("${n}${n}"), json!("55")),
         ] {
-            assert_eq!(names().substitute(&text), expected, "{text}");
+            assert_eq!(scope().substitute(&text), expected, "{text}");
         }
     }
 

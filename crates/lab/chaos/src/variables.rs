@@ -1,18 +1,18 @@
-//! Values from outside: `--var key[:type]=value` and files of variables.
+//! Overrides: `--var key[:type]=value` and variable files.
 //!
 //! `.env` values are literal, as in the Chaos Toolkit; `dotenvy` would strip quotes and expand `$NAME`.
 
 use std::path::Path;
 
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::document::{self, Language};
 use crate::options::Variables;
 
-/// Reads `key[:type]=value`; without a type the value is a text.
+/// Parses `key[:type]=value`; the default type is string.
 ///
 /// # Errors
-/// When there is no `=`, the type is unknown, or the value is none of it.
+/// When there is no `=`, the type is unknown, or the value is not of that type.
 pub fn parse_variable(text: &str) -> Result<(String, Value), String> {
     let wrong = || "var needs to be in the format name[:type]=value".to_owned();
     let (key, value) = text.split_once('=').ok_or_else(wrong)?;
@@ -23,7 +23,7 @@ pub fn parse_variable(text: &str) -> Result<(String, Value), String> {
     Ok((key.to_owned(), converted(kind, value)?))
 }
 
-/// A text as a value of the type that is named.
+/// Converts a string to the named type.
 pub(crate) fn converted(kind: Option<&str>, text: &str) -> Result<Value, String> {
     let wrong = |kind: &str| format!("'{text}' cannot be converted to {kind}");
     match kind {
@@ -65,7 +65,7 @@ impl Variables {
         {
             match read.value.get(part) {
                 None | Some(Value::Null) => {}
-                Some(Value::Object(map)) => merge(into, map),
+                Some(Value::Object(map)) => into.extend(map.clone()),
                 Some(_) => {
                     return Err(read
                         .finding(&format!("/{part}"), format!("`{part}` must be a map"))
@@ -90,21 +90,11 @@ impl Variables {
         Ok(())
     }
 
-    /// A variable of the environment: from the files, or of the process.
+    /// An environment variable, from the variable files or else from the process.
     pub(crate) fn environment(&self, name: &str) -> Option<String> {
         let own = self.environment.iter().rev().find(|(key, _)| key == name);
-        own.map(|(_, value)| value.clone()).or_else(|| process_environment(name))
-    }
-}
-
-/// Experiments name the variables they want; which ones that will be nobody can know before.
-fn process_environment(name: &str) -> Option<String> {
-    std::env::var_os(name).map(|value| value.to_string_lossy().into_owned())
-}
-
-fn merge(into: &mut Map<String, Value>, from: &Map<String, Value>) {
-    for (name, value) in from {
-        into.insert(name.clone(), value.clone());
+        own.map(|(_, value)| value.clone())
+            .or_else(|| Some(std::env::var_os(name)?.to_string_lossy().into_owned()))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The experiments that come with Skep, compiled in: `experiments/` of the repository.
+//! The built-in experiments, compiled in from the repository's `experiments/`.
 
 use serde::Deserialize;
 use serde_json::Value;
@@ -7,71 +7,33 @@ use skep_terminal::failure::Failure;
 
 const MANIFEST: &str = include_str!("../../../../experiments/manifest.yml");
 
-macro_rules! experiments {
-    ($($path:literal,)*) => {
-        /// Path and text of every experiment.
-        const EXPERIMENTS: &[(&str, &str)] = &[
-            $(($path, include_str!(concat!("../../../../experiments/", $path, "/experiment.json"))),)*
-        ];
+macro_rules! experiment {
+    ($path:literal) => {
+        (
+            $path,
+            include_str!(concat!(
+                env!("CARGO_MANIFEST_DIR"),
+                "/../../../experiments/",
+                $path,
+                "/experiment.json"
+            )),
+        )
     };
 }
 
-experiments! {
-    "production-s/deployment-distribution",
-    "production-s/deployment-distribution-bpmn",
-    "production-l/deployment-distribution",
-    "production-l/deployment-distribution-bpmn",
-    "production-s/deployment-distribution-multi-version",
-    "production-s/broker-dataloss",
-    "production-s/follower-restart",
-    "production-s/follower-terminate",
-    "production-s/leader-restart",
-    "production-s/leader-terminate",
-    "production-s/multiple-leader-restart",
-    "production-s/msg-correlation",
-    "production-s/stress-cpu-on-broker",
-    "production-s/worker-restart",
-    "production-s/job-push/gateway-restart",
-    "production-s/job-push/gateway-terminate",
-    "production-s/job-push/cluster-restart",
-    "production-s/job-push/cluster-terminate",
-    "production-s/worker-resilience/gateway-restart",
-    "production-s/worker-resilience/gateway-terminate",
-    "production-s/scaling/broker-scaling",
-    "production-s/scaling/broker-partition-scaling",
-    "production-s/scaling/kills-under-load",
-    "test/experiment",
-    "test/version-experiment",
-    "production-s/gateway-partition",
-    "production-s/high-load",
-    "production-s/process-continuation",
-    "production-s/stress-cpu-on-gateway",
-    "production-s/multiple-leader-restart-refs",
-    "production-s/broker-outage",
-    "production-s/zeebe-9877/acknowledgement-lost",
-    "production-s/zeebe-9877/acknowledgement-delayed",
-    "production-s/zeebe-9877/fail-over-after-delivery",
-    "production-s/exporter-outage",
-    "production-s/view-outage",
-    "production-s/disaster/disk-replacement",
-    "production-s/disaster/region-loss",
-    "production-s/disaster/restore",
-    "production-s/disaster/snapshot",
-    "production-s/broken-link",
-}
+/// Path and text of every experiment. `build.rs` generates the list from the manifest.
+const EXPERIMENTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/experiments.rs"));
 
-/// An experiment, as the manifest names it.
+/// An experiment's entry in the manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Entry {
     pub(crate) path: String,
     #[serde(default)]
     pub(crate) cluster_plans: Vec<String>,
-    /// Only for clusters that follow this version of Zeebe or a later one, `major.minor`.
-    #[serde(default)]
+    /// The lowest Zeebe version that it applies to, `major.minor`.
     pub(crate) min_version: Option<String>,
-    /// Only up to this version.
-    #[serde(default)]
+    /// The highest version that it applies to.
     pub(crate) max_version: Option<String>,
 }
 
@@ -80,7 +42,6 @@ struct Manifest {
     experiments: Vec<Entry>,
 }
 
-/// Reads a manifest.
 pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, Failure> {
     let wrong = |error: String| Failure::Usage(format!("the manifest cannot be read: {error}"));
     let parsed = yaml::read(text, Version::V1_2)
@@ -90,12 +51,12 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Entry>, Failure> {
     Ok(manifest.experiments)
 }
 
-/// Those that are built in.
+/// The entries of the built-in manifest.
 pub(crate) fn built_in() -> Result<Vec<Entry>, Failure> {
     parse(MANIFEST)
 }
 
-/// The text of one that is built in.
+/// The text of a built-in experiment.
 pub(crate) fn text(path: &str) -> Option<&'static str> {
     EXPERIMENTS.iter().find(|(known, _)| *known == path).map(|(_, text)| *text)
 }
@@ -106,8 +67,7 @@ pub(crate) fn plan_name(plan: &str) -> String {
 }
 
 impl Entry {
-    /// Whether it is for this plan and for clusters that follow this version. Of an unknown version only those without
-    /// bounds are.
+    /// Whether it applies to this plan and Zeebe version. If the version is unknown, only entries without bounds apply.
     pub(crate) fn is_for(&self, plan: &str, version: &str) -> bool {
         let version = minor(version);
         let is_bounded = |bound: &Option<String>, holds: fn(Minor, Minor) -> bool| {
@@ -123,19 +83,32 @@ impl Entry {
 /// Major and minor version.
 type Minor = (u32, u32);
 
-/// That of `8.9.0-alpha1`.
+/// Parses a version such as `8.9.0-alpha1`.
 fn minor(version: &str) -> Option<Minor> {
     let mut parts = version.split(['.', '-']);
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
-/// The documents of a plan with their paths, for processes that run them on a cluster that follows this version.
+/// The paths and documents of the experiments for a plan and a Zeebe version.
 pub(crate) fn documents_of(plan: &str, version: &str) -> Vec<(String, Value)> {
     let entries = built_in().unwrap_or_default().into_iter();
     let entries = entries.filter(|entry| entry.is_for(plan, version));
     let read =
         |entry: Entry| Some((entry.path.clone(), serde_json::from_str(text(&entry.path)?).ok()?));
     entries.filter_map(read).collect()
+}
+
+/// The arguments of an activity's provider. Values that are not strings are written as JSON.
+pub(crate) fn arguments(provider: &Value) -> Vec<String> {
+    let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    provider["arguments"].as_array().into_iter().flatten().map(word).collect()
+}
+
+/// Whether a command line starts with one of these commands.
+pub(crate) fn is_one_of(commands: &[&str], arguments: &[String]) -> bool {
+    commands.iter().any(|command| {
+        command.split(' ').eq(arguments.iter().take(command.split(' ').count()).map(String::as_str))
+    })
 }
 
 #[cfg(test)]

@@ -6,6 +6,8 @@
 //! | [`command`] | arguments and output of `skep cluster`, `chaos`, `zbchaos` and `testbench` |
 //! | [`cluster`] | starts the nodes of a local cluster, one process each; injects and heals faults |
 //! | [`kubernetes`] | finds, reaches and replaces the pods of a Helm release |
+//! | `target` | the cluster under test, wherever it runs: its ports, gateways, readiness and faults |
+//! | `runner` | runs an experiment or one of its steps as a child process |
 //! | [`zbchaos`] | zbchaos-compatible commands and arguments |
 //! | [`suite`], [`soak`] | run the experiments of a plan, or random ones, against a cluster |
 //! | `witness` | a client beside each experiment, which tracks every acknowledged request |
@@ -21,10 +23,13 @@
 #![cfg(target_os = "linux")]
 
 mod automation;
+mod chart;
 pub mod cluster;
 pub mod command;
 pub mod evidence;
 mod experiments;
+mod files;
+mod glob;
 #[cfg(feature = "kubernetes")]
 pub mod kubernetes;
 #[cfg(not(feature = "kubernetes"))]
@@ -33,8 +38,11 @@ pub mod kubernetes;
 pub mod lock_file;
 mod quiet;
 mod response;
+mod retry;
+mod runner;
 pub mod soak;
 pub mod suite;
+mod target;
 pub mod testbench;
 mod witness;
 pub mod zbchaos;

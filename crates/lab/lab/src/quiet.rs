@@ -1,9 +1,7 @@
-//! Quiet between processes: a verification that needs a cluster at rest asks for it, and the witness
-//! of a suite or a soak (`witness`) sends nothing meanwhile.
+//! Pauses the witness's traffic, across processes, while a verification needs an idle cluster.
 //!
-//! Two files, and the locks of the operating system on them, which end with their processes: who
-//! needs quiet locks the first and waits for the second; the witness keeps the second locked as long
-//! as anything of it is under way.
+//! It uses two file locks, which the operating system releases when a process exits. The verifier locks the first and
+//! waits for the second. The witness holds the second while it has work in flight.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -12,93 +10,93 @@ use std::time::{Duration, Instant};
 
 use skep_terminal::failure::Failure;
 
+use crate::files;
 use crate::lock_file;
 
-/// The variable that names the folder of the two files; without it nobody makes noise.
-pub(crate) const QUIET_VARIABLE: &str = "SKEP_CHAOS_QUIET";
+/// The environment variable that names the folder of the lock files. Unset when there is no witness.
+const QUIET_VARIABLE: &str = "SKEP_CHAOS_QUIET";
 
-/// Locked by who needs quiet.
+/// Locked by the verifier.
 const WANTED: &str = "wanted.lock";
 
-/// Locked by who makes noise.
-const NOISE: &str = "noise.lock";
+/// Locked by the witness.
+const TRAFFIC: &str = "noise.lock";
 
-/// How long the noise may take to end: a partition may have to heal first.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Timeout for the traffic to drain: a partition may have to recover first.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Pause between two looks.
-const LOOK_PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// It is quiet as long as this is held.
+/// The witness stays paused while this is held.
 #[must_use]
 pub(crate) struct Quiet {
     _wanted: Option<File>,
 }
 
 impl Quiet {
-    /// Asks for quiet where the environment says that there may be noise, and waits for it.
+    /// Pauses the witness named by the environment, if any, and waits for its traffic to drain.
     ///
     /// # Errors
-    /// 7 when it does not become quiet.
+    /// Exit code 7 when it does not drain in time.
     pub(crate) fn of_environment() -> Result<Self, Failure> {
         match std::env::var_os(QUIET_VARIABLE) {
             None => Ok(Self { _wanted: None }),
-            Some(folder) => Self::ask(Path::new(&folder), PATIENCE),
+            Some(folder) => Self::ask(Path::new(&folder), TIMEOUT),
         }
     }
 
-    fn ask(folder: &Path, patience: Duration) -> Result<Self, Failure> {
+    fn ask(folder: &Path, timeout: Duration) -> Result<Self, Failure> {
         let began = Instant::now();
         let wanted = open(folder, WANTED)?;
-        let noise = open(folder, NOISE)?;
-        while wanted.try_lock().is_err() || noise.try_lock().is_err() {
-            if began.elapsed() > patience {
+        let traffic = open(folder, TRAFFIC)?;
+        while wanted.try_lock().is_err() || traffic.try_lock().is_err() {
+            if began.elapsed() > timeout {
                 return Err(Failure::guided(
                     7,
-                    format!("the witness did not become idle within {patience:?}"),
+                    format!("the witness did not become idle within {timeout:?}"),
                     "An acknowledged request has not completed: see the report.",
                 ));
             }
-            std::thread::sleep(LOOK_PAUSE);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(Self { _wanted: Some(wanted) })
     }
 }
 
-/// The side that makes noise.
-pub(crate) struct Noise {
+/// The witness's side of the protocol.
+pub(crate) struct Traffic {
     folder: PathBuf,
     wanted: File,
-    noise: File,
+    traffic: File,
 }
 
-impl Noise {
-    /// In this folder, which is made.
+impl Traffic {
+    /// Creates the folder if necessary.
     pub(crate) fn new(folder: &Path) -> Result<Self, Failure> {
-        std::fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
-        let (wanted, noise) = (open(folder, WANTED)?, open(folder, NOISE)?);
-        Ok(Self { folder: folder.to_owned(), wanted, noise })
+        files::create_dir(folder)?;
+        let (wanted, traffic) = (open(folder, WANTED)?, open(folder, TRAFFIC)?);
+        Ok(Self { folder: folder.to_owned(), wanted, traffic })
     }
 
-    /// What [`QUIET_VARIABLE`] is to be for those who may need quiet.
-    pub(crate) fn variable(&self) -> OsString {
-        self.folder.clone().into()
+    /// The value of [`QUIET_VARIABLE`] for child processes.
+    pub(crate) fn variable(&self) -> (&'static str, OsString) {
+        (QUIET_VARIABLE, self.folder.clone().into())
     }
 
-    /// Begins to make noise, or goes on; false when somebody needs quiet.
+    /// Starts or continues traffic; `false` when a verifier has requested a pause.
     pub(crate) fn may_begin(&self) -> bool {
         if self.wanted.try_lock_shared().is_err() {
             return false;
         }
-        let begun = self.noise.try_lock_shared().is_ok();
+        let begun = self.traffic.try_lock_shared().is_ok();
         let _ = self.wanted.unlock();
         begun
     }
 
-    /// Nothing is under way any more.
+    /// Signals that nothing is in flight.
     pub(crate) fn end(&self) {
-        // One that is not locked is quiet already.
-        let _ = self.noise.unlock();
+        // It may be unlocked already.
+        let _ = self.traffic.unlock();
     }
 }
 
@@ -114,14 +112,14 @@ mod tests {
     #[test]
     fn noise_ends_before_it_is_quiet_and_does_not_begin_before_it_is_over() {
         let folder = tempfile::tempdir().expect("a folder");
-        let noise = Noise::new(folder.path()).expect("made");
-        assert!(noise.may_begin() && noise.may_begin());
+        let traffic = Traffic::new(folder.path()).expect("made");
+        assert!(traffic.may_begin() && traffic.may_begin());
         let refused = Quiet::ask(folder.path(), Duration::ZERO).err().expect("there is noise");
         assert_eq!(refused.exit_code(), 7);
-        noise.end();
+        traffic.end();
         let quiet = Quiet::ask(folder.path(), Duration::ZERO).expect("quiet");
-        assert!(!noise.may_begin());
+        assert!(!traffic.may_begin());
         drop(quiet);
-        assert!(noise.may_begin());
+        assert!(traffic.may_begin());
     }
 }

@@ -8,7 +8,7 @@ use crate::limits::DEPTH_MAX;
 
 type Failure = (Position, String);
 
-/// Reads one value and nothing after it.
+/// Parses exactly one value.
 pub(super) fn read(text: &str) -> Result<(Value, Positions), Failure> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut reader = Reader {
@@ -19,7 +19,6 @@ pub(super) fn read(text: &str) -> Result<(Value, Positions), Failure> {
         positions: Positions::new(),
         depth: 0,
     };
-    reader.skip_space();
     let value = reader.value()?;
     reader.skip_space();
     if reader.rest.is_empty() {
@@ -70,20 +69,18 @@ impl Reader<'_> {
         }
     }
 
-    fn expect(&mut self, wanted: char, message: &str) -> Result<(), Failure> {
-        if self.peek() == Some(wanted) {
-            self.next();
-            Ok(())
-        } else {
-            Err(self.failure(message))
-        }
+    /// Consumes `wanted` if it is the next character after whitespace.
+    fn take(&mut self, wanted: char) -> bool {
+        self.skip_space();
+        self.peek() == Some(wanted) && self.next().is_some()
     }
 
     fn value(&mut self) -> Result<Value, Failure> {
+        self.skip_space();
         self.positions.insert(self.path.clone(), self.here());
         match self.peek() {
-            Some('{') => self.nested(Self::object),
-            Some('[') => self.nested(Self::array),
+            Some('{') => self.object(),
+            Some('[') => self.array(),
             Some('"') => self.string().map(Value::String),
             Some('-' | '0'..='9') => self.number(),
             Some('t') => self.word("true", Value::Bool(true)),
@@ -94,83 +91,61 @@ impl Reader<'_> {
         }
     }
 
-    fn nested(
+    /// Reads the comma-separated members from an opening bracket up to `close`.
+    fn members(
         &mut self,
-        read: impl FnOnce(&mut Self) -> Result<Value, Failure>,
-    ) -> Result<Value, Failure> {
+        close: char,
+        mut member: impl FnMut(&mut Self) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
             return Err(self.failure(&format!("nested deeper than {DEPTH_MAX} levels")));
         }
         self.next();
-        let value = read(self);
+        let mut is_first = true;
+        while !self.take(close) {
+            if !std::mem::take(&mut is_first) && !self.take(',') {
+                return Err(self.failure(&format!("expected ',' or '{close}'")));
+            }
+            member(self)?;
+        }
         self.depth -= 1;
-        value
+        Ok(())
+    }
+
+    /// Reads the value of a member, below the current path.
+    fn child(&mut self, name: &str) -> Result<Value, Failure> {
+        let length = self.path.len();
+        self.path.extend(["/", name]);
+        let value = self.value()?;
+        self.path.truncate(length);
+        Ok(value)
     }
 
     fn object(&mut self) -> Result<Value, Failure> {
         let mut map = Map::new();
-        self.skip_space();
-        if self.peek() == Some('}') {
-            self.next();
-            return Ok(Value::Object(map));
-        }
-        loop {
-            self.skip_space();
-            if self.peek() != Some('"') {
-                return Err(self.failure("expected a key in double quotes"));
+        self.members('}', |reader| {
+            reader.skip_space();
+            if reader.peek() != Some('"') {
+                return Err(reader.failure("expected a key in double quotes"));
             }
-            let name = self.string()?;
-            self.skip_space();
-            self.expect(':', "expected ':' after the key")?;
-            self.skip_space();
-            let length = self.path.len();
-            self.path.push('/');
-            self.path.push_str(&name);
-            let value = self.value()?;
-            self.path.truncate(length);
+            let name = reader.string()?;
+            if !reader.take(':') {
+                return Err(reader.failure("expected ':' after the key"));
+            }
+            let value = reader.child(&name)?;
             map.insert(name, value);
-            self.skip_space();
-            match self.peek() {
-                Some(',') => {
-                    self.next();
-                }
-                Some('}') => {
-                    self.next();
-                    break;
-                }
-                _ => return Err(self.failure("expected ',' or '}'")),
-            }
-        }
+            Ok(())
+        })?;
         Ok(Value::Object(map))
     }
 
     fn array(&mut self) -> Result<Value, Failure> {
         let mut items = Vec::new();
-        self.skip_space();
-        if self.peek() == Some(']') {
-            self.next();
-            return Ok(Value::Array(items));
-        }
-        loop {
-            self.skip_space();
-            let length = self.path.len();
-            self.path.push_str(&format!("/{}", items.len()));
-            let value = self.value()?;
-            self.path.truncate(length);
-            items.push(value);
-            self.skip_space();
-            match self.peek() {
-                Some(',') => {
-                    self.next();
-                }
-                Some(']') => {
-                    self.next();
-                    break;
-                }
-                _ => return Err(self.failure("expected ',' or ']'")),
-            }
-        }
+        self.members(']', |reader| {
+            items.push(reader.child(&items.len().to_string())?);
+            Ok(())
+        })?;
         Ok(Value::Array(items))
     }
 
@@ -240,7 +215,7 @@ impl Reader<'_> {
                 return Ok(char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER));
             }
         }
-        // Half of a pair is no character.
+        // A lone surrogate is not a character.
         Ok(char::from_u32(first).unwrap_or(char::REPLACEMENT_CHARACTER))
     }
 

@@ -1,5 +1,4 @@
-//! Experiments as files have them: read with the place of every value, so that whoever finds something wrong
-//! can say where.
+//! Experiment documents, parsed with the source position of every value for error messages.
 
 pub(crate) mod check;
 mod json;
@@ -9,6 +8,7 @@ use std::fmt;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use std::str::FromStr;
 
 use serde_json::Value;
 
@@ -16,18 +16,21 @@ use crate::limits::DOCUMENT_BYTES_MAX;
 use crate::yaml::{self, Version};
 pub use crate::yaml::{Position, Positions};
 
-/// An experiment, read but not checked.
+/// The JSON pointers of the lists of activities.
+pub const ACTIVITY_LISTS: [&str; 3] = ["/steady-state-hypothesis/probes", "/method", "/rollbacks"];
+
+/// An experiment, parsed but not validated.
 #[derive(Debug, Clone)]
 pub struct Document {
-    /// Where it comes from, as messages name it.
+    /// The file name or URL, for messages.
     pub name: String,
-    /// What it says.
+    /// The parsed content.
     pub value: Value,
     positions: Positions,
 }
 
 impl Document {
-    /// The place of a value, or of the nearest one around it that is there.
+    /// The position of a value, or of its nearest existing ancestor.
     pub(crate) fn position(&self, path: &str) -> Option<Position> {
         let mut path = path;
         loop {
@@ -49,16 +52,16 @@ impl Document {
     }
 }
 
-/// Something that is wrong with an experiment.
+/// A validation error or warning.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
-    /// The file, as it was named.
+    /// The file name as given.
     pub file: String,
-    /// Where in it.
+    /// The position in the file.
     pub position: Option<Position>,
-    /// What is wrong; in the words of the Chaos Toolkit where it finds the same.
+    /// The message, worded like the Chaos Toolkit's where it has the same check.
     pub message: String,
-    /// Whether the experiment can be run nonetheless.
+    /// Whether the experiment can still run.
     pub warning: bool,
 }
 
@@ -71,53 +74,55 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Why an experiment cannot be read.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// Why an experiment cannot be loaded.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct LoadError(pub String);
 
-impl fmt::Display for LoadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for LoadError {}
-
-/// The activity that a reference means: a later one of the same name wins, and the hypothesis over the method.
+/// Resolves a `ref`. A later activity of the same name wins, and the hypothesis wins over the method.
 pub(crate) fn referenced<'a>(experiment: &'a Value, name: &str) -> Option<&'a Value> {
-    let probes = experiment.get("steady-state-hypothesis").and_then(|h| h.get("probes"));
-    let list = |value: Option<&'a Value>| value.and_then(Value::as_array).into_iter().flatten();
-    list(experiment.get("method"))
-        .chain(list(probes))
-        .rfind(|activity| activity.get("name").and_then(Value::as_str) == Some(name))
+    let mut candidates = items(&experiment["method"]).iter().chain(probes(experiment));
+    candidates.rfind(|activity| activity["name"] == name)
 }
 
-/// Every activity with the path to it: of the hypothesis, the method, the rollbacks.
-pub(crate) fn activities(experiment: &Value) -> impl Iterator<Item = (String, &Value)> {
-    let probes = experiment.get("steady-state-hypothesis").and_then(|h| h.get("probes"));
-    [
-        ("/steady-state-hypothesis/probes", probes),
-        ("/method", experiment.get("method")),
-        ("/rollbacks", experiment.get("rollbacks")),
-    ]
-    .into_iter()
-    .flat_map(|(path, list)| {
-        let items = list.and_then(Value::as_array).into_iter().flatten().enumerate();
+/// The items of a list; none for any other value.
+pub(crate) fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The probes of the steady-state hypothesis.
+pub(crate) fn probes(experiment: &Value) -> &[Value] {
+    items(&experiment["steady-state-hypothesis"]["probes"])
+}
+
+/// The strategy that the experiment sets for `hypothesis` or `rollbacks`.
+pub(crate) fn strategy<T: FromStr<Err = String> + Default>(
+    experiment: &Value,
+    part: &str,
+) -> Result<T, String> {
+    let strategy = experiment["runtime"][part].get("strategy");
+    strategy.map_or(Ok(T::default()), |it| it.as_str().unwrap_or("").parse())
+}
+
+/// Every activity of the hypothesis, the method and the rollbacks, with its JSON pointer.
+pub fn activities(experiment: &Value) -> impl Iterator<Item = (String, &Value)> {
+    ACTIVITY_LISTS.into_iter().flat_map(|path| {
+        let items = experiment.pointer(path).map_or(&[][..], items).iter().enumerate();
         items.map(move |(index, activity)| (format!("{path}/{index}"), activity))
     })
 }
 
-/// What a text is written in.
+/// The format of a document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
     /// JSON.
     Json,
-    /// YAML, read as the Chaos Toolkit does: version 1.1.
+    /// YAML 1.1, as the Chaos Toolkit reads it.
     Yaml,
 }
 
 impl Language {
-    /// By the end of a file's name, in capital or small letters.
+    /// The format for a file's extension, ignoring case.
     #[must_use]
     pub fn of(path: &Path) -> Option<Self> {
         match path.extension()?.to_str()?.to_ascii_lowercase().as_str() {
@@ -128,10 +133,10 @@ impl Language {
     }
 }
 
-/// Reads a text.
+/// Parses a document.
 ///
 /// # Errors
-/// When it is not written in its language; the message has the place.
+/// On a syntax error; the message has its position.
 pub fn read(name: &str, text: &str, language: Language) -> Result<Document, LoadError> {
     let outcome = match language {
         Language::Json => json::read(text).map_err(|(at, message)| {
@@ -156,10 +161,10 @@ pub fn read(name: &str, text: &str, language: Language) -> Result<Document, Load
     }
 }
 
-/// Reads a file.
+/// Reads and parses a file.
 ///
 /// # Errors
-/// When it is not there, too large, or not written in what its name says.
+/// When it is missing, too large, or not in the format of its extension.
 pub fn load(path: &Path) -> Result<Document, LoadError> {
     let name = path.display().to_string();
     if !path.exists() {
@@ -171,7 +176,7 @@ pub fn load(path: &Path) -> Result<Document, LoadError> {
     read(&name, &text_of(path)?, language)
 }
 
-/// The text of a file of bounded size.
+/// Reads a file, up to the size limit.
 pub(crate) fn text_of(path: &Path) -> Result<String, LoadError> {
     let failed =
         |error: &dyn fmt::Display| LoadError(format!("cannot read {}: {error}", path.display()));

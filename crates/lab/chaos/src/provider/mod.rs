@@ -1,4 +1,4 @@
-//! Providers: how an activity is carried out.
+//! Providers, which execute activities.
 
 pub(crate) mod http;
 pub(crate) mod process;
@@ -7,9 +7,9 @@ use serde_json::Value;
 
 use crate::options::RunOptions;
 use crate::program::Programs;
-use crate::template::Names;
+use crate::template::Scope;
 
-/// Why there is no result.
+/// Why a provider returned no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Failure {
     /// The activity failed.
@@ -18,35 +18,32 @@ pub(crate) enum Failure {
     Crash(String),
 }
 
-/// A result, and what the log should say about it.
+/// A result, and an optional warning for the log.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Answer {
+pub(crate) struct Output {
     pub(crate) output: Value,
     pub(crate) warning: Option<&'static str>,
 }
 
-/// What all providers need.
+/// Shared by all providers.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Surroundings<'a> {
-    pub(crate) names: &'a Names,
+pub(crate) struct Context<'a> {
+    pub(crate) scope: &'a Scope,
     pub(crate) options: &'a RunOptions,
     pub(crate) programs: &'a dyn Programs,
 }
 
-/// Carries an activity out.
-pub(crate) async fn run(
-    activity: &Value,
-    surroundings: Surroundings<'_>,
-) -> Result<Answer, Failure> {
+/// Executes an activity.
+pub(crate) async fn run(activity: &Value, context: Context<'_>) -> Result<Output, Failure> {
     let Some(provider) = activity.get("provider") else {
         return Err(Failure::Crash("the activity has no provider".to_owned()));
     };
-    let judged = activity.get("tolerance").is_some();
-    match provider.get("type").and_then(Value::as_str) {
-        Some("process") => process::run(provider, judged, surroundings).await,
-        Some("http") => http::run(provider, judged, surroundings).await,
+    let has_tolerance = activity.get("tolerance").is_some();
+    match provider["type"].as_str() {
+        Some("process") => process::run(provider, has_tolerance, context).await,
+        Some("http") => http::run(provider, has_tolerance, context).await,
         Some("python") => Err(Failure::Crash("python providers are not supported".to_owned())),
-        // An unknown provider does nothing, and its result is nothing.
-        _ => Ok(Answer { output: Value::Null, warning: None }),
+        // An unknown provider does nothing and returns null.
+        _ => Ok(Output { output: Value::Null, warning: None }),
     }
 }

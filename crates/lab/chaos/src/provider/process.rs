@@ -1,4 +1,4 @@
-//! The process provider: runs a program and gives its exit code and what it printed.
+//! The process provider: runs a program and returns its exit code and output.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -11,29 +11,29 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
-use super::{Answer, Failure, Surroundings};
+use super::{Context, Failure, Output};
 use crate::limits::{OUTPUT_BYTES_MAX, TIMEOUT_SECONDS_MAX};
-use crate::options::Judging;
+use crate::options::Mode;
 use crate::program::Program;
 use crate::python;
 
 const WARNING: &str = "This process returned a non-zero exit code. This may indicate some error and \
                        not what you expected. Please have a look at the logs.";
 
-/// Runs the program. `judged` when the activity has a tolerance: then any exit code may be what is wanted.
+/// Runs the program. With `has_tolerance` any exit code may be the expected one, so there is no warning.
 pub(crate) async fn run(
     provider: &Value,
-    judged: bool,
-    surroundings: Surroundings<'_>,
-) -> Result<Answer, Failure> {
-    let path = provider.get("path").and_then(Value::as_str).unwrap_or("");
-    let program = program(path, surroundings).ok_or_else(|| {
+    has_tolerance: bool,
+    context: Context<'_>,
+) -> Result<Output, Failure> {
+    let path = provider["path"].as_str().unwrap_or("");
+    let program = program(path, context).ok_or_else(|| {
         Failure::Crash(format!("the program '{path}' was not found or is not executable"))
     })?;
-    let arguments = arguments(provider, surroundings)?;
-    let timeout = timeout(provider, surroundings)?;
+    let arguments = arguments(provider, context)?;
+    let timeout = timeout(provider, context)?;
     let mut command = command(&program, &arguments);
-    command.envs(surroundings.options.variables.environment.iter().map(|(k, v)| (k, v)));
+    command.envs(context.options.variables.environment.iter().map(|(k, v)| (k, v)));
     command.envs(program.env.iter().map(|(key, value)| (key, value)));
     let (status, stdout, stderr) = match timeout {
         None => execute(command).await,
@@ -45,15 +45,15 @@ pub(crate) async fn run(
         Failure::Crash(format!("cannot run {}: {error}", program.program.display()))
     })?;
     let code = status.code().unwrap_or_else(|| -status.signal().unwrap_or(0));
-    Ok(Answer {
+    Ok(Output {
         output: json!({"status": code, "stdout": decoded(stdout), "stderr": decoded(stderr)}),
-        warning: (code > 0 && !judged).then_some(WARNING),
+        warning: (code > 0 && !has_tolerance).then_some(WARNING),
     })
 }
 
-/// What the path stands for: something built in, or a file.
-fn program(path: &str, surroundings: Surroundings<'_>) -> Option<Program> {
-    surroundings.programs.resolve(path).or_else(|| {
+/// Resolves the path to a built-in program or a file.
+fn program(path: &str, context: Context<'_>) -> Option<Program> {
+    context.programs.resolve(path).or_else(|| {
         let program = which(&expand_user(path))?;
         Some(Program { program, leading: Vec::new(), env: Vec::new() })
     })
@@ -61,14 +61,14 @@ fn program(path: &str, surroundings: Surroundings<'_>) -> Option<Program> {
 
 enum Arguments {
     List(Vec<String>),
-    /// For a shell.
+    /// A command line for the shell.
     Text(String),
 }
 
-fn arguments(provider: &Value, surroundings: Surroundings<'_>) -> Result<Arguments, Failure> {
+fn arguments(provider: &Value, context: Context<'_>) -> Result<Arguments, Failure> {
     let mut arguments = provider.get("arguments").cloned().unwrap_or(Value::Array(Vec::new()));
-    if python::truth(&arguments) && !surroundings.names.is_empty() {
-        arguments = surroundings.names.substitute(&arguments);
+    if python::truth(&arguments) && !context.scope.is_empty() {
+        arguments = context.scope.substitute(&arguments);
     }
     let items = match arguments {
         Value::String(text) => return Ok(Arguments::Text(text)),
@@ -76,7 +76,7 @@ fn arguments(provider: &Value, surroundings: Surroundings<'_>) -> Result<Argumen
         Value::Object(map) => {
             map.into_iter().flat_map(|(name, value)| [Value::String(name), value]).collect()
         }
-        Value::Null if surroundings.options.judging == Judging::Strict => Vec::new(),
+        Value::Null if context.options.mode == Mode::Strict => Vec::new(),
         other => {
             return Err(Failure::Crash(format!(
                 "'{}' object is not iterable",
@@ -88,19 +88,19 @@ fn arguments(provider: &Value, surroundings: Surroundings<'_>) -> Result<Argumen
     Ok(Arguments::List(items.iter().filter(|item| given(item)).map(python::text).collect()))
 }
 
-fn timeout(provider: &Value, surroundings: Surroundings<'_>) -> Result<Option<Duration>, Failure> {
+fn timeout(provider: &Value, context: Context<'_>) -> Result<Option<Duration>, Failure> {
     let value = match provider.get("timeout") {
         None | Some(Value::Null) => return Ok(None),
         Some(value) => value,
     };
-    let strict = surroundings.options.judging == Judging::Strict;
+    let strict = context.options.mode == Mode::Strict;
     let seconds = seconds(value).filter(|_| strict || !value.is_string()).ok_or_else(|| {
         Failure::Crash(format!("timeout {} is not a number", python::representation(value)))
     })?;
     Ok(Some(Duration::from_secs_f64(seconds.clamp(0.0, TIMEOUT_SECONDS_MAX))))
 }
 
-/// A number of seconds, also as a text.
+/// Seconds, given as a number or a string.
 pub(crate) fn seconds(value: &Value) -> Option<f64> {
     let seconds = match value {
         Value::Number(number) => number.as_f64(),
@@ -140,13 +140,13 @@ fn quoted(word: &std::ffi::OsStr) -> OsString {
     quoted.map_or_else(|_| word.to_owned(), |quoted| OsString::from_vec(quoted.into_owned()))
 }
 
-/// Kills a process and all that it started, unless it is waited for in time.
+/// Kills a process group on drop, unless the process has been awaited.
 struct Group(Option<u32>);
 
 impl Drop for Group {
     fn drop(&mut self) {
         if let Some(id) = self.0 {
-            // Whoever is not there any more needs no killing.
+            // The group may be gone already.
             let _ = skep_env::kill_group(id);
         }
     }
@@ -162,7 +162,7 @@ async fn execute(mut command: Command) -> std::io::Result<(ExitStatus, Vec<u8>, 
     Ok((status, stdout?, stderr?))
 }
 
-/// Everything that comes, of which the beginning is kept.
+/// Reads a stream to its end and keeps the beginning.
 async fn drain(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8>> {
     let mut kept = Vec::new();
     if let Some(pipe) = pipe {
@@ -173,13 +173,13 @@ async fn drain(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8>>
     Ok(kept)
 }
 
-/// A text: UTF-8, or else each byte is a character.
+/// Decodes as UTF-8, falling back to Latin-1.
 fn decoded(bytes: Vec<u8>) -> String {
     String::from_utf8(bytes)
         .unwrap_or_else(|error| error.into_bytes().into_iter().map(char::from).collect())
 }
 
-/// The home folder for `~`.
+/// Expands `~` to the home folder.
 pub(crate) fn expand_user(path: &str) -> String {
     match path.strip_prefix('~') {
         Some(rest) if rest.is_empty() || rest.starts_with('/') => std::env::var_os("HOME")
@@ -188,7 +188,7 @@ pub(crate) fn expand_user(path: &str) -> String {
     }
 }
 
-/// The executable that a path or a program name means. A path stays as it was written, as with Python's `shutil.which`.
+/// Resolves a path or a program name to an executable. A path is returned as written, like Python's `shutil.which`.
 pub(crate) fn which(path: &str) -> Option<PathBuf> {
     let found = which::which(path).ok()?;
     Some(if path.contains('/') { path.into() } else { found })
@@ -199,7 +199,7 @@ mod tests {
     use super::*;
     use crate::options::RunOptions;
     use crate::program::{NoPrograms, Programs};
-    use crate::template::Names;
+    use crate::template::Scope;
 
     #[derive(Debug)]
     struct Echo;
@@ -214,18 +214,17 @@ mod tests {
         }
     }
 
-    async fn ran_with(provider: Value, judging: Judging) -> Result<Answer, Failure> {
-        let names = Names {
+    async fn ran_with(provider: Value, mode: Mode) -> Result<Output, Failure> {
+        let scope = Scope {
             configuration: json!({"n": 3, "all": ["a", "b"]}).as_object().cloned().expect("a map"),
-            ..Names::default()
+            ..Scope::default()
         };
-        let options = RunOptions { judging, ..RunOptions::default() };
-        run(&provider, false, Surroundings { names: &names, options: &options, programs: &Echo })
-            .await
+        let options = RunOptions { mode, ..RunOptions::default() };
+        run(&provider, false, Context { scope: &scope, options: &options, programs: &Echo }).await
     }
 
     async fn ran(provider: Value) -> Value {
-        ran_with(provider, Judging::Strict).await.expect("a result").output
+        ran_with(provider, Mode::Strict).await.expect("a result").output
     }
 
     #[tokio::test]
@@ -251,10 +250,10 @@ mod tests {
     async fn the_exit_code_is_the_status() {
         let exits =
             |code: &str| json!({"path": "sh", "arguments": ["-c", format!("echo e >&2; {code}")]});
-        let answer = ran_with(exits("exit 3"), Judging::Strict).await.expect("a result");
+        let answer = ran_with(exits("exit 3"), Mode::Strict).await.expect("a result");
         assert_eq!(answer.output, json!({"status": 3, "stdout": "", "stderr": "e\n"}));
         assert_eq!(answer.warning, Some(WARNING));
-        let answer = ran_with(exits("kill -9 $$$$"), Judging::Strict).await.expect("a result");
+        let answer = ran_with(exits("kill -9 $$$$"), Mode::Strict).await.expect("a result");
         assert_eq!((&answer.output["status"], answer.warning), (&json!(-9), None));
     }
 
@@ -265,7 +264,7 @@ mod tests {
         let file = folder.path().join("id");
         let script = format!("sleep 1000 & echo $! > {}; wait", file.display());
         let provider = json!({"path": "sh", "arguments": ["-c", script], "timeout": "1"});
-        let failure = ran_with(provider.clone(), Judging::Strict).await.expect_err("too long");
+        let failure = ran_with(provider.clone(), Mode::Strict).await.expect_err("too long");
         assert_eq!(
             failure,
             Failure::Failed("process activity took too long to complete".to_owned())
@@ -277,16 +276,16 @@ mod tests {
         while identity.is_some_and(|identity| identity.state() != ended) {
             tokio::task::yield_now().await;
         }
-        let crash = ran_with(provider, Judging::Compat).await.expect_err("a text is no number");
+        let crash = ran_with(provider, Mode::Compat).await.expect_err("a text is no number");
         assert!(matches!(crash, Failure::Crash(_)));
     }
 
     #[tokio::test]
     async fn what_is_not_there_is_a_crash() {
-        let names = Names::default();
+        let scope = Scope::default();
         let options = RunOptions::default();
-        let surroundings = Surroundings { names: &names, options: &options, programs: &NoPrograms };
-        let outcome = run(&json!({"path": "no-such-program"}), false, surroundings).await;
+        let context = Context { scope: &scope, options: &options, programs: &NoPrograms };
+        let outcome = run(&json!({"path": "no-such-program"}), false, context).await;
         assert!(matches!(outcome, Err(Failure::Crash(_))));
     }
 

@@ -1,4 +1,4 @@
-//! What went wrong, for whoever reads only one line: the step, and what it said.
+//! One-line failure summaries: the step and its error.
 
 use serde_json::Value;
 
@@ -6,17 +6,16 @@ use super::rows::{Row, rows};
 use crate::journal::{Journal, RunEntry};
 use crate::python;
 
-/// Lines of a program's output that a cause has; the last ones say most.
+/// Output lines in a summary; the last ones are the most informative.
 const LINES_MAX: usize = 3;
 
-/// Longest output that a cause has, characters.
+/// Longest output in a summary, characters.
 const LENGTH_MAX: usize = 300;
 
-/// How the original begins what it says of a step that gave no result.
-const ORIGINAL: &str = "chaoslib.exceptions.ActivityFailed: ";
+/// The Chaos Toolkit's prefix for the exception of a failed activity.
+const EXCEPTION_PREFIX: &str = "chaoslib.exceptions.ActivityFailed: ";
 
-/// A sentence for each thing that was judged to be wrong, or, in a journal without verdicts, for each step that did not
-/// do what it should.
+/// One sentence per verdict or, in a journal without verdicts, per failed step.
 #[must_use]
 pub fn causes(journal: &Journal) -> Vec<String> {
     let rows = rows(journal);
@@ -36,19 +35,21 @@ pub fn causes(journal: &Journal) -> Vec<String> {
     verdicts.map(|it| with(it.message.clone(), step(&it.activity))).collect()
 }
 
-/// What a step said, shortly.
+/// A step's error or output, shortened.
 pub(super) fn cause(entry: &RunEntry) -> String {
     if !entry.exception.is_empty() {
         let text = entry.exception.concat();
-        return short(text.trim().lines().last().unwrap_or_default().trim_start_matches(ORIGINAL));
+        return short(
+            text.trim().lines().last().unwrap_or_default().trim_start_matches(EXCEPTION_PREFIX),
+        );
     }
     let part = |key: &str| {
         let text = python::text(entry.output.get(key).filter(|value| python::truth(value))?);
         let text = text.trim().to_owned();
         (!text.is_empty()).then_some(text)
     };
-    if let Some(said) = part("stderr").or_else(|| part("stdout")).or_else(|| part("body")) {
-        return short(&said);
+    if let Some(text) = part("stderr").or_else(|| part("stdout")).or_else(|| part("body")) {
+        return short(&text);
     }
     match &entry.output {
         Value::Null | Value::Object(_) => String::new(),
@@ -56,7 +57,7 @@ pub(super) fn cause(entry: &RunEntry) -> String {
     }
 }
 
-/// The last lines as one, cut when they are long.
+/// Joins the last lines and truncates them.
 fn short(text: &str) -> String {
     let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
     let last = lines.get(lines.len().saturating_sub(LINES_MAX)..).unwrap_or_default().join(" ");

@@ -1,9 +1,9 @@
-//! A page for people.
+//! The HTML report.
 
 use super::causes::causes;
 use super::escaped;
 use super::rows::{Row, rows};
-use super::timeline::picture;
+use super::timeline::svg;
 use crate::journal::{Journal, State, Status};
 
 const STYLE: &str = "body{font-family:sans-serif;max-width:62rem;margin:2rem auto;padding:0 1rem;color:#222}\
@@ -11,7 +11,7 @@ table{border-collapse:collapse;width:100%}th,td{text-align:left;padding:.3rem .6
 vertical-align:top}pre{margin:0;white-space:pre-wrap;word-break:break-word;max-height:12rem;overflow:auto}\
 .good{color:#2e7d32}.bad{color:#c62828}.badge{font-weight:bold}svg{width:100%;height:auto}";
 
-/// The journal as a page that needs nothing beside it.
+/// The journal as a self-contained HTML page.
 #[must_use]
 pub fn html(journal: &Journal) -> String {
     let rows = rows(journal);
@@ -34,7 +34,7 @@ pub fn html(journal: &Journal) -> String {
     }
     page.push_str(&format!(
         "<h2>Time line</h2>\n{}\n",
-        picture(&rows, journal.duration.unwrap_or(0.0))
+        svg(&rows, journal.duration.unwrap_or(0.0))
     ));
     page.push_str(&table(&rows));
     page.push_str("</body>\n</html>\n");
@@ -71,7 +71,6 @@ fn summary(journal: &Journal) -> String {
     text
 }
 
-/// Whether nothing was wrong.
 pub(super) fn is_good(journal: &Journal) -> bool {
     journal.outcome.map_or_else(
         || journal.status == Some(Status::Completed) && !journal.deviated,
@@ -79,7 +78,7 @@ pub(super) fn is_good(journal: &Journal) -> bool {
     )
 }
 
-/// In a word or two.
+/// The outcome in a word or two.
 pub(super) fn outcome(journal: &Journal) -> String {
     match journal.outcome {
         Some(outcome) => outcome.to_string(),
@@ -88,7 +87,7 @@ pub(super) fn outcome(journal: &Journal) -> String {
     }
 }
 
-/// How a check went.
+/// The result of a hypothesis check, in words.
 pub(super) fn met(state: Option<&State>) -> &'static str {
     match state.map(|state| state.steady_state_met) {
         None => "not checked",

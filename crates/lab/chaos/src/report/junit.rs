@@ -1,4 +1,4 @@
-//! For build servers: a test suite with a case for each activity and one for the experiment.
+//! The JUnit report: a test suite with a case for each activity and one for the experiment.
 
 use super::causes::causes;
 use super::escaped;
@@ -11,44 +11,29 @@ use crate::journal::Journal;
 pub fn junit(journal: &Journal) -> String {
     let rows = rows(journal);
     let suite = escaped(journal.title());
-    // Without strict judging what happens in the method is not a failure of the experiment.
+    // Outside strict mode, failures in the method do not fail the experiment.
     let strict = journal.outcome.is_some();
     let failed =
         |phase: &str, good: bool| !good && (strict || !matches!(phase, "method" | "rollbacks"));
     let mut cases = String::new();
     let mut failures = 0;
+    let mut case = |class: &str, name: &str, time: f64, failure: Option<(&str, &str)>| {
+        let name = escaped(name);
+        cases += &format!("    <testcase classname=\"{class}\" name=\"{name}\" time=\"{time:.6}\"");
+        let Some((message, detail)) = failure else { return cases += "/>\n" };
+        failures += 1;
+        let (message, detail) = (escaped(message), escaped(detail));
+        cases += &format!(
+            ">\n      <failure message=\"{message}\">{detail}</failure>\n    </testcase>\n"
+        );
+    };
     for row in &rows {
-        cases.push_str(&format!(
-            "    <testcase classname=\"{suite}.{}\" name=\"{}\" time=\"{:.6}\"",
-            row.phase,
-            escaped(&row.name),
-            row.duration
-        ));
-        if failed(row.phase, row.good) {
-            failures += 1;
-            cases.push_str(&format!(
-                ">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
-                escaped(&row.result),
-                escaped(&row.detail)
-            ));
-        } else {
-            cases.push_str("/>\n");
-        }
+        let failure = failed(row.phase, row.good).then_some((&*row.result, &*row.detail));
+        case(&format!("{suite}.{}", row.phase), &row.name, row.duration, failure);
     }
     let time = journal.duration.unwrap_or(0.0);
-    cases.push_str(&format!(
-        "    <testcase classname=\"{suite}\" name=\"outcome\" time=\"{time:.6}\""
-    ));
-    if is_good(journal) {
-        cases.push_str("/>\n");
-    } else {
-        failures += 1;
-        cases.push_str(&format!(
-            ">\n      <failure message=\"{}\">{}</failure>\n    </testcase>\n",
-            escaped(&outcome(journal)),
-            escaped(&causes(journal).join("\n"))
-        ));
-    }
+    let (outcome, causes) = (outcome(journal), causes(journal).join("\n"));
+    case(&suite, "outcome", time, (!is_good(journal)).then_some((&outcome, &causes)));
     let tests = rows.len() + 1;
     let (start, node) = (escaped(&journal.start), escaped(&journal.node));
     format!(

@@ -1,4 +1,4 @@
-//! For tickets and pull requests.
+//! The Markdown report, for tickets and pull requests.
 
 use super::causes::causes;
 use super::html::{met, outcome};
@@ -45,7 +45,7 @@ pub fn markdown(journal: &Journal) -> String {
     text
 }
 
-/// One line, without what would end a cell or begin HTML.
+/// Escapes text for one table cell: no line breaks, cell separators or HTML.
 fn inline(text: &str) -> String {
     text.replace(['\n', '\r'], " ").replace('|', "\\|").replace('<', "&lt;")
 }

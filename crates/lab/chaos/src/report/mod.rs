@@ -1,4 +1,4 @@
-//! Reports of journals: files that need nothing beside them.
+//! Self-contained reports of a journal.
 
 mod causes;
 mod html;

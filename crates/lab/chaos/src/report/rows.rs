@@ -1,10 +1,9 @@
-//! A journal as rows: every execution of an activity, in the order in which they began.
+//! A journal as rows: one per execution of an activity, ordered by start time.
 
 use jiff::Timestamp;
-use serde_json::Value;
 
 use super::causes::cause;
-use crate::journal::{ActivityStatus, Journal, RunEntry, State};
+use crate::journal::{ActivityStatus, Journal, RunEntry, SteadyStates};
 use crate::python;
 
 /// One execution.
@@ -17,27 +16,22 @@ pub(super) struct Row {
     pub(super) start: f64,
     pub(super) duration: f64,
     pub(super) good: bool,
-    /// What came of it, a few words.
+    /// The result in a few words.
     pub(super) result: String,
-    /// What it printed, or why it failed.
+    /// The output, or the error.
     pub(super) detail: String,
-    /// The same in a line.
+    /// `detail` in one line.
     pub(super) cause: String,
 }
 
 /// Rows of all phases.
 pub(super) fn rows(journal: &Journal) -> Vec<Row> {
+    let SteadyStates { before, during, after } = &journal.steady_states;
+    let states = [("before", before.as_slice()), ("during", during), ("after", after.as_slice())];
     let mut rows = Vec::new();
-    let mut state = |phase, state: Option<&State>| {
-        for entry in state.into_iter().flat_map(|state| &state.probes) {
-            rows.push(row(journal, phase, entry));
-        }
-    };
-    state("before", journal.steady_states.before.as_ref());
-    for during in &journal.steady_states.during {
-        state("during", Some(during));
+    for (phase, states) in states {
+        rows.extend(states.iter().flat_map(|it| &it.probes).map(|it| row(journal, phase, it)));
     }
-    state("after", journal.steady_states.after.as_ref());
     rows.extend(journal.run.iter().map(|entry| row(journal, "method", entry)));
     rows.extend(journal.rollbacks.iter().map(|entry| row(journal, "rollbacks", entry)));
     rows.sort_by(|a, b| a.start.total_cmp(&b.start));
@@ -45,8 +39,8 @@ pub(super) fn rows(journal: &Journal) -> Vec<Row> {
 }
 
 fn row(journal: &Journal, phase: &'static str, entry: &RunEntry) -> Row {
-    let status = entry.output.get("status").and_then(Value::as_i64);
-    let convicted = |entry: &RunEntry| {
+    let status = entry.output["status"].as_i64();
+    let has_verdict = |entry: &RunEntry| {
         journal.verdicts.iter().any(|verdict| verdict.activity == entry.name())
             && matches!(phase, "method" | "rollbacks")
     };
@@ -55,7 +49,7 @@ fn row(journal: &Journal, phase: &'static str, entry: &RunEntry) -> Row {
         None => (false, "interrupted".to_owned()),
         Some(ActivityStatus::Failed) => (false, "failed".to_owned()),
         Some(ActivityStatus::Succeeded) if !tolerated => (false, "not in tolerance".to_owned()),
-        Some(ActivityStatus::Succeeded) if convicted(entry) => (false, "failed".to_owned()),
+        Some(ActivityStatus::Succeeded) if has_verdict(entry) => (false, "failed".to_owned()),
         Some(ActivityStatus::Succeeded) => (true, "done".to_owned()),
     };
     if let Some(status) = status {
@@ -86,7 +80,7 @@ fn detail(entry: &RunEntry) -> String {
     parts.join("\n")
 }
 
-/// Seconds between two moments of a journal.
+/// Seconds between two journal timestamps.
 fn since(start: &str, at: &str) -> f64 {
     let (Ok(start), Ok(at)) = (start.parse::<Timestamp>(), at.parse::<Timestamp>()) else {
         return 0.0;

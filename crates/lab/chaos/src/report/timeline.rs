@@ -1,4 +1,4 @@
-//! The time line of a run as a picture: a bar for each activity.
+//! The timeline of a run as SVG, with one bar per activity.
 
 use super::escaped;
 use super::rows::Row;
@@ -13,7 +13,7 @@ const TICKS: u32 = 6;
 const NAME_LENGTH_MAX: usize = 46;
 
 /// An SVG element.
-pub(super) fn picture(rows: &[Row], duration: f64) -> String {
+pub(super) fn svg(rows: &[Row], duration: f64) -> String {
     let last = rows.iter().map(|row| row.start + row.duration).fold(duration, f64::max);
     let scale = (WIDTH - NAMES_WIDTH - 20.0) / last.max(0.001);
     let count = u32::try_from(rows.len()).unwrap_or(u32::MAX);

@@ -1,4 +1,4 @@
-//! Activities that run beside the others.
+//! Background activities.
 
 use std::sync::Arc;
 
@@ -6,45 +6,53 @@ use serde_json::Value;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use super::activity::Place;
+use super::activity::Execution;
 use super::{Run, Stop};
 use crate::log::Level;
 use crate::observer::Phase;
 use crate::outcome::VerdictKind;
 use crate::python;
 
-/// What runs in the background of a phase.
+/// The background activities of one phase.
 #[derive(Default)]
 pub(super) struct Background(Vec<JoinHandle<()>>);
 
 impl Background {
-    /// Starts an activity, and waits until it has said so.
+    /// Starts an activity and waits for its first log line.
     pub(super) async fn start(&mut self, run: &Arc<Run>, activity: &Value, phase: Phase) {
         let (sender, started) = oneshot::channel();
         let (run, activity) = (run.clone(), activity.clone());
         self.0.push(skep_env::task::spawn(async move {
-            let place = Place { phase, foreground: false, started: Some(sender) };
-            if let Err(Stop::Crash(message)) = run.execute(&activity, place).await {
-                // The original says nothing at all.
-                run.say(Level::Debug, &format!("Activity failed: {message}"));
-                let name = python::text(activity.get("name").unwrap_or(&Value::Null));
+            let execution = Execution { phase, foreground: false, started: Some(sender) };
+            if let Err(Stop::Crash(message)) = run.execute(&activity, execution).await {
+                // The Chaos Toolkit logs nothing here.
+                run.log(Level::Debug, &format!("Activity failed: {message}"));
+                let name = python::text(&activity["name"]);
                 let message = format!("activity '{name}' cannot be run: {message}");
-                run.convict(VerdictKind::Activity, &name, message, true);
+                run.add_verdict(VerdictKind::Activity, &name, message, true);
             }
         }));
-        // It is dropped rather than used: either way it has begun.
+        // A dropped sender also means that the activity has started.
         let _ = started.await;
     }
 
-    /// Waits for all of it.
-    pub(super) async fn wait(&mut self) {
+    /// Waits for all activities. A signal aborts them.
+    pub(super) async fn finish(&mut self, run: &Run) -> Result<(), Stop> {
+        let waited = run.unless_signalled(true, self.wait()).await;
+        if waited.is_err() {
+            self.end().await;
+        }
+        waited
+    }
+
+    async fn wait(&mut self) {
         while let Some(task) = self.0.last_mut() {
             let _ = task.await;
             self.0.pop();
         }
     }
 
-    /// Ends all of it, and whatever it has started.
+    /// Aborts all activities and their child processes.
     pub(super) async fn end(&mut self) {
         for task in &self.0 {
             task.abort();

@@ -1,4 +1,4 @@
-//! The hypothesis while the method runs: checked again and again, beside it.
+//! Checks the hypothesis repeatedly, concurrently with the method.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,16 +15,16 @@ use crate::observer::Phase;
 use crate::outcome::VerdictKind;
 use crate::python;
 
-/// The checks that go on until they are told to finish.
+/// The running check loop.
 pub(super) struct During {
     finish: watch::Sender<bool>,
     task: JoinHandle<()>,
 }
 
 impl During {
-    /// Ends the checks, and waits for the one that is under way.
+    /// Stops the loop and waits for the check in progress.
     pub(super) async fn finish(self) {
-        // Nobody listens when it has ended by itself.
+        // The receiver is gone if the loop has already ended.
         let _ = self.finish.send(true);
         let _ = self.task.await;
     }
@@ -35,16 +35,16 @@ impl Run {
         let (finish, finished) = watch::channel(false);
         let run = self.clone();
         let task = skep_env::task::spawn(async move {
-            if let Err(Stop::Crash(message)) = run.check_again_and_again(finished).await {
+            if let Err(Stop::Crash(message)) = run.check_continuously(finished).await {
                 run.set_status(Status::Aborted);
-                run.say(Level::Critical, &message);
+                run.log(Level::Critical, &message);
             }
             run.info("Continuous steady state hypothesis terminated");
         });
         During { finish, task }
     }
 
-    async fn check_again_and_again(&self, mut finished: watch::Receiver<bool>) -> Result<(), Stop> {
+    async fn check_continuously(&self, mut finished: watch::Receiver<bool>) -> Result<(), Stop> {
         let frequency = self.options.hypothesis_frequency;
         self.info(&format!(
             "Executing the steady-state hypothesis continuously every {} seconds",
@@ -62,10 +62,10 @@ impl Run {
                 let name = last_probe(&state);
                 let message =
                     format!("Continuous steady state probe '{name}' is not in the given tolerance");
-                self.say(Level::Warning, &message);
+                self.log(Level::Warning, &message);
                 let message =
                     format!("probe '{name}' is not in the given tolerance while the method runs");
-                self.convict(VerdictKind::Deviation, &name, message, false);
+                self.add_verdict(VerdictKind::Deviation, &name, message, false);
                 if self.options.fail_fast {
                     let ratio = f64::from(failed) * 100.0 / f64::from(iterations);
                     self.info(&format!(
@@ -75,7 +75,7 @@ impl Run {
                     return Ok(());
                 }
             }
-            // Told to finish, or the time is over: both go on with the loop.
+            // On a stop request or a timeout alike, the loop condition decides.
             let _ = tokio::time::timeout(pause, finished.changed()).await;
         }
         Ok(())

@@ -10,37 +10,36 @@ mod rollback;
 mod strict;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::clock::Moment;
-use crate::document::{Document, check};
+use crate::document::{self, Document, check};
 use crate::journal::{self, Journal, Status};
 use crate::log::Level;
 use crate::observer::{Event, Observer, Phase};
-use crate::options::{HypothesisStrategy, Judging, RollbackStrategy, RunOptions};
+use crate::options::{HypothesisStrategy, Mode, RollbackStrategy, RunOptions};
 use crate::outcome::{Outcome, RunError, RunReport};
 use crate::program::Programs;
-use crate::provider::Surroundings;
+use crate::provider::Context;
 use crate::redact::Redactor;
 use crate::signal::{Signal, Signals};
-use crate::template::Names;
+use crate::template::Scope;
 
-/// What ends a part of the run early.
+/// Why a phase ended early.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// A signal.
     Signal(Signal),
-    /// Something that the Chaos Toolkit has an exception for which it does not expect.
+    /// An error that is an unhandled exception in the Chaos Toolkit.
     Crash(String),
 }
 
-/// A run under way; shared with what runs in the background.
+/// The state of a run, shared with background activities.
 pub(crate) struct Run {
     experiment: Value,
-    names: Names,
+    scope: Scope,
     options: RunOptions,
     hypothesis_strategy: HypothesisStrategy,
     rollback_strategy: RollbackStrategy,
@@ -52,43 +51,43 @@ pub(crate) struct Run {
     next_id: AtomicU64,
 }
 
-/// Looks at an experiment without running it: findings and their lines of the log. `Ok` has the warnings.
+/// Validates an experiment without running it, and logs the findings.
 ///
 /// # Errors
-/// When it is not valid: all findings.
+/// When it is invalid; the error has all findings.
 pub fn validate(
     document: &Document,
     options: &RunOptions,
     programs: &dyn Programs,
     observer: &dyn Observer,
 ) -> Result<(), RunError> {
-    let say = |level, message: &str| observer.see(&Event::Said { level, message });
-    say(Level::Info, "Validating the experiment's syntax");
-    let findings = check::check(document, options.judging, programs, &options.variables);
-    let strict = options.judging == Judging::Strict;
+    let log = |level, message: &str| observer.notify(&Event::Log { level, message });
+    log(Level::Info, "Validating the experiment's syntax");
+    let findings = check::check(document, options.mode, programs, &options.variables);
+    let strict = options.mode == Mode::Strict;
     let is_valid = findings.iter().all(|finding| finding.warning);
     for finding in &findings {
         let text = if strict { finding.to_string() } else { finding.message.clone() };
         if !finding.warning {
-            say(Level::Error, &text);
+            log(Level::Error, &text);
             if !strict {
                 break;
             }
         } else if is_valid || strict {
-            say(Level::Warning, &text);
+            log(Level::Warning, &text);
         }
     }
     if !is_valid {
         return Err(RunError::Invalid(findings));
     }
-    say(Level::Info, "Experiment looks valid");
+    log(Level::Info, "Experiment looks valid");
     Ok(())
 }
 
 /// Runs an experiment to its end.
 ///
 /// # Errors
-/// When it is not valid, or, with [`Judging::Compat`], where the Chaos Toolkit ends without a journal.
+/// When it is not valid, or, with [`Mode::Compat`], where the Chaos Toolkit ends without a journal.
 pub async fn run(
     document: Document,
     options: RunOptions,
@@ -106,21 +105,21 @@ pub async fn run(
 
 impl Run {
     pub(crate) fn strict(&self) -> bool {
-        self.options.judging == Judging::Strict
+        self.options.mode == Mode::Strict
     }
 
-    /// Says a line of the log, without secrets.
-    pub(crate) fn say(&self, level: Level, message: &str) {
+    /// Logs a line, with secrets redacted.
+    pub(crate) fn log(&self, level: Level, message: &str) {
         let message = &self.redactor.text(message);
-        self.see(&Event::Said { level, message });
+        self.notify(&Event::Log { level, message });
     }
 
     pub(crate) fn info(&self, message: &str) {
-        self.say(Level::Info, message);
+        self.log(Level::Info, message);
     }
 
-    pub(crate) fn see(&self, event: &Event<'_>) {
-        self.observer.see(event);
+    pub(crate) fn notify(&self, event: &Event<'_>) {
+        self.observer.notify(event);
     }
 
     pub(crate) fn status(&self) -> Option<Status> {
@@ -131,24 +130,16 @@ impl Run {
         self.journal.lock().status = Some(status);
     }
 
-    /// Whether the run is to come to its end.
+    /// Whether the run has been asked to stop.
     pub(crate) fn is_ending(&self) -> bool {
         matches!(self.status(), Some(Status::Failed | Status::Interrupted | Status::Aborted))
     }
 
-    pub(crate) fn new_id(&self) -> u64 {
-        self.next_id.fetch_add(1, Ordering::Relaxed)
+    pub(crate) fn context(&self) -> Context<'_> {
+        Context { scope: &self.scope, options: &self.options, programs: self.programs.as_ref() }
     }
 
-    pub(crate) fn surroundings(&self) -> Surroundings<'_> {
-        Surroundings {
-            names: &self.names,
-            options: &self.options,
-            programs: self.programs.as_ref(),
-        }
-    }
-
-    /// Waits for something, or for a signal; what runs in the background gets none.
+    /// Awaits `work` unless a signal arrives first. Background activities receive no signals.
     pub(crate) async fn unless_signalled<T>(
         &self,
         foreground: bool,
@@ -163,25 +154,21 @@ impl Run {
             value = future => return Ok(value),
         };
         if signal == Signal::Terminate {
-            self.say(Level::Warning, "Caught SIGTERM signal, interrupting experiment now");
+            self.log(Level::Warning, "Caught SIGTERM signal, interrupting experiment now");
         }
         Err(Stop::Signal(signal))
     }
 
     fn phase_started(&self, phase: Phase, activities: usize) {
-        self.see(&Event::PhaseStarted { phase, activities });
+        self.notify(&Event::PhaseStarted { phase, activities });
     }
 
     fn probes(&self) -> &[Value] {
-        let hypothesis = self.experiment.get("steady-state-hypothesis");
-        hypothesis
-            .and_then(|hypothesis| hypothesis.get("probes"))
-            .and_then(Value::as_array)
-            .map_or(&[], Vec::as_slice)
+        document::probes(&self.experiment)
     }
 
     fn list(&self, name: &str) -> &[Value] {
-        self.experiment.get(name).and_then(Value::as_array).map_or(&[], Vec::as_slice)
+        document::items(&self.experiment[name])
     }
 
     async fn play(self: Arc<Self>, began: Moment) -> Result<RunReport, RunError> {
@@ -200,18 +187,15 @@ impl Run {
     }
 
     fn begin(&self) {
-        let (title, experiment) = {
-            let journal = self.journal.lock();
-            (journal.title().to_owned(), journal.experiment.clone())
-        };
+        let title = self.journal.lock().title().to_owned();
         self.info(&format!("Running experiment: {title}"));
-        self.see(&Event::RunStarted { title: &title, experiment: &experiment });
+        self.notify(&Event::RunStarted { title: &title });
         if let Some(dry) = self.options.dry {
-            self.say(Level::Warning, &format!("Running experiment with dry {dry}"));
+            self.log(Level::Warning, &format!("Running experiment with dry {dry}"));
         }
     }
 
-    /// Whether there is a hypothesis to check.
+    /// Logs the strategies. Returns whether there is a hypothesis to check.
     fn announce_strategies(&self) -> bool {
         self.info(&format!("Steady-state strategy: {}", self.hypothesis_strategy));
         self.info(&format!("Rollbacks strategy: {}", self.rollback_strategy));
@@ -226,7 +210,7 @@ impl Run {
         true
     }
 
-    /// Everything but the rollbacks.
+    /// Runs everything but the rollbacks.
     async fn flow(self: &Arc<Self>, with_hypothesis: bool) -> Result<(), Stop> {
         let strategy = self.hypothesis_strategy;
         if with_hypothesis && strategy.before() && !self.check_gate().await? {
@@ -247,18 +231,18 @@ impl Run {
         Ok(())
     }
 
-    /// Says which signal it was; whether rollbacks may be played.
+    /// Logs the signal. Returns whether rollbacks may run.
     fn interrupted(&self, signal: Signal) -> bool {
         self.set_status(Status::Interrupted);
         match signal {
-            Signal::Terminate => self.say(Level::Critical, "SIGTERM signal received"),
+            Signal::Terminate => self.log(Level::Critical, "SIGTERM signal received"),
             Signal::Interrupt => {
-                self.say(Level::Warning, "Received a termination signal (Ctrl-C)...");
+                self.log(Level::Warning, "Received a termination signal (Ctrl-C)...");
             }
-            Signal::Leave => self.say(Level::Warning, "Received the exit signal: 20"),
-            Signal::LeaveNow => {
-                self.say(Level::Warning, "Received the exit signal: 30");
-                self.say(Level::Warning, "Ignoring rollbacks as per signal");
+            Signal::Exit => self.log(Level::Warning, "Received the exit signal: 20"),
+            Signal::ExitNow => {
+                self.log(Level::Warning, "Received the exit signal: 30");
+                self.log(Level::Warning, "Ignoring rollbacks as per signal");
                 return false;
             }
         }
@@ -272,7 +256,7 @@ impl Run {
             journal.end = Some(now.iso());
             journal.duration = Some(now.seconds_since(began));
             journal.status.get_or_insert(Status::Completed);
-            let outcome = Outcome::of(self.options.judging, &journal);
+            let outcome = Outcome::of(self.options.mode, &journal);
             if self.strict() {
                 strict::settle(&mut journal, outcome);
             }
@@ -286,9 +270,9 @@ impl Run {
         }
         if self.strict() && outcome != Outcome::Passed {
             let code = outcome.exit_code();
-            self.say(Level::Error, &format!("Outcome: {outcome} (exit code {code})"));
+            self.log(Level::Error, &format!("Outcome: {outcome} (exit code {code})"));
         }
-        self.see(&Event::Ended { status, deviated });
+        self.notify(&Event::Ended { status, deviated });
         RunReport { journal, outcome }
     }
 }
@@ -310,15 +294,7 @@ fn new_journal(experiment: Value, start: Moment) -> Journal {
         node: machine("hostname"),
         experiment,
         start: start.iso(),
-        status: None,
-        deviated: false,
-        steady_states: journal::SteadyStates::default(),
-        run: Vec::new(),
-        rollbacks: Vec::new(),
-        end: None,
-        duration: None,
-        outcome: None,
-        verdicts: Vec::new(),
+        ..Journal::default()
     }
 }
 

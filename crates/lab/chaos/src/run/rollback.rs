@@ -1,23 +1,23 @@
-//! Rollbacks: whether they are played, and playing them.
+//! Rollbacks and the strategy that decides whether they run.
 
 use std::sync::Arc;
 
-use super::activity::Place;
+use super::activity::Execution;
 use super::background::Background;
 use super::{Run, Stop};
 use crate::journal::Status;
 use crate::log::Level;
-use crate::observer::{Event, Phase};
+use crate::observer::Phase;
 use crate::options::RollbackStrategy;
 use crate::outcome::VerdictKind;
 use crate::python;
 use crate::signal::Signal;
 
 impl Run {
-    /// Plays the rollbacks, if the strategy says so.
+    /// Runs the rollbacks if the strategy says so.
     ///
     /// # Errors
-    /// Where the original ends without a journal.
+    /// Where the Chaos Toolkit exits without a journal.
     pub(super) async fn roll_back(self: &Arc<Self>) -> Result<(), String> {
         if !self.are_rollbacks_wanted() {
             return Ok(());
@@ -26,19 +26,16 @@ impl Run {
         self.phase_started(Phase::Rollbacks, self.list("rollbacks").len());
         let mut background = Background::default();
         let played = self.play_rollbacks(&mut background).await;
-        let waited = self.unless_signalled(true, background.wait()).await;
-        if waited.is_err() {
-            background.end().await;
-        }
+        let waited = background.finish(self).await;
         match played.and(waited) {
-            Ok(()) => self.see(&Event::PhaseEnded { phase: Phase::Rollbacks }),
+            Ok(()) => {}
             Err(Stop::Signal(signal)) => {
                 self.set_status(Status::Interrupted);
                 if signal == Signal::Terminate {
-                    self.say(Level::Critical, "SIGTERM signal received");
+                    self.log(Level::Critical, "SIGTERM signal received");
                 } else {
-                    // Without a space, as the original has it.
-                    self.say(
+                    // The Chaos Toolkit omits the space too.
+                    self.log(
                         Level::Warning,
                         "Received an exit signal.Terminating now without running the remaining \
                          rollbacks.",
@@ -72,7 +69,7 @@ impl Run {
                  deviated. Since this is not the case, we will not play them.",
             ),
         };
-        self.say(Level::Warning, message);
+        self.log(Level::Warning, message);
         wanted
     }
 
@@ -82,18 +79,20 @@ impl Run {
             self.info("No declared rollbacks, let's move on.");
         }
         for activity in rollbacks {
-            let name = self.rollback_name(activity);
+            // The Chaos Toolkit logs a reference without a name.
+            let reference = activity.get("ref").filter(|_| self.strict());
+            let name = python::text(reference.unwrap_or(&activity["name"]));
             self.info(&format!("Rollback: {name}"));
-            if activity.get("background").is_some_and(python::truth) {
+            if python::truth(&activity["background"]) {
                 background.start(self, activity, Phase::Rollbacks).await;
                 continue;
             }
-            match self.execute(activity, Place::foreground(Phase::Rollbacks)).await {
+            match self.execute(activity, Execution::foreground(Phase::Rollbacks)).await {
                 Ok(_) => {}
-                // Each rollback heals something: the others are needed all the more.
+                // Keep going: each remaining rollback heals another fault.
                 Err(Stop::Crash(message)) if self.strict() => {
                     let message = format!("rollback '{name}' cannot be run: {message}");
-                    self.convict(VerdictKind::Activity, &name, message, true);
+                    self.add_verdict(VerdictKind::Activity, &name, message, true);
                 }
                 Err(stop) => return Err(stop),
             }

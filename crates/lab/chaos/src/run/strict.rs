@@ -1,4 +1,4 @@
-//! Strict verdicts: what the Chaos Toolkit overlooks, counts here.
+//! Strict mode: verdicts for failures that the Chaos Toolkit ignores.
 
 use serde_json::Value;
 
@@ -12,25 +12,31 @@ use crate::python;
 use crate::tolerance::{self, Judgement};
 
 impl Run {
-    /// Writes a verdict down; the log says it, too, unless it has already.
-    pub(super) fn convict(&self, kind: VerdictKind, activity: &str, message: String, aloud: bool) {
+    /// Records a verdict, and logs it unless it has been logged already.
+    pub(super) fn add_verdict(
+        &self,
+        kind: VerdictKind,
+        activity: &str,
+        message: String,
+        is_logged: bool,
+    ) {
         if !self.strict() {
             return;
         }
         let message = self.redactor.text(&message);
-        if aloud {
-            self.say(Level::Error, &format!("Verdict: {message}"));
+        if is_logged {
+            self.log(Level::Error, &format!("Verdict: {message}"));
         }
         let verdict = Verdict { kind, activity: activity.to_owned(), message };
-        self.see(&Event::Judged(&verdict));
+        self.notify(&Event::Judged(&verdict));
         let mut journal = self.journal.lock();
-        // A hypothesis that fails again and again while the method runs is one verdict.
+        // A hypothesis that fails repeatedly during the method is one verdict.
         if !journal.verdicts.contains(&verdict) {
             journal.verdicts.push(verdict);
         }
     }
 
-    /// Judges an activity of the method or the rollbacks.
+    /// Records a verdict if an activity of the method or the rollbacks failed.
     pub(super) async fn judge_activity(
         &self,
         activity: &Value,
@@ -42,24 +48,24 @@ impl Run {
         }
         let kind = if entry.kind() == "probe" { "probe" } else { "action" };
         let name = entry.name().to_owned();
-        let convict = |reason: &str| {
+        let add_verdict = |reason: &str| {
             let message = format!("{kind} '{name}' {reason}");
-            self.convict(VerdictKind::Activity, &name, message, true);
+            self.add_verdict(VerdictKind::Activity, &name, message, true);
         };
         if entry.status == Some(ActivityStatus::Failed) {
             if activity.get("tolerance").is_some() {
                 entry.tolerance_met = Some(false);
             }
-            return convict("failed");
+            return add_verdict("failed");
         }
         if let Some(tolerance) = activity.get("tolerance") {
             let met = self.within(tolerance, &entry.output).await;
             entry.tolerance_met = Some(matches!(met, Ok(true)));
             match met {
                 Ok(true) => {}
-                Ok(false) => convict("is not in the given tolerance"),
+                Ok(false) => add_verdict("is not in the given tolerance"),
                 Err(message) => {
-                    convict(&format!("has a tolerance that cannot be checked: {message}"))
+                    add_verdict(&format!("has a tolerance that cannot be checked: {message}"))
                 }
             }
             return;
@@ -67,16 +73,16 @@ impl Run {
         if kind == "action"
             && let Some(reason) = failure_of(activity, &entry.output)
         {
-            convict(&format!("failed: {reason}"));
+            add_verdict(&format!("failed: {reason}"));
         }
     }
 
     /// Whether a result is within a tolerance.
     pub(super) async fn within(&self, tolerance: &Value, output: &Value) -> Result<bool, String> {
-        let mut probe = match tolerance::judge(tolerance, output, &self.names) {
+        let mut probe = match tolerance::judge(tolerance, output, &self.scope) {
             Judgement::Met(met) => return Ok(met),
             Judgement::Crash(message) => return Err(message),
-            Judgement::Ask(probe) => probe,
+            Judgement::Probe(probe) => probe,
         };
         match probe.get_mut("provider").and_then(|provider| provider.get_mut("arguments")) {
             Some(Value::Object(arguments)) => {
@@ -84,12 +90,12 @@ impl Run {
             }
             _ => return Err("the tolerance's probe has no `arguments` map".to_owned()),
         }
-        match provider::run(&probe, self.surroundings()).await {
+        match provider::run(&probe, self.context()).await {
             Ok(answer) => {
                 if let Some(warning) = answer.warning {
-                    self.say(Level::Warning, warning);
+                    self.log(Level::Warning, warning);
                 }
-                // The result of a process or a call is a map with something in it, which is true for the original.
+                // A process or an HTTP call returns a non-empty map, which is truthy in the Chaos Toolkit.
                 Ok(if self.strict() {
                     failure_of(&probe, &answer.output).is_none()
                 } else {
@@ -102,7 +108,7 @@ impl Run {
     }
 }
 
-/// Why a result says that its activity did not do what it should.
+/// The failure that a result reports, if any.
 fn failure_of(activity: &Value, output: &Value) -> Option<String> {
     let status = output.get("status")?.as_i64()?;
     match activity.get("provider")?.get("type")?.as_str()? {
@@ -113,7 +119,7 @@ fn failure_of(activity: &Value, output: &Value) -> Option<String> {
     }
 }
 
-/// The status that the verdicts make of the one of the original.
+/// Adjusts the Chaos Toolkit's status according to the verdicts.
 pub(super) fn settle(journal: &mut Journal, outcome: Outcome) {
     match outcome {
         Outcome::Deviated => journal.deviated = true,

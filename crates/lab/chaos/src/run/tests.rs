@@ -12,8 +12,8 @@ use crate::program::NoPrograms;
 pub(crate) struct Lines(Mutex<Vec<String>>);
 
 impl Observer for Lines {
-    fn see(&self, event: &Event<'_>) {
-        if let Event::Said { level, message } = event
+    fn notify(&self, event: &Event<'_>) {
+        if let Event::Log { level, message } = event
             && *level > Level::Debug
         {
             self.0.lock().push(format!("{level} {message}"));
@@ -33,8 +33,8 @@ async fn ran_with(
     (report, lines)
 }
 
-async fn ran(experiment: Value, judging: Judging) -> (RunReport, Vec<String>) {
-    let options = RunOptions { judging, ..RunOptions::default() };
+async fn ran(experiment: Value, mode: Mode) -> (RunReport, Vec<String>) {
+    let options = RunOptions { mode, ..RunOptions::default() };
     let (report, lines) = ran_with(experiment, options, Signals::none()).await;
     (report.expect("a journal"), lines)
 }
@@ -58,7 +58,7 @@ fn experiment(probe: Value, method: Value) -> Value {
 async fn a_good_run_says_what_the_original_says() {
     let experiment =
         experiment(shell("probe", "p", "true"), json!([shell("action", "a", "exit 1")]));
-    let (report, lines) = ran(experiment, Judging::Compat).await;
+    let (report, lines) = ran(experiment, Mode::Compat).await;
     assert_eq!(
         lines,
         [
@@ -100,7 +100,7 @@ async fn strictly_an_action_that_says_it_failed_did() {
             shell("probe", "just looking", "exit 1"),
         ]),
     );
-    let (report, lines) = ran(experiment, Judging::Strict).await;
+    let (report, lines) = ran(experiment, Mode::Strict).await;
     assert_eq!(report.outcome.exit_code(), 12);
     assert_eq!(report.journal.status, Some(Status::Failed));
     let messages: Vec<&str> =
@@ -121,9 +121,9 @@ async fn strictly_an_action_that_says_it_failed_did() {
 async fn a_gate_that_is_not_met_has_its_own_code() {
     let experiment =
         experiment(shell("probe", "p", "exit 1"), json!([shell("action", "a", "true")]));
-    let (report, _) = ran(experiment.clone(), Judging::Compat).await;
+    let (report, _) = ran(experiment.clone(), Mode::Compat).await;
     assert_eq!((report.journal.status, report.outcome.exit_code()), (Some(Status::Completed), 0));
-    let (report, _) = ran(experiment, Judging::Strict).await;
+    let (report, _) = ran(experiment, Mode::Strict).await;
     assert_eq!((report.journal.status, report.outcome.exit_code()), (Some(Status::Failed), 10));
     assert_eq!(report.journal.run, []);
     assert_eq!(report.journal.verdicts[0].kind, VerdictKind::Gate);
@@ -137,7 +137,7 @@ async fn a_deviation_has_its_own_code() {
         shell("probe", "p", &format!("test ! -e {file}")),
         json!([shell("action", "a", &format!("touch {file}"))]),
     );
-    let (report, lines) = ran(experiment, Judging::Strict).await;
+    let (report, lines) = ran(experiment, Mode::Strict).await;
     assert!(report.journal.deviated);
     assert_eq!(report.outcome.exit_code(), 11);
     assert!(lines.contains(
@@ -155,10 +155,10 @@ async fn a_hypothesis_that_fails_meanwhile_counts_strictly() {
     let action = format!("touch {file}; while ! test -e {seen}; do sleep 0.01; done; rm {file}");
     let experiment =
         experiment(shell("probe", "p", &probe), json!([shell("action", "a", &action)]));
-    for (judging, code) in [(Judging::Strict, 11), (Judging::Compat, 0)] {
+    for (mode, code) in [(Mode::Strict, 11), (Mode::Compat, 0)] {
         let _ = std::fs::remove_file(seen.to_string());
         let options = RunOptions {
-            judging,
+            mode,
             hypothesis_strategy: Some(HypothesisStrategy::Continuously),
             hypothesis_frequency: 0.01,
             ..RunOptions::default()
@@ -179,8 +179,8 @@ async fn a_signal_interrupts_and_kills_what_runs() {
     for (signal, rolled_back) in [
         (Signal::Interrupt, true),
         (Signal::Terminate, true),
-        (Signal::Leave, true),
-        (Signal::LeaveNow, false),
+        (Signal::Exit, true),
+        (Signal::ExitNow, false),
     ] {
         let _ = std::fs::remove_file(&file);
         let (sender, signals) = Signals::channel();
@@ -226,7 +226,7 @@ async fn what_the_original_crashes_on_has_no_journal_in_compat() {
     let mut experiment = experiment(shell("probe", "p", "true"), json!([]));
     experiment["steady-state-hypothesis"]["probes"][0]["tolerance"] =
         json!({"type": "regex", "pattern": "x"});
-    let options = RunOptions { judging: Judging::Compat, ..RunOptions::default() };
+    let options = RunOptions { mode: Mode::Compat, ..RunOptions::default() };
     let (report, _) = ran_with(experiment, options, Signals::none()).await;
     assert!(matches!(report, Err(RunError::Crashed(_))));
 }

@@ -1,12 +1,11 @@
-//! Whether a tolerance is one, in the words of the Chaos Toolkit.
+//! Validation of tolerances, with the Chaos Toolkit's messages.
 
 use serde_json::Value;
 
 use super::{jsonpath, pattern};
 use crate::python;
 
-/// What is wrong with a tolerance, if anything: the path below it and the message. Probes are checked as activities
-/// by the caller.
+/// A tolerance's error, if any, as a relative path and a message. The caller validates probe tolerances as activities.
 pub(crate) fn check(tolerance: &Value) -> Option<(&'static str, String)> {
     match tolerance {
         Value::Object(map) => match map.get("type").and_then(Value::as_str) {
@@ -14,9 +13,8 @@ pub(crate) fn check(tolerance: &Value) -> Option<(&'static str, String)> {
             Some("regex") => check_pattern(tolerance),
             Some("jsonpath") => check_path(tolerance),
             Some("range") => check_range(tolerance),
-            other => {
-                let text = python::text(map.get("type").unwrap_or(&Value::Null));
-                let text = other.unwrap_or(&text);
+            _ => {
+                let text = python::text(&tolerance["type"]);
                 Some(("/type", format!("hypothesis probe tolerance type '{text}' is unsupported")))
             }
         },

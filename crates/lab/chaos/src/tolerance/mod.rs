@@ -1,4 +1,4 @@
-//! Tolerances: what a probe may answer.
+//! Tolerances: the results that a probe may return.
 
 pub(crate) mod check;
 mod decimal;
@@ -9,63 +9,52 @@ use serde_json::Value;
 
 use crate::provider::http::with_header_spelling;
 use crate::python;
-use crate::template::Names;
+use crate::template::Scope;
 use decimal::decimal;
 
-/// What a tolerance says about a result.
+/// The result of applying a tolerance.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Judgement {
     /// Whether the result is within it.
     Met(bool),
     /// This probe decides.
-    Ask(Value),
+    Probe(Value),
     /// The Chaos Toolkit ends with an exception here.
     Crash(String),
 }
 
-/// Judges a result. `output` is what the probe answered.
-pub(crate) fn judge(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
-    match tolerance {
-        Value::String(_) => {
-            // A text may turn into anything.
-            match names.substitute(tolerance) {
-                Value::String(text) => Judgement::Met(python::equal(&Value::String(text), output)),
-                other => judge_value(&other, output, names),
-            }
-        }
-        other => judge_value(other, output, names),
-    }
-}
-
-fn judge_value(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
-    match tolerance {
-        Value::Number(number) if number.is_f64() => Judgement::Met(false),
-        Value::Number(_) => {
-            Judgement::Met(python::equal(output.get("status").unwrap_or(output), tolerance))
-        }
+/// Checks the output of a probe against a tolerance.
+pub(crate) fn judge(tolerance: &Value, output: &Value, scope: &Scope) -> Judgement {
+    // A string may be a placeholder for a value of any type.
+    let substituted = tolerance.is_string().then(|| scope.substitute(tolerance));
+    let tolerance = substituted.as_ref().unwrap_or(tolerance);
+    let met = match tolerance {
+        Value::Number(number) if number.is_f64() => Ok(false),
+        Value::Number(_) => Ok(python::equal(output.get("status").unwrap_or(output), tolerance)),
         Value::Array(list) => within_list(list, output),
-        Value::Object(map) => match map.get("type").and_then(Value::as_str) {
-            Some("probe") => Judgement::Ask(tolerance.clone()),
-            Some("regex") => within_regex(tolerance, output, names),
-            Some("jsonpath") => within_path(tolerance, output, names),
+        Value::Object(_) => match tolerance["type"].as_str() {
+            Some("probe") => return Judgement::Probe(tolerance.clone()),
+            Some("regex") => within_regex(tolerance, output, scope),
+            Some("jsonpath") => within_path(tolerance, output, scope),
             Some("range") => within_range(tolerance, output),
-            _ => Judgement::Met(false),
+            _ => Ok(false),
         },
-        Value::Null => Judgement::Met(false),
-        other => Judgement::Met(python::equal(output, other)),
-    }
+        Value::Null => Ok(false),
+        other => Ok(python::equal(output, other)),
+    };
+    met.map_or_else(Judgement::Crash, Judgement::Met)
 }
 
-fn within_list(list: &[Value], output: &Value) -> Judgement {
+fn within_list(list: &[Value], output: &Value) -> Result<bool, String> {
     let member = |value: &Value| list.iter().any(|item| python::equal(item, value));
     if let Some(status) = output.get("status") {
-        return Judgement::Met(member(status));
+        return Ok(member(status));
     }
-    let [low, high] = list else { return Judgement::Met(member(output)) };
+    let [low, high] = list else { return Ok(member(output)) };
     match (python::order(low, output), python::order(output, high)) {
-        (Some(first), _) if first.is_gt() => Judgement::Met(false),
-        (Some(_), Some(second)) => Judgement::Met(second.is_le()),
-        _ => Judgement::Crash(format!(
+        (Some(first), _) if first.is_gt() => Ok(false),
+        (Some(_), Some(second)) => Ok(second.is_le()),
+        _ => Err(format!(
             "'<=' not supported between instances of '{}' and '{}'",
             python::type_name(low),
             python::type_name(output)
@@ -73,10 +62,9 @@ fn within_list(list: &[Value], output: &Value) -> Judgement {
     }
 }
 
-/// The part of the result that is looked at. Without `target` all of it; when there is no such part, all of it, too.
+/// The part of the result named by `target`; the whole result if there is no `target` or no such part.
 fn target<'a>(tolerance: &Value, output: &'a Value) -> Result<&'a Value, String> {
-    let Some(target) = tolerance.get("target").and_then(Value::as_str).filter(|t| !t.is_empty())
-    else {
+    let Some(target) = tolerance["target"].as_str().filter(|t| !t.is_empty()) else {
         return Ok(output);
     };
     match output {
@@ -85,37 +73,25 @@ fn target<'a>(tolerance: &Value, output: &'a Value) -> Result<&'a Value, String>
     }
 }
 
-fn within_regex(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
-    let pattern = names.substitute(tolerance.get("pattern").unwrap_or(&Value::Null));
-    let value = match target(tolerance, output) {
-        Ok(value) => value,
-        Err(message) => return Judgement::Crash(message),
-    };
+fn within_regex(tolerance: &Value, output: &Value, scope: &Scope) -> Result<bool, String> {
+    let pattern = scope.substitute(&tolerance["pattern"]);
+    let value = target(tolerance, output)?;
     let (Value::String(pattern), Value::String(text)) = (&pattern, value) else {
-        return Judgement::Crash(format!(
+        return Err(format!(
             "expected string or bytes-like object, got '{}'",
             python::type_name(value)
         ));
     };
-    match pattern::search(pattern, text) {
-        Ok(found) => Judgement::Met(found),
-        Err(message) => Judgement::Crash(message),
-    }
+    pattern::search(pattern, text)
 }
 
-fn within_path(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
-    let path = names.substitute(tolerance.get("path").unwrap_or(&Value::Null));
+fn within_path(tolerance: &Value, output: &Value, scope: &Scope) -> Result<bool, String> {
+    let path = scope.substitute(&tolerance["path"]);
     let path = path.as_str().unwrap_or("");
     let output = &with_header_spelling(output, path);
-    let path = match jsonpath::Path::parse(path) {
-        Ok(path) => path,
-        Err(message) => return Judgement::Crash(message),
-    };
-    let value = match target(tolerance, output) {
-        Ok(value) => value.clone(),
-        Err(message) => return Judgement::Crash(message),
-    };
-    // A text is read as JSON when it is some.
+    let path = jsonpath::Path::parse(path)?;
+    let value = target(tolerance, output)?.clone();
+    // A string is parsed as JSON if possible.
     let value = match &value {
         Value::String(text) => serde_json::from_str(text).unwrap_or(value),
         _ => value,
@@ -127,27 +103,24 @@ fn within_path(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
         met = python::equal(&Value::from(count), wanted);
     }
     if let Some(expect) = tolerance.get("expect") {
-        let expect = names.substitute(expect);
+        let expect = scope.substitute(expect);
         let expect = if expect.is_array() { expect } else { Value::Array(vec![expect]) };
         met = python::equal(&found, &expect);
     }
-    Judgement::Met(met)
+    Ok(met)
 }
 
-fn within_range(tolerance: &Value, output: &Value) -> Judgement {
-    let value = match target(tolerance, output) {
-        Ok(value) => value,
-        Err(message) => return Judgement::Crash(message),
-    };
+fn within_range(tolerance: &Value, output: &Value) -> Result<bool, String> {
+    let value = target(tolerance, output)?;
     if matches!(value, Value::Object(_) | Value::Array(_) | Value::Null) {
         let kind = python::type_name(value);
-        return Judgement::Crash(format!("conversion from {kind} to Decimal is not supported"));
+        return Err(format!("conversion from {kind} to Decimal is not supported"));
     }
     let bound = |index: usize| tolerance.get("range")?.get(index).and_then(decimal);
     let (Some(value), Some(low), Some(high)) = (decimal(value), bound(0), bound(1)) else {
-        return Judgement::Met(false);
+        return Ok(false);
     };
-    Judgement::Met(low <= value && value <= high)
+    Ok(low <= value && value <= high)
 }
 
 #[cfg(test)]
@@ -158,11 +131,11 @@ mod tests {
 
     fn judged(tolerance: Value, output: Value) -> Judgement {
         let configuration = json!({"n": 0, "word": "ready", "path": "$.a"});
-        let names = Names {
+        let scope = Scope {
             configuration: configuration.as_object().cloned().expect("a map"),
-            ..Names::default()
+            ..Scope::default()
         };
-        judge(&tolerance, &output, &names)
+        judge(&tolerance, &output, &scope)
     }
 
     fn process(status: i64, stdout: &str) -> Value {
@@ -247,6 +220,6 @@ mod tests {
     #[test]
     fn a_probe_is_asked() {
         let probe = json!({"type": "probe", "name": "x"});
-        assert_eq!(judged(probe.clone(), json!(1)), Judgement::Ask(probe));
+        assert_eq!(judged(probe.clone(), json!(1)), Judgement::Probe(probe));
     }
 }

@@ -1,8 +1,7 @@
-//! Regular expressions as Python's `re` reads them, as near as the engine here gets.
+//! Regular expressions, as close to Python's `re` as the engine allows.
 
 use fancy_regex::Regex;
 
-/// A pattern, ready for searching.
 pub(crate) fn compile(pattern: &str) -> Result<Regex, String> {
     Regex::new(&translated(pattern)).map_err(|error| error.to_string())
 }
@@ -12,7 +11,7 @@ pub(crate) fn search(pattern: &str, text: &str) -> Result<bool, String> {
     compile(pattern)?.is_match(text).map_err(|error| error.to_string())
 }
 
-/// What Python writes differently: its `$` also matches before a line end that ends the text, and its `\Z` is the very end.
+/// Translates Python's syntax: its `$` also matches before a final newline, and its `\Z` is the end of the text.
 fn translated(pattern: &str) -> String {
     let multiline = has_flag(pattern, 'm');
     let mut translated = String::with_capacity(pattern.len() + 8);
@@ -40,7 +39,7 @@ fn translated(pattern: &str) -> String {
                 }
                 class_begins = true;
             }
-            // A bracket right at the beginning of a class is a member of it.
+            // A bracket at the start of a class is a literal.
             ']' if begins => translated.push_str("\\]"),
             ']' if in_class => {
                 in_class = false;
@@ -56,7 +55,7 @@ fn translated(pattern: &str) -> String {
     translated
 }
 
-/// Whether the pattern begins with flags, and this is one of them.
+/// Whether the pattern starts with inline flags that include this one.
 fn has_flag(pattern: &str, flag: char) -> bool {
     pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')')).is_some_and(|(flags, _)| {
         flags.chars().all(|c| c.is_ascii_alphabetic()) && flags.contains(flag)

@@ -1,89 +1,86 @@
-//! Experiments as the processes run them: each step one verb, nothing left to look up.
+//! Flattens experiments for the BPMN processes: one zbchaos command per step.
 //!
-//! Files may name a step by the name of another one (`ref`), take values from their configuration (`${settle}`) and call
-//! the scripts of the older tool. The processes know none of that.
+//! Experiment files may refer to steps (`ref`), use configuration values (`${settle}`) and call legacy scripts. The
+//! processes support none of these.
 
 use serde_json::{Value, json};
+use skep_chaos::{ACTIVITY_LISTS, activities};
 
-use crate::experiments;
+use crate::{experiments, glob};
 
-/// Seconds of the long pauses, where nobody says otherwise.
+/// Default length of the long pauses, seconds.
 pub(crate) const SETTLE_SECONDS: u64 = 1;
 
-/// What the processes call the job of each step.
+/// The job type of a step.
 pub(crate) const STEP_JOB: &str = "zbchaos";
 
 /// The process variable that names the release under test, as `NAMESPACE/RELEASE`.
 pub(crate) const RELEASE_VARIABLE: &str = "kubernetesRelease";
 
-/// What is wanted of a plan.
-pub(crate) struct Wanted<'a> {
+/// The process variable with the addresses of a remote cluster under test.
+pub(crate) const CLUSTER_VARIABLE: &str = "existingCluster";
+
+/// Selects experiments from a cluster plan.
+pub(crate) struct Selection<'a> {
     pub(crate) plan: &'a str,
-    /// The version of Zeebe that the cluster follows.
+    /// The Zeebe version that the cluster is compatible with.
     pub(crate) version: &'a str,
-    /// Only experiments whose path is like one of these, if there are any.
+    /// Glob patterns for experiment paths; empty selects all.
     pub(crate) only: &'a [String],
     pub(crate) settle_seconds: u64,
-    /// Longest time of a step, whatever the experiment says.
+    /// Caps the timeout of every step.
     pub(crate) step_seconds_max: Option<u64>,
-    /// Only what can be done to a cluster that is known by its addresses.
-    pub(crate) by_address: bool,
+    /// Only experiments that can run against a remote cluster.
+    pub(crate) is_remote: bool,
 }
 
 /// The experiments of a plan, with their paths.
-pub(crate) fn of_plan(wanted: &Wanted<'_>) -> Vec<(String, Value)> {
-    let mut found = experiments::documents_of(wanted.plan, wanted.version);
-    found.retain(|(path, _)| {
-        wanted.only.is_empty() || wanted.only.iter().any(|like| crate::suite::is_like(like, path))
-    });
+pub(crate) fn of_plan(selection: &Selection<'_>) -> Vec<(String, Value)> {
+    let mut found = experiments::documents_of(selection.plan, selection.version);
+    found.retain(|(path, _)| glob::selects(selection.only, path));
     for (path, document) in &mut found {
-        prepare(document, wanted);
-        // Titles are not unique.
+        prepare(document, selection);
+        // The path identifies an experiment, because titles are not unique.
         document["path"] = json!(path);
     }
-    found.retain(|(_, document)| !wanted.by_address || !needs_folder(document));
+    found.retain(|(_, document)| !selection.is_remote || !needs_folder(document));
     found
 }
 
-/// Verbs that start, end or load processes of the cluster, or reach into its folder.
-const OF_FOLDERS: [&[&str]; 11] = [
-    &["restart"],
-    &["terminate"],
-    &["stress"],
-    &["dataloss"],
-    &["backup"],
-    &["verify", "fenced"],
-    &["cluster", "scale"],
-    &["deploy", "worker"],
-    &["exporting", "setup"],
-    &["exporting", "remove"],
-    // Whatever the older tool did there.
-    &["script"],
+/// Commands that start, stop or stress the cluster's processes, or use its folder. Any legacy script may do that.
+const LOCAL_ONLY: [&str; 11] = [
+    "restart",
+    "terminate",
+    "stress",
+    "dataloss",
+    "backup",
+    "verify fenced",
+    "cluster scale",
+    "deploy worker",
+    "exporting setup",
+    "exporting remove",
+    "script",
 ];
 
-/// Whether an experiment needs a cluster that was started on this machine.
+/// Whether an experiment needs a local cluster.
 fn needs_folder(document: &Value) -> bool {
-    let steps = |place| document.pointer(place).and_then(Value::as_array).into_iter().flatten();
-    let places = ["/steady-state-hypothesis/probes", "/method", "/rollbacks"];
-    places.into_iter().flat_map(steps).any(|step| {
-        let words = step.pointer("/provider/arguments").and_then(Value::as_array);
-        let words: Vec<&str> = words.into_iter().flatten().filter_map(Value::as_str).collect();
-        OF_FOLDERS.iter().any(|verb| words.starts_with(verb))
+    activities(document).any(|(_, step)| {
+        experiments::is_one_of(&LOCAL_ONLY, &experiments::arguments(&step["provider"]))
     })
 }
 
-fn prepare(document: &mut Value, wanted: &Wanted<'_>) {
+fn prepare(document: &mut Value, selection: &Selection<'_>) {
     let known = document.clone();
-    for place in ["/steady-state-hypothesis/probes", "/method", "/rollbacks"] {
+    for place in ACTIVITY_LISTS {
         let steps = document.pointer_mut(place).and_then(Value::as_array_mut);
         for step in steps.into_iter().flatten() {
             if let Some(named) = step["ref"].as_str().and_then(|name| named(&known, name)) {
                 *step = named;
             }
             if step.pointer("/pauses/after").is_some_and(Value::is_string) {
-                step["pauses"]["after"] = json!(wanted.settle_seconds);
+                step["pauses"]["after"] = json!(selection.settle_seconds);
             }
-            if let Some(longest) = wanted.step_seconds_max {
+            if let Some(longest) = selection.step_seconds_max {
                 let own = step["provider"]["timeout"].as_u64().unwrap_or(longest);
                 step["provider"]["timeout"] = json!(own.min(longest));
             }
@@ -115,15 +112,15 @@ mod tests {
     #[test]
     fn every_step_of_every_plan_is_a_verb_with_its_arguments() {
         for plan in ["production-s", "production-l"] {
-            let wanted = Wanted {
+            let selection = Selection {
                 plan,
                 version: "8.9.0",
                 only: &[],
                 settle_seconds: 3,
                 step_seconds_max: Some(60),
-                by_address: false,
+                is_remote: false,
             };
-            let found = of_plan(&wanted);
+            let found = of_plan(&selection);
             assert!(!found.is_empty(), "{plan}");
             for (path, document) in found {
                 assert_eq!(document["path"], path);
@@ -144,18 +141,18 @@ mod tests {
     #[test]
     fn only_those_that_are_asked_for() {
         let only = ["*/leader-*".to_owned()];
-        let wanted = Wanted {
+        let selection = Selection {
             plan: "Production - S",
             version: "8.9.0",
             only: &only,
             settle_seconds: 1,
             step_seconds_max: None,
-            by_address: false,
+            is_remote: false,
         };
-        let paths: Vec<String> = of_plan(&wanted).into_iter().map(|(path, _)| path).collect();
+        let paths: Vec<String> = of_plan(&selection).into_iter().map(|(path, _)| path).collect();
         assert_eq!(paths, ["production-s/leader-restart", "production-s/leader-terminate"]);
-        let by_address = of_plan(&Wanted { only: &[], by_address: true, ..wanted });
-        let paths: Vec<String> = by_address.into_iter().map(|(path, _)| path).collect();
+        let is_remote = of_plan(&Selection { only: &[], is_remote: true, ..selection });
+        let paths: Vec<String> = is_remote.into_iter().map(|(path, _)| path).collect();
         assert!(
             paths.contains(&"production-s/zeebe-9877/acknowledgement-lost".to_owned()),
             "{paths:?}"

@@ -1,9 +1,9 @@
-//! What the processes of chaos automation ask of a worker: their experiments, and one step after the other.
+//! The job worker for the chaos automation processes: lists experiments and runs their steps.
 //!
-//! A step is a verb of `skep zbchaos` in a process of its own. It may take long, its worker may be killed, and the
-//! answer may be lost; the `ledger` sees to it that nothing is done twice that must not be.
+//! A step is a `skep zbchaos` command in a child process. It may run for long, its worker may be killed, and the job
+//! completion may be lost. The `store` ensures that a non-idempotent step runs at most once.
 
 pub(crate) mod documents;
-pub(crate) mod ledger;
-pub(crate) mod renewal;
+pub(crate) mod job;
 pub(crate) mod step;
+pub(crate) mod store;

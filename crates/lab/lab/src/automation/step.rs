@@ -1,86 +1,77 @@
-//! One step of an experiment: a verb of `skep zbchaos`, done once.
+//! Runs one step of an experiment, a `skep zbchaos` command, without repeating it.
 
-use std::ffi::OsString;
-use std::process::Stdio;
 use std::time::Duration;
 
+use futures::TryFutureExt;
 use serde_json::Value;
 use skep_client::JobOutcome;
 use skep_client::proto::ActivatedJob;
 use skep_env::process::ProcessIdentity;
-use skep_terminal::failure::Failure;
 
-use super::ledger::{Earlier, Ledger, Outcome};
-use crate::cluster::launch;
+use super::job::fail;
+use super::store::{Outcome, StepState, StepStore};
+use crate::experiments;
+use crate::runner::{self, Environment};
 
-/// How long a step may take when it does not say.
+/// Default timeout of a step.
 const STEP_SECONDS: u64 = 900;
 
-/// Longest step.
+/// Longest timeout of a step.
 const STEP_MAX: Duration = Duration::from_secs(3_600);
 
-/// How long a failed step waits before it is tried again.
+/// Retry backoff of a failed step.
 const BACKOFF: Duration = Duration::from_secs(10);
 
-/// Pause between two looks at a step that another worker began.
-const LOOK_PAUSE: Duration = Duration::from_millis(200);
+/// Poll interval for a step that another worker started.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Verbs that would take more from a cluster when they are done twice than the experiment means to.
-const ONCE: [&[&str]; 4] =
-    [&["dataloss"], &["cluster", "scale"], &["cluster", "forceFailover"], &["backup", "restore"]];
+/// Commands that are not idempotent: a repeat would inject a larger fault than the experiment intends.
+const NOT_REPEATABLE: [&str; 4] =
+    ["dataloss", "cluster scale", "cluster forceFailover", "backup restore"];
 
-/// Where steps are done.
-pub(crate) struct Ground<'a> {
-    pub(crate) ledger: &'a Ledger,
-    /// For the process of each step; also where the cluster is that is troubled.
-    pub(crate) environment: Vec<(&'static str, OsString)>,
-}
-
-/// What a job asks for.
+/// The step that a job describes.
 #[derive(Debug, PartialEq, Eq)]
-struct Asked {
+struct Step {
     arguments: Vec<String>,
-    patience: Duration,
+    timeout: Duration,
 }
 
 /// Does the step of a job.
-pub(crate) async fn run(job: &ActivatedJob, ground: &Ground<'_>) -> JobOutcome {
-    let asked = match asked(&job.variables) {
-        Ok(asked) => asked,
-        // Nobody gets further with these variables: whoever sees the incident can change them.
-        Err(reason) => return failed(0, reason),
+pub(crate) async fn run(
+    job: &ActivatedJob,
+    steps: &StepStore,
+    environment: &Environment,
+) -> JobOutcome {
+    let step = match parse(&job.variables) {
+        Ok(step) => step,
+        // A retry cannot succeed with these variables; the incident lets an operator change them.
+        Err(reason) => return fail(0, BACKOFF, reason),
     };
-    let outcome = match earlier(job.key, ground.ledger, asked.patience).await {
-        // What failed may be tried again; what was done is only answered once more.
-        Earlier::Done(Outcome { failure: None }) => Ok(()),
-        Earlier::Unknown if !may_repeat(&asked.arguments) => {
-            ground.ledger.forget(job.key);
-            return failed(
-                0,
-                format!(
-                    "the worker was stopped while it ran '{}', so the outcome is unknown. Check \
-                     the cluster; resolve this incident to run the step again",
-                    asked.arguments.join(" ")
-                ),
+    let outcome = match await_state(job.key, steps, step.timeout).await {
+        // A failed step may be retried; for a successful one only the completion is repeated.
+        StepState::Done(Outcome { failure: None }) => Ok(()),
+        StepState::Unknown if !may_repeat(&step.arguments) => {
+            steps.forget(job.key);
+            let message = format!(
+                "the worker was stopped while it ran '{}', so the outcome is unknown. Check the \
+                 cluster; resolve this incident to run the step again",
+                step.arguments.join(" ")
             );
+            return fail(0, BACKOFF, message);
         }
-        Earlier::Nothing | Earlier::Running | Earlier::Unknown | Earlier::Done(_) => {
-            ground.ledger.forget(job.key);
-            execute(job.key, &asked, ground).await
+        StepState::New | StepState::Running | StepState::Unknown | StepState::Done(_) => {
+            steps.forget(job.key);
+            execute(job.key, &step, steps, environment).await
         }
     };
     match outcome {
         Ok(()) => JobOutcome::complete(),
-        Err(message) => failed(job.retries, message),
+        Err(message) => fail(job.retries, BACKOFF, message),
     }
 }
 
-fn failed(retries: i32, message: String) -> JobOutcome {
-    JobOutcome::Fail { retries: Some(retries), backoff: BACKOFF, message, variables: String::new() }
-}
-
-/// Reads the variables of a job; an error names the one that is wrong.
-fn asked(variables: &str) -> Result<Asked, String> {
+/// Parses a job's variables; an error names the invalid one.
+fn parse(variables: &str) -> Result<Step, String> {
     let variables: Value = serde_json::from_str(variables)
         .map_err(|error| format!("the variables cannot be read: {error}"))?;
     let provider = &variables["provider"];
@@ -88,8 +79,7 @@ fn asked(variables: &str) -> Result<Asked, String> {
         return Err(format!("the variable 'provider' has to be an object, but is {provider}"));
     }
     let arguments = match &provider["arguments"] {
-        Value::Array(words) => words.iter().map(word).collect(),
-        Value::Null => Vec::new(),
+        Value::Array(_) | Value::Null => experiments::arguments(provider),
         other => return Err(format!("'provider.arguments' has to be a list, but is {other}")),
     };
     let seconds = match &provider["timeout"] {
@@ -100,56 +90,44 @@ fn asked(variables: &str) -> Result<Asked, String> {
             .map(|seconds| seconds as u64)
             .ok_or_else(|| format!("'provider.timeout' has to be seconds, but is {given}"))?,
     };
-    Ok(Asked { arguments, patience: Duration::from_secs(seconds).min(STEP_MAX) })
-}
-
-fn word(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned)
+    Ok(Step { arguments, timeout: Duration::from_secs(seconds).min(STEP_MAX) })
 }
 
 fn may_repeat(arguments: &[String]) -> bool {
-    !ONCE.iter().any(|verb| {
-        verb.len() <= arguments.len() && verb.iter().zip(arguments).all(|(one, other)| one == other)
-    })
+    !experiments::is_one_of(&NOT_REPEATABLE, arguments)
 }
 
-/// What became of the step when it was begun before; one that is at work is waited for.
-async fn earlier(job: i64, ledger: &Ledger, patience: Duration) -> Earlier {
+/// The state of an earlier attempt at the step, waiting for it if it is still running.
+async fn await_state(job: i64, steps: &StepStore, timeout: Duration) -> StepState {
     let wait = async {
         loop {
-            match ledger.earlier(job) {
-                Earlier::Running => tokio::time::sleep(LOOK_PAUSE).await,
+            match steps.state(job) {
+                StepState::Running => tokio::time::sleep(POLL_INTERVAL).await,
                 known => return known,
             }
         }
     };
-    tokio::time::timeout(patience, wait).await.unwrap_or(Earlier::Unknown)
+    tokio::time::timeout(timeout, wait).await.unwrap_or(StepState::Unknown)
 }
 
-async fn execute(job: i64, asked: &Asked, ground: &Ground<'_>) -> Result<(), String> {
-    let command = launch::own_command().map_err(|failure| failure.text())?;
-    let (variable, file) = ground.ledger.variable(job);
-    let child = tokio::process::Command::from(command)
-        .arg("zbchaos")
-        .args(["--verbose", "--jsonLogging"])
-        .args(&asked.arguments)
-        .env(variable, file)
-        .envs(ground.environment.iter().map(|(name, value)| (name, value)))
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .kill_on_drop(true)
+async fn execute(
+    job: i64,
+    step: &Step,
+    steps: &StepStore,
+    environment: &Environment,
+) -> Result<(), String> {
+    let child = runner::step(environment)?
+        .args(["zbchaos", "--verbose", "--jsonLogging"])
+        .args(&step.arguments)
+        .envs([steps.variable(job)])
         .spawn()
         .map_err(|error| format!("cannot start the step: {error}"))?;
     if let Some(process) = child.id().and_then(ProcessIdentity::of) {
-        ground.ledger.begin(job, process.into()).map_err(|failure: Failure| failure.text())?;
+        steps.begin(job, process.into()).map_err(|failure| failure.text())?;
     }
-    match tokio::time::timeout(asked.patience, child.wait_with_output()).await {
-        Err(_) => Err(format!("timed out after {:?}", asked.patience)),
-        Ok(Err(error)) => Err(format!("cannot wait for the step's process: {error}")),
-        Ok(Ok(output)) if output.status.success() => Ok(()),
-        Ok(Ok(output)) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-    }
+    let output = child.wait_with_output();
+    let output = output.map_err(|error| format!("cannot wait for the step's process: {error}"));
+    runner::await_step(output, step.timeout).await
 }
 
 #[cfg(test)]
@@ -167,13 +145,13 @@ mod tests {
             ),
             ("{", "cannot be read"),
         ] {
-            let reason = asked(variables).expect_err(variables);
+            let reason = parse(variables).expect_err(variables);
             assert!(reason.contains(words), "{reason}");
         }
-        let asked =
-            asked(r#"{"provider":{"arguments":["publish","--partitionId",3]}}"#).expect("read");
-        assert_eq!(asked.arguments, ["publish", "--partitionId", "3"]);
-        assert_eq!(asked.patience, Duration::from_secs(900));
+        let step =
+            parse(r#"{"provider":{"arguments":["publish","--partitionId",3]}}"#).expect("read");
+        assert_eq!(step.arguments, ["publish", "--partitionId", "3"]);
+        assert_eq!(step.timeout, Duration::from_secs(900));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! How the nodes are, as they say themselves.
+//! Health, topology and readiness, as the nodes report them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,19 +11,19 @@ use super::layout::NodeKind;
 use super::state::{ClusterState, Node};
 use crate::response::parse;
 
-/// What a node says about itself.
+/// The result of a node's readiness probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Health {
-    /// It takes requests.
+    /// Ready for requests.
     Ready,
-    /// It answers, but does not take requests.
+    /// It responds, but is not ready.
     NotReady,
-    /// It does not answer.
+    /// It does not respond.
     Silent,
 }
 
 impl Health {
-    /// In words.
+    /// The display text.
     pub fn text(self) -> &'static str {
         match self {
             Self::Ready => "ready",
@@ -33,7 +33,7 @@ impl Health {
     }
 }
 
-/// Asks a node.
+/// Probes a node.
 pub fn health(node: &Node) -> Health {
     match http::get(node.addresses.management, "/ready") {
         Some((200, _)) => Health::Ready,
@@ -42,10 +42,16 @@ pub fn health(node: &Node) -> Health {
     }
 }
 
-/// Who holds which partition in which role, as one node sees it.
+/// Why a node fails its readiness probe, if it does.
+pub fn unready(node: &Node) -> Option<String> {
+    let health = health(node);
+    (health != Health::Ready).then(|| format!("{} is {}", node.name, health.text()))
+}
+
+/// Partition roles by broker, as one node sees them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Topology {
-    /// How many partitions take requests, and how many copies each has.
+    /// The number of active partitions and their replication factor.
     partitions: u64,
     replication_factor: u64,
     /// Broker id and partition, with role and health.
@@ -53,7 +59,7 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// Asks a node; none when it does not answer.
+    /// Queries a node; `None` if it does not respond.
     pub fn of(node: &Node) -> Option<Self> {
         match http::get(node.addresses.rest, "/v2/topology") {
             Some((200, body)) => Self::parse(&serde_json::from_str(&body).ok()?),
@@ -80,14 +86,13 @@ impl Topology {
         })
     }
 
-    /// How many partitions there are, those that are being added among them. The cluster may have more than
-    /// it was started with.
+    /// The current number of partitions, including those being added.
     pub fn partitions(&self) -> u64 {
         let held = self.roles.keys().map(|(_, partition)| *partition);
         held.max().unwrap_or(0).max(self.partitions)
     }
 
-    /// How many copies each partition has.
+    /// The number of replicas per partition.
     pub fn replication_factor(&self) -> u64 {
         self.replication_factor
     }
@@ -99,7 +104,7 @@ impl Topology {
         leaders.map(|((_, partition), _)| *partition).collect()
     }
 
-    /// What a broker holds: `1 leader, 2 follower`.
+    /// A broker's roles: `1 leader, 2 follower`.
     pub fn roles_of(&self, broker: u64) -> String {
         let own = self.roles.iter().filter(|((id, _), _)| *id == broker);
         let texts = own.map(|((_, partition), (role, health))| match health.as_str() {
@@ -109,7 +114,7 @@ impl Topology {
         texts.collect::<Vec<_>>().join(", ")
     }
 
-    /// The roles of a broker, for programs.
+    /// A broker's roles as JSON.
     pub fn roles_json(&self, broker: u64) -> Value {
         let own = self.roles.iter().filter(|((id, _), _)| *id == broker);
         own.map(|((_, partition), (role, health))| {
@@ -119,7 +124,7 @@ impl Topology {
     }
 }
 
-/// How far a cluster is on its way to serve.
+/// A cluster's progress towards readiness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Readiness {
     /// How many nodes there are.
@@ -128,14 +133,14 @@ pub struct Readiness {
     pub nodes_ready: usize,
     /// How many partitions there are.
     pub partitions: usize,
-    /// Partitions whose leader every entrance knows.
+    /// Partitions whose leader is known to every client-facing node.
     pub partitions_led: usize,
-    /// Brokers, partitions or replicas are being added or taken away.
+    /// Brokers, partitions or replicas are being added or removed.
     pub changing: bool,
 }
 
 impl Readiness {
-    /// Asks everybody.
+    /// Queries all nodes.
     pub fn of(cluster: &ClusterState) -> Self {
         let ready = cluster.nodes.iter().filter(|node| health(node) == Health::Ready).count();
         let seen: Vec<_> = cluster
@@ -164,12 +169,12 @@ impl Readiness {
         }
     }
 
-    /// Whether the cluster serves.
+    /// Whether the cluster is ready.
     pub fn is_complete(self) -> bool {
         !self.changing && (self.nodes, self.partitions) == (self.nodes_ready, self.partitions_led)
     }
 
-    /// For people.
+    /// The display text.
     pub fn text(self) -> String {
         let change = if self.changing { ", a cluster change is in progress" } else { "" };
         format!(
@@ -179,7 +184,7 @@ impl Readiness {
     }
 }
 
-/// Whether a change of the cluster is under way, as far as a broker knows.
+/// Whether a broker reports a cluster change in progress.
 fn is_changing(cluster: &ClusterState) -> bool {
     let brokers = cluster.of_kind(NodeKind::Broker);
     let answer = brokers.into_iter().find_map(|node| {
@@ -191,7 +196,7 @@ fn is_changing(cluster: &ClusterState) -> bool {
     answer.is_some_and(|view| view.pending_change.is_some())
 }
 
-/// The topology, from whoever answers: entrances first.
+/// The topology from the first node that responds, trying client-facing nodes first.
 pub fn any_topology(cluster: &ClusterState) -> Option<Topology> {
     let brokers = cluster.of_kind(NodeKind::Broker);
     cluster.entrances().into_iter().chain(brokers).find_map(Topology::of)

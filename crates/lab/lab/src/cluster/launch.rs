@@ -1,19 +1,20 @@
-//! From a node to its process: the command line, the start, and finding it again.
+//! Node processes: building the command line, spawning, and finding them again.
 
 use std::ffi::OsStr;
-use std::fs::{self, File};
+use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use skep_env::process::ProcessIdentity;
 use skep_terminal::failure::Failure;
 
 use super::layout::{NetworkPlace, NodeKind};
 use super::state::{ClusterState, Node, Process};
+use crate::files;
 
-/// What `skep` is called with to be this node.
+/// The arguments of `skep` for this node.
 pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
     let mut arguments: Vec<String> = Vec::new();
     let mut add = |name: &str, value: String| arguments.extend([name.to_owned(), value]);
@@ -28,7 +29,7 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
             add("--partitions", cluster.partitions.to_string());
         }
     }
-    // Those that came later are known from those that were there first.
+    // Brokers added later are discovered through the initial ones.
     let brokers = || cluster.of_kind(NodeKind::Broker).filter(|node| !node.joins);
     let is_alone = cluster.nodes.iter().filter(|node| !node.joins).count() == 1;
     if !is_alone {
@@ -52,7 +53,7 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
         }
     }
     if let Some(token) = &cluster.chaos_token {
-        // A flag and a value, so that a value of the environment cannot say otherwise.
+        // Passed as flags, so that environment variables cannot override them.
         add("--chaos", "true".to_owned());
         add("--chaos-token-file", token.display().to_string());
     }
@@ -104,10 +105,10 @@ fn joined(parts: impl Iterator<Item = String>) -> String {
     parts.collect::<Vec<_>>().join(",")
 }
 
-/// Starts the process of a node: in its namespace, without the terminal, its output into its log.
+/// Spawns a node in its namespace, detached from the terminal, with output redirected to its log.
 pub(super) fn spawn(cluster: &ClusterState, node: &Node) -> Result<Process, Failure> {
     if let Some(folder) = &node.data_dir {
-        fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
+        files::create_dir(folder)?;
     }
     let arguments = arguments(cluster, node);
     let binary = node.binary.as_ref().unwrap_or(&cluster.binary);
@@ -120,14 +121,14 @@ pub(super) fn spawn(cluster: &ClusterState, node: &Node) -> Result<Process, Fail
     detached(command, &node.log_file)
 }
 
-/// This program, for what it starts of itself.
+/// The path of this executable.
 pub fn own_binary() -> Result<PathBuf, Failure> {
     std::env::current_exe().map_err(|error| {
         Failure::Local(format!("cannot find the path of this executable: {error}"))
     })
 }
 
-/// This program, for a cluster that the caller names: what this process was told of another one is not passed on.
+/// A command for this executable, without the inherited environment variables that select a cluster.
 pub fn own_command() -> Result<Command, Failure> {
     let mut command = Command::new(own_binary()?);
     let targets = ["SKEP_ADDRESS", "ZEEBE_ADDRESS", "SKEP_MANAGEMENT", "SKEP_CLUSTER_DIR"];
@@ -143,7 +144,7 @@ pub fn in_namespace(namespace: Option<&str>, binary: &Path, arguments: &[String]
         None => Command::new(binary),
         Some(namespace) => {
             let mut command = Command::new("ip");
-            // `ip` becomes the program: the process keeps its id.
+            // `ip` execs the program, so the process keeps its id.
             command.args(["netns", "exec", namespace]).arg(binary);
             command
         }
@@ -154,31 +155,26 @@ pub fn in_namespace(namespace: Option<&str>, binary: &Path, arguments: &[String]
 
 /// Starts a process that outlives this one and its terminal.
 pub fn detached(mut command: Command, log_file: &Path) -> Result<Process, Failure> {
-    let unwritable = |error| Failure::file("write", log_file, error);
-    let log = File::options().create(true).append(true).open(log_file).map_err(unwritable)?;
-    let errors = log.try_clone().map_err(unwritable)?;
+    files::log_to(&mut command, log_file, true)?;
     let program = Path::new(command.get_program()).display().to_string();
     let child = command
-        .stdin(Stdio::null())
-        .stdout(log)
-        .stderr(errors)
-        // A group of its own: ctrl-c in this terminal is not for it.
+        // Its own process group, so that Ctrl-C in this terminal does not reach it.
         .process_group(0)
         .spawn()
         .map_err(|error| Failure::Local(format!("cannot start {program}: {error}")))?;
-    // The process may have ended by now, but its id is not used again before this one asks for it.
+    // The child may have exited already, but its id is not reused until it is reaped.
     let identity = ProcessIdentity::of(child.id())
         .ok_or_else(|| Failure::Local(format!("cannot find the process of {program}")))?;
     Ok(identity.into())
 }
 
-/// The process of a node that was started by a launcher that died before it could write down which.
+/// Finds a node's process whose launcher died before recording its id.
 pub(super) fn find(cluster: &ClusterState, node: &Node) -> Option<Process> {
     let wanted = arguments(cluster, node);
     processes(|line| has_arguments(line, &wanted)).into_iter().next()
 }
 
-/// The processes of slow wires that begin in a namespace of this cluster.
+/// The relay processes that start in one of this cluster's namespaces.
 pub(super) fn wires(network: &NetworkPlace) -> Vec<Process> {
     let own = format!("{}-", network.prefix);
     processes(|line| {
@@ -196,12 +192,12 @@ pub(super) fn helpers(folder: &Path) -> Vec<Process> {
     })
 }
 
-/// The processes of this machine with a command line such as `/proc` shows it.
+/// The local processes whose command line in `/proc` matches.
 fn processes(is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Process> {
     let entries = fs::read_dir("/proc").into_iter().flatten();
     let ids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
     ids.filter_map(|id| {
-        // Looked at before the command line, so that it is this process's command line.
+        // Read before the command line, so that both belong to the same process.
         let identity = ProcessIdentity::of(id)?;
         let line = fs::read(Path::new("/proc").join(id.to_string()).join("cmdline")).ok()?;
         is_wanted(&line).then(|| identity.into())
@@ -209,8 +205,8 @@ fn processes(is_wanted: impl Fn(&[u8]) -> bool) -> Vec<Process> {
     .collect()
 }
 
-/// Whether a command line is a program with exactly these arguments; `ip netns exec` before it
-/// counts too, which is the process a moment earlier.
+/// Whether a command line has exactly these arguments. An `ip netns exec` prefix counts too: it is the same process
+/// before the exec.
 fn has_arguments(line: &[u8], wanted: &[String]) -> bool {
     let words = words(line);
     let Some(first) = words.len().checked_sub(wanted.len()) else { return false };

@@ -1,4 +1,4 @@
-//! Names, ports and addresses of the nodes of a cluster, decided once when the cluster is made.
+//! Names, ports and addresses of a cluster's nodes, fixed when the cluster is created.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
@@ -7,18 +7,18 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::Plan;
 
-/// What a node is.
+/// The role of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeKind {
     /// Holds partitions.
     Broker,
-    /// Holds nothing and finds the brokers.
+    /// Stateless; routes requests to the brokers.
     Gateway,
 }
 
 impl NodeKind {
-    /// The name as it is typed.
+    /// The name on the command line.
     pub fn text(self) -> &'static str {
         match self {
             Self::Broker => "broker",
@@ -30,26 +30,26 @@ impl NodeKind {
 /// Where a node listens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Addresses {
-    /// For clients that speak gRPC.
+    /// The gRPC API.
     pub grpc: SocketAddrV4,
-    /// For clients that speak REST.
+    /// The REST API.
     pub rest: SocketAddrV4,
-    /// For operators.
+    /// The management API.
     pub management: SocketAddrV4,
-    /// For the other nodes; gateways only dial, so theirs is not used.
+    /// Traffic between nodes. Unused on gateways, which only make outgoing connections.
     pub cluster: SocketAddrV4,
 }
 
-/// The usual ports, which every node has that is alone on its address.
+/// The default ports, used by a node that has an address to itself.
 const GRPC: u16 = 26_500;
 const REST: u16 = 8080;
 const MANAGEMENT: u16 = 9600;
 const CLUSTER: u16 = 26_502;
 
-/// Ports of one node when they are counted from a base: round, so that people can read them.
+/// Ports per node when they are counted from a base: a round number, for readability.
 const PORTS_PER_NODE: u16 = 10;
 
-/// A node that a plan asks for.
+/// A node's slot in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Seat {
     /// A broker, or a gateway.
@@ -65,7 +65,7 @@ impl Seat {
     }
 }
 
-/// The nodes of a plan: brokers first, because gateways look for them.
+/// The nodes of a plan: brokers first, because gateways connect to them.
 pub fn seats(plan: Plan) -> Vec<Seat> {
     let brokers = (0..plan.brokers).map(|id| Seat { kind: NodeKind::Broker, id });
     let gateways = (0..plan.gateways).map(|id| Seat { kind: NodeKind::Gateway, id });
@@ -83,8 +83,7 @@ pub fn free_ports(nodes: usize) -> Result<Vec<Addresses>, String> {
     (0..nodes).map(node).collect()
 }
 
-/// Ports of loopback counted from `base`: gateways first, so that the base itself is where a client
-/// goes.
+/// Loopback ports counted from `base`: gateways first, so that clients can connect to `base` itself.
 pub fn counted_ports(seats: &[Seat], base: u16) -> Result<Vec<Addresses>, String> {
     let gateways = seats.iter().filter(|seat| seat.kind == NodeKind::Gateway).count();
     let place = |seat: &Seat| match seat.kind {
@@ -116,19 +115,18 @@ pub fn counted_ports(seats: &[Seat], base: u16) -> Result<Vec<Addresses>, String
         })
 }
 
-/// What the network of a cluster with namespaces is called and where it lies.
+/// The name prefix and subnet of a cluster with network namespaces.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NetworkPlace {
-    /// Tells the devices and namespaces of this cluster from those of others on this machine.
+    /// Distinguishes this cluster's devices and namespaces from those of other local clusters.
     pub prefix: String,
     /// First address of the /24; the host has `.1` in it.
     pub subnet: Ipv4Addr,
 }
 
 impl NetworkPlace {
-    /// The place of a cluster: the same folder always has the same. `attempt` moves the addresses when
-    /// they are taken.
+    /// Derives both from the cluster's folder. `attempt` selects another subnet when one is taken.
     pub fn of(folder: &Path, attempt: u8) -> Self {
         let hash = hash_of(folder.as_os_str().as_encoded_bytes());
         let [a, b, c, _, second, third, ..] = hash.to_be_bytes();
@@ -144,7 +142,7 @@ impl NetworkPlace {
         format!("{}-switch", self.prefix)
     }
 
-    /// The machine's end of its cable to the bridge.
+    /// The host's end of its veth pair to the bridge.
     pub fn uplink(&self) -> String {
         format!("{}-br", self.prefix)
     }
@@ -154,8 +152,8 @@ impl NetworkPlace {
         format!("{}-{}", self.prefix, seat.name())
     }
 
-    /// The bridge's end of a node's cable; at most 15 letters.
-    pub fn cable(&self, seat: Seat) -> String {
+    /// The bridge's end of a node's veth pair; at most 15 characters.
+    pub fn veth(&self, seat: Seat) -> String {
         let letter = match seat.kind {
             NodeKind::Broker => 'b',
             NodeKind::Gateway => 'g',
@@ -177,7 +175,7 @@ impl NetworkPlace {
         self.with_last(first + u8::try_from(seat.id).unwrap_or(u8::MAX - first))
     }
 
-    /// Where a node listens: the usual ports, on its own address.
+    /// A node's listen addresses: the default ports on its own IP address.
     pub fn addresses(&self, seat: Seat) -> Addresses {
         let at = |port| SocketAddrV4::new(self.address(seat), port);
         Addresses {
@@ -197,7 +195,7 @@ impl NetworkPlace {
 /// FNV-1a: short, and the same in every build.
 fn hash_of(bytes: &[u8]) -> u64 {
     let mixed = skep_protocol::fnv::hash(bytes);
-    // Similar names differ in a few bits only: spread them over all.
+    // Similar names differ in only a few bits, so mix them.
     let mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     mixed ^ (mixed >> 31)

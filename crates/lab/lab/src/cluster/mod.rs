@@ -1,9 +1,8 @@
-//! A whole cluster on this machine: processes of this binary, started, watched and troubled from the
-//! command line.
+//! A local cluster: processes of this binary that are started, inspected and given faults from the command line.
 //!
-//! What there is stands in a folder: `cluster.json` names every process, and each node has its data
-//! and its log below. Nothing here stays running: each command reads the folder, does one thing,
-//! writes the folder and ends. The commands themselves are in `cli`.
+//! All state is in a folder: `cluster.json` lists every process, and each node has its data and log below it. There is
+//! no daemon: each command reads the folder, does one thing, writes the folder and exits. The commands themselves are
+//! in `command`.
 
 pub mod admin;
 pub mod faults;

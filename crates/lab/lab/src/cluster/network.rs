@@ -1,11 +1,11 @@
-//! The network of a cluster whose nodes have namespaces: a bridge, and a cable to each node.
+//! The network of a cluster with namespaces: a bridge, and a veth pair to each node.
 //!
-//! The bridge has a namespace of its own. On the machine itself its packets would pass the machine's firewall, as many
-//! kernels are set up (`br_netfilter`), and Docker, for one, lets that drop whatever it has not sent itself.
+//! The bridge has its own namespace. In the host's, many kernels would pass its packets through the firewall
+//! (`br_netfilter`), which Docker, for one, configures to drop foreign traffic.
 //!
-//! Made and removed with `ip` of iproute2, which needs CAP_NET_ADMIN (devices, routes) and
-//! CAP_SYS_ADMIN (namespaces), in practice root. Everything is named with the prefix of the cluster,
-//! so removing takes away what has that prefix, whoever made it and however far they came.
+//! It is created and removed with iproute2's `ip`, which needs CAP_NET_ADMIN (devices, routes) and CAP_SYS_ADMIN
+//! (namespaces), in practice root. All names have the cluster's prefix, so removal by prefix also cleans up after an
+//! interrupted setup.
 
 use std::io::Write;
 use std::net::Ipv4Addr;
@@ -23,16 +23,16 @@ const NAMESPACES: &str = "/run/netns";
 /// The bridge, in its namespace.
 const BRIDGE: &str = "bridge";
 
-/// The bridge's end of the cable to the machine.
+/// The bridge's end of the veth pair to the host.
 const UPLINK: &str = "machine";
 
-/// How the interface is called that a node has in its namespace.
+/// A node's interface inside its namespace.
 pub(super) const INTERFACE: &str = "eth0";
 
-/// Places that are tried before the machine counts as full.
+/// Subnets to try before giving up.
 const PLACES: u8 = 64;
 
-/// A place for the network of this folder whose addresses nobody has.
+/// Finds an unused subnet for the cluster in this folder.
 pub fn find_place(folder: &Path) -> Result<NetworkPlace, Failure> {
     let taken = destinations()?;
     (0..PLACES)
@@ -47,7 +47,7 @@ pub fn find_place(folder: &Path) -> Result<NetworkPlace, Failure> {
         })
 }
 
-/// The networks that this machine has routes to, but not the default.
+/// The host's route destinations, except the default route.
 fn destinations() -> Result<Vec<String>, Failure> {
     let routes = ip_json(&["-4", "route", "show"])?;
     let all = routes.as_array().into_iter().flatten();
@@ -58,7 +58,7 @@ fn destinations() -> Result<Vec<String>, Failure> {
         .collect())
 }
 
-/// Whether a network such as `10.1.2.0/24`, or a single address, has this address.
+/// Whether a network such as `10.1.2.0/24`, or a single address, contains this address.
 fn covers(network: &str, address: Ipv4Addr) -> bool {
     let (base, length) = network.split_once('/').unwrap_or((network, "32"));
     let (Ok(base), Ok(length)) = (base.parse::<Ipv4Addr>(), length.parse::<u32>()) else {
@@ -68,7 +68,7 @@ fn covers(network: &str, address: Ipv4Addr) -> bool {
     u32::from(base) & mask == u32::from(address) & mask
 }
 
-/// Makes the bridge, and for each node its namespace, its cable and its address.
+/// Creates the bridge and, for each node, its namespace, veth pair and address.
 pub(super) fn make(place: &NetworkPlace, seats: &[Seat]) -> Result<(), Failure> {
     remove(place)?;
     let connect = || {
@@ -77,12 +77,12 @@ pub(super) fn make(place: &NetworkPlace, seats: &[Seat]) -> Result<(), Failure> 
         seats.iter().try_for_each(|seat| connect_node(place, *seat))
     };
     connect().inspect_err(|_| {
-        // What was made until then has the prefix; the error that came first is the one to tell.
+        // Clean up the partial setup by prefix, and report the original error.
         let _ = remove(place);
     })
 }
 
-/// Connects a further node.
+/// Connects an additional node.
 pub(super) fn add(place: &NetworkPlace, seat: Seat) -> Result<(), Failure> {
     remove_node(place, seat)?;
     connect_node(place, seat)
@@ -91,11 +91,11 @@ pub(super) fn add(place: &NetworkPlace, seat: Seat) -> Result<(), Failure> {
 fn connect_node(place: &NetworkPlace, seat: Seat) -> Result<(), Failure> {
     let namespace = place.namespace(seat);
     ip(&["netns", "add", &namespace])?;
-    batch(&["-n", &place.switch()], &cable(place, seat))?;
+    batch(&["-n", &place.switch()], &veth(place, seat))?;
     batch(&["-n", &namespace], &inner(place, seat))
 }
 
-/// Removes what belongs to one node. Nothing there is fine.
+/// Removes a node's namespace and devices, if they exist.
 pub(super) fn remove_node(place: &NetworkPlace, seat: Seat) -> Result<(), Failure> {
     if !namespace_file(&place.switch()).exists() {
         return Err(Failure::guided(
@@ -106,10 +106,10 @@ pub(super) fn remove_node(place: &NetworkPlace, seat: Seat) -> Result<(), Failur
             "`skep cluster stop` and then `skep cluster start` recreate them; the data stays.",
         ));
     }
-    let (namespace, cable) = (place.namespace(seat), place.cable(seat));
+    let (namespace, veth) = (place.namespace(seat), place.veth(seat));
     let links = ip_json(&["-n", &place.switch(), "link", "show"])?;
-    if links.as_array().into_iter().flatten().any(|link| link["ifname"] == cable.as_str()) {
-        ip(&["-n", &place.switch(), "link", "del", &cable])?;
+    if links.as_array().into_iter().flatten().any(|link| link["ifname"] == veth.as_str()) {
+        ip(&["-n", &place.switch(), "link", "del", &veth])?;
     }
     if namespace_file(&namespace).exists() {
         ip(&["netns", "del", &namespace])?;
@@ -117,7 +117,7 @@ pub(super) fn remove_node(place: &NetworkPlace, seat: Seat) -> Result<(), Failur
     Ok(())
 }
 
-/// The namespace of the bridge and the machine's cable to it, as commands of `ip -batch`.
+/// `ip -batch` commands for the bridge's namespace and the host's veth pair.
 fn outer(place: &NetworkPlace) -> String {
     let (switch, uplink, host) = (place.switch(), place.uplink(), place.host());
     format!(
@@ -128,23 +128,23 @@ fn outer(place: &NetworkPlace) -> String {
     )
 }
 
-/// The bridge, made in its namespace.
+/// Commands that create the bridge, run in its namespace.
 fn switch() -> String {
     format!(
         "link add {BRIDGE} type bridge\nlink set {BRIDGE} up\nlink set {UPLINK} master {BRIDGE} up\n"
     )
 }
 
-/// The cable of a node, laid from the namespace of the bridge.
-fn cable(place: &NetworkPlace, seat: Seat) -> String {
-    let (namespace, cable) = (place.namespace(seat), place.cable(seat));
+/// Commands that create a node's veth pair, run in the bridge's namespace.
+fn veth(place: &NetworkPlace, seat: Seat) -> String {
+    let (namespace, veth) = (place.namespace(seat), place.veth(seat));
     format!(
-        "link add {cable} type veth peer name {INTERFACE} netns {namespace}\n\
-         link set {cable} master {BRIDGE} up\n"
+        "link add {veth} type veth peer name {INTERFACE} netns {namespace}\n\
+         link set {veth} master {BRIDGE} up\n"
     )
 }
 
-/// What is set inside a namespace.
+/// Commands that configure a node's namespace.
 fn inner(place: &NetworkPlace, seat: Seat) -> String {
     let (address, host) = (place.address(seat), place.host());
     format!(
@@ -153,7 +153,7 @@ fn inner(place: &NetworkPlace, seat: Seat) -> String {
     )
 }
 
-/// Removes everything that has the prefix of this cluster. Nothing there is fine.
+/// Removes all namespaces and devices with this cluster's prefix, if there are any.
 pub(super) fn remove(place: &NetworkPlace) -> Result<(), Failure> {
     let own = format!("{}-", place.prefix);
     let namespaces: Vec<String> = std::fs::read_dir(NAMESPACES)
@@ -167,7 +167,7 @@ pub(super) fn remove(place: &NetworkPlace) -> Result<(), Failure> {
         return Ok(());
     }
     for link in links {
-        // One that is gone has been taken along by another.
+        // A device may have disappeared together with its peer.
         let removed = ip(&["link", "del", &link]);
         if removed.is_err() && own_links(&own).contains(&link) {
             return removed.map(|_| ());
@@ -186,12 +186,11 @@ fn own_links(prefix: &str) -> Vec<String> {
     names.filter(|name| name.starts_with(prefix)).collect()
 }
 
-/// The file of a namespace.
 pub(super) fn namespace_file(namespace: &str) -> PathBuf {
     Path::new(NAMESPACES).join(namespace)
 }
 
-/// Runs `ip` and answers what it printed.
+/// Runs `ip` and returns its output.
 pub(super) fn ip(arguments: &[&str]) -> Result<String, Failure> {
     let output = Command::new("ip")
         .args(arguments)
@@ -204,7 +203,7 @@ pub(super) fn ip(arguments: &[&str]) -> Result<String, Failure> {
     Err(refused(&arguments.join(" "), &String::from_utf8_lossy(&output.stderr)))
 }
 
-/// Runs `ip -json` and answers what it printed.
+/// Runs `ip -json` and parses its output.
 pub(super) fn ip_json(arguments: &[&str]) -> Result<Value, Failure> {
     let text = ip(&[&["-json"], arguments].concat())?;
     if text.trim().is_empty() {
@@ -225,7 +224,7 @@ fn batch(options: &[&str], script: &str) -> Result<(), Failure> {
         .spawn()
         .map_err(|error| no_ip(&error))?;
     if let Some(mut input) = child.stdin.take() {
-        // When it ends early, what it says about that is told below.
+        // If it exits early, its own error is reported below.
         let _ = input.write_all(script.as_bytes());
     }
     let output = child

@@ -1,8 +1,7 @@
-//! The plans: how many brokers, partitions, replicas and gateways, by the names that operators of
-//! Camunda's cloud know.
+//! Cluster plans: numbers of brokers, partitions, replicas and gateways, under the plan names of Camunda SaaS.
 //!
-//! `production-s` is the shape that the experiments of the field run on. The others follow its
-//! pattern: more partitions for the same brokers, then more of everything.
+//! Zeebe's chaos experiments run on `production-s`. The others scale it: first more partitions on the same brokers,
+//! then more of everything.
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -21,59 +20,34 @@ pub enum PlanName {
     ProductionL,
 }
 
-/// What a cluster consists of.
+/// The size of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Plan {
-    /// How it is called.
+    /// The plan's name.
     pub name: PlanName,
-    /// How many brokers it has.
+    /// The number of brokers.
     pub brokers: u16,
-    /// How many partitions.
+    /// The number of partitions.
     pub partitions: u32,
-    /// How many replicas each of them.
+    /// Replicas per partition.
     pub replication_factor: u16,
-    /// Standalone gateways; without any, the brokers' own are used.
+    /// Standalone gateways; with none, the brokers' embedded gateways are used.
     pub gateways: u16,
 }
 
-const PLANS: [Plan; 4] = [
-    Plan {
-        name: PlanName::Development,
-        brokers: 1,
-        partitions: 1,
-        replication_factor: 1,
-        gateways: 0,
-    },
-    Plan {
-        name: PlanName::ProductionS,
-        brokers: 3,
-        partitions: 3,
-        replication_factor: 3,
-        gateways: 2,
-    },
-    Plan {
-        name: PlanName::ProductionM,
-        brokers: 3,
-        partitions: 6,
-        replication_factor: 3,
-        gateways: 2,
-    },
-    Plan {
-        name: PlanName::ProductionL,
-        brokers: 6,
-        partitions: 12,
-        replication_factor: 3,
-        gateways: 3,
-    },
-];
-
 impl PlanName {
-    /// What the plan consists of.
+    /// The plan's sizes.
     pub fn plan(self) -> Plan {
-        PLANS.into_iter().find(|plan| plan.name == self).unwrap_or(PLANS[0])
+        let (brokers, partitions, replication_factor, gateways) = match self {
+            Self::Development => (1, 1, 1, 0),
+            Self::ProductionS => (3, 3, 3, 2),
+            Self::ProductionM => (3, 6, 3, 2),
+            Self::ProductionL => (6, 12, 3, 3),
+        };
+        Plan { name: self, brokers, partitions, replication_factor, gateways }
     }
 
-    /// The name as it is typed.
+    /// The name on the command line.
     pub fn text(self) -> &'static str {
         match self {
             Self::Development => "development",

@@ -1,11 +1,9 @@
-//! Faults of the network between two nodes, one direction each.
+//! Network faults between two nodes, one direction each.
 //!
-//! A blocked direction is a route of the sending node that leads nowhere: nothing that it sends to the
-//! other arrives, answers to what the other asks included. A slow direction is a route through a
-//! [wire](super::wire). Each fault is looked at after it was made and after it was undone: a fault
-//! that is not there would make whoever looks for its effects believe in a cluster that does not
-//! exist. And each ends by itself: a [guard] lives while there are faults and undoes those whose
-//! time is over, whoever was killed in the meantime.
+//! A block is a route on the sending node that drops all packets to the other node, including responses to that node's
+//! requests. A delay is a route through a [relay](super::wire). Each fault is verified after it is injected and after
+//! it is healed, because an experiment proves nothing if its fault had no effect. Each fault also expires: a [guard]
+//! process heals it when its TTL ends, even if the command that injected it was killed.
 
 pub mod guard;
 mod pair;
@@ -16,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use skep_env::process::{ProcessState, Signal};
 use skep_terminal::failure::Failure;
 
 use super::faults::millis;
@@ -26,41 +25,39 @@ use super::state::{ClusterState, Node, Process};
 use super::wire::WireSettings;
 use pair::Pair;
 
-/// How long a fault may take until it is there or gone, a signal until it has its effect: long,
-/// because a machine that is busy with something else takes seconds to end a process.
+/// Timeout for a fault or a signal to take effect. Generous, because a busy machine takes seconds to end a process.
 const EFFECT_MAX: Duration = Duration::from_secs(30);
 
-/// Pause between two looks.
-const LOOK_PAUSE: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// What the processes of slow wires print, in the folder of the cluster.
+/// The log of the relay processes, in the cluster's folder.
 pub(super) const WIRE_LOG: &str = "wires.log";
 
-/// A fault, as the folder has it.
+/// A network fault, as stored in `cluster.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Fault {
-    /// The node whose packets are troubled.
+    /// The sending node.
     pub from: String,
-    /// The node that they are for.
+    /// The receiving node.
     pub to: String,
-    /// When it ends by itself, in milliseconds since the machine was started.
+    /// When it expires, in milliseconds since boot.
     #[serde(default)]
     pub expires_up_ms: Option<u64>,
-    /// What is wrong with them.
+    /// The effect on the packets.
     #[serde(flatten)]
     pub kind: FaultKind,
 }
 
-/// What is wrong with a direction.
+/// The effect of a fault on one direction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case", rename_all_fields = "camelCase")]
 pub enum FaultKind {
-    /// Nothing arrives.
+    /// All packets are dropped.
     Block,
-    /// Everything arrives later, and some of it never.
+    /// Packets are delayed, and some are dropped.
     Delay {
-        /// Later by this, milliseconds.
+        /// The delay, milliseconds.
         delay_ms: u64,
         /// Lost packets out of a thousand.
         loss_per_mille: u16,
@@ -72,12 +69,12 @@ pub enum FaultKind {
 }
 
 impl Fault {
-    /// How it is called: one direction has one fault at a time.
+    /// Its id. A direction has at most one fault at a time.
     pub fn id(&self) -> String {
         format!("net-{}-{}", self.from, self.to)
     }
 
-    /// What kind it is.
+    /// The name of its kind.
     pub fn name(&self) -> &'static str {
         match self.kind {
             FaultKind::Block => "block",
@@ -85,12 +82,12 @@ impl Fault {
         }
     }
 
-    /// How long it still lasts.
+    /// Its remaining TTL.
     pub fn remaining_ms(&self) -> Option<u64> {
         self.expires_up_ms.map(|expires| expires.saturating_sub(guard::up_ms()))
     }
 
-    /// For people.
+    /// The display text.
     pub fn text(&self) -> String {
         let (from, to) = (&self.from, &self.to);
         match &self.kind {
@@ -105,14 +102,13 @@ impl Fault {
         }
     }
 
-    /// For programs.
+    /// The JSON form.
     pub fn json(&self) -> Value {
         serde_json::to_value(self).unwrap_or_else(|_| json!({}))
     }
 }
 
-/// Makes a fault that lasts so long; what was wrong with this direction before is undone. Returns when
-/// a packet that was sent has met it.
+/// Injects a fault with a TTL, replacing any fault in this direction. Returns once a probe has confirmed the effect.
 pub fn make(
     folder: &Path,
     cluster: &mut ClusterState,
@@ -123,8 +119,8 @@ pub fn make(
 ) -> Result<Fault, Failure> {
     let pair = Pair::of(cluster, from, to)?;
     undo(folder, cluster, from, to)?;
-    // The guard is there before anything that it may have to undo.
-    guard::wake(folder, cluster)?;
+    // Start the guard before there is anything for it to heal.
+    guard::start(folder, cluster)?;
     let expires_up_ms = guard::up_ms().saturating_add(millis(ttl));
     let (from, to) = (from.to_owned(), to.to_owned());
     let mut fault = Fault { from, to, expires_up_ms: Some(expires_up_ms), kind };
@@ -138,7 +134,7 @@ pub fn make(
                 loss: f64::from(*loss_per_mille) / 1_000.0,
                 seed: 1,
             };
-            *process = Some(pair.lay_wire(folder, cluster, device, settings, ttl)?);
+            *process = Some(pair.start_relay(folder, cluster, device, settings, ttl)?);
         }
     }
     if let Some(last) = cluster.faults.last_mut() {
@@ -146,17 +142,17 @@ pub fn make(
     }
     cluster.save(folder)?;
     let is_in_force =
-        || Ok(pair.is_routed_into(&fault.kind)? && pair.is_felt(cluster, &fault.kind)?);
+        || Ok(pair.is_routed_into(&fault.kind)? && pair.is_effective(cluster, &fault.kind)?);
     let verified = wait_until(&format!("{} (it does not take effect)", fault.text()), is_in_force);
     verified.inspect_err(|_| {
-        // A fault that is not felt is none; the first error is the one to tell.
+        // Remove a fault that has no effect, and report the original error.
         let (from, to) = (fault.from.clone(), fault.to.clone());
         let _ = undo(folder, cluster, &from, &to);
     })?;
     Ok(fault)
 }
 
-/// Undoes what is wrong with a direction. `None` when nothing was.
+/// Heals the fault in one direction. `None` if there was none.
 pub fn undo(
     folder: &Path,
     cluster: &mut ClusterState,
@@ -169,7 +165,7 @@ pub fn undo(
     Ok(undo_all(folder, cluster, &[fault])?.into_iter().next())
 }
 
-/// Undoes these faults: all routes first, then it is seen to that packets pass again.
+/// Heals these faults: restores all routes, then verifies that packets pass again.
 pub fn undo_all(
     folder: &Path,
     cluster: &mut ClusterState,
@@ -195,18 +191,24 @@ pub fn undo_all(
     Ok(faults.to_vec())
 }
 
-/// Ends the processes of slow wires, when the namespaces are about to go; those too whose launcher
-/// died before it wrote them down.
+/// Ends the relay processes before the namespaces are removed, including those whose launcher died before recording
+/// them.
 pub(super) fn end_wires(network: &NetworkPlace) -> Result<(), Failure> {
-    launch::wires(network).into_iter().try_for_each(pair::end)
+    launch::wires(network).into_iter().try_for_each(end_process)
 }
 
-/// Ends a process that was started for the cluster and is none of its nodes.
+/// Ends an auxiliary process of the cluster.
 pub(super) fn end_process(process: Process) -> Result<(), Failure> {
-    pair::end(process)
+    let identity = process.identity();
+    identity
+        .signal(Signal::Kill)
+        .map_err(|error| Failure::Local(format!("cannot kill process {}: {error}", process.pid)))?;
+    wait_until(&format!("process {} does not exit", process.pid), || {
+        Ok(identity.state() == ProcessState::Ended)
+    })
 }
 
-/// The device of the wire from one node to another: at most 15 letters.
+/// The TUN device of the relay from one node to another; at most 15 characters.
 pub fn wire_device(cluster: &ClusterState, from: &str, to: &str) -> Result<String, Failure> {
     let code = |node: &Node| {
         let letter = if node.kind == NodeKind::Broker { 'b' } else { 'g' };
@@ -215,7 +217,7 @@ pub fn wire_device(cluster: &ClusterState, from: &str, to: &str) -> Result<Strin
     Ok(format!("w-{}-{}", code(cluster.node(from)?), code(cluster.node(to)?)))
 }
 
-/// Waits for something that takes a moment; `otherwise` says what it means when it takes longer.
+/// Polls until the condition holds; `otherwise` describes the failure on timeout.
 pub fn wait_until(
     otherwise: &str,
     mut is_done: impl FnMut() -> Result<bool, Failure>,
@@ -225,12 +227,12 @@ pub fn wait_until(
         if began.elapsed() > EFFECT_MAX {
             return Err(Failure::Local(otherwise.to_owned()));
         }
-        std::thread::sleep(LOOK_PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
     Ok(())
 }
 
-/// Whether the kernel has faults that the folder does not know: routes somebody made by hand.
+/// Whether the kernel has fault routes that `cluster.json` does not list, such as manually added ones.
 pub fn unknown_routes(cluster: &ClusterState) -> Result<Vec<String>, Failure> {
     let mut unknown = Vec::new();
     for node in &cluster.nodes {

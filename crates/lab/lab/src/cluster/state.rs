@@ -1,9 +1,8 @@
-//! `cluster.json`: what a cluster consists of, and which process each node is.
+//! `cluster.json`: a cluster's nodes and their processes.
 //!
-//! Written before and after everything that changes it, each time as a whole under another name and
-//! then renamed, so that a launcher may be killed at any moment. A node is written down as starting
-//! before its process exists; if the launcher dies before it has written the process id, the process
-//! is found again by its command line.
+//! The file is replaced atomically before and after every change, so a launcher may be killed at any time. A node is
+//! recorded as starting before its process exists; if the launcher dies before recording the process id, the process is
+//! found by its command line.
 
 use std::fs;
 use std::io::{ErrorKind, Write};
@@ -22,58 +21,57 @@ use super::routes::Fault;
 /// Version of the file. Fields are only added; another version is refused.
 pub const VERSION: u32 = 1;
 
-/// The name of the file.
 const FILE: &str = "cluster.json";
 
-/// A cluster, as its folder has it.
+/// The content of `cluster.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterState {
-    /// That of the file.
+    /// The file format version.
     pub version: u32,
-    /// What keeps its nodes apart from those of others.
+    /// Keeps its nodes from joining other clusters.
     pub cluster_id: String,
-    /// What it was started as.
+    /// The initial plan.
     pub plan: PlanName,
-    /// How many partitions it began with.
+    /// The initial number of partitions.
     pub partitions: u32,
-    /// How many replicas each of them began with.
+    /// The initial replication factor.
     pub replication_factor: u16,
-    /// How far its start or end is.
+    /// Its lifecycle phase.
     pub phase: Phase,
-    /// The binary that every node is a process of.
+    /// The executable that the nodes run.
     pub binary: PathBuf,
-    /// The boot of the machine that the processes belong to: after another one none is left.
+    /// The boot id that the process ids belong to; after a reboot they are stale.
     pub boot: String,
     /// Present when each node has a network namespace of its own.
     pub network: Option<NetworkPlace>,
-    /// Options of `skep serve` for every broker, beyond those that this makes.
+    /// Additional `skep serve` options for every broker.
     pub broker_options: Vec<String>,
-    /// File with the token of the nodes' fault points; present when they have any.
+    /// The token file for fault points; present if they are enabled.
     #[serde(default)]
     pub chaos_token: Option<PathBuf>,
-    /// Folder that brokers write down what they commit in, for a soak to check; present when they do.
+    /// The folder where brokers record what they commit, for a soak to check; present if that is enabled.
     #[serde(default)]
     pub evidence: Option<PathBuf>,
     /// Its brokers and gateways.
     pub nodes: Vec<Node>,
-    /// Faults of the network that were made and not yet undone.
+    /// Active network faults.
     #[serde(default)]
     pub faults: Vec<Fault>,
-    /// The process that ends faults of the network when their time is over.
+    /// The process that heals network faults when they expire.
     #[serde(default)]
     pub guard: Option<Process>,
 }
 
-/// How far the cluster as a whole is.
+/// The lifecycle phase of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
-    /// Being started; when no launcher is at it any more, it was killed.
+    /// Starting. If no launcher is running, it was killed.
     Starting,
     /// Started.
     Started,
-    /// Stopped; the data is there.
+    /// Stopped, with its data kept.
     Stopped,
 }
 
@@ -81,17 +79,17 @@ pub enum Phase {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Node {
-    /// As commands call it, such as `broker-0`.
+    /// Its name in commands, such as `broker-0`.
     pub name: String,
     /// A broker, or a gateway.
     pub kind: NodeKind,
     /// Its number among those of its kind.
     pub id: u16,
-    /// The process, when there is one that is known.
+    /// Its process, if known.
     pub process: Option<Process>,
-    /// It is about to get a process.
+    /// Its process is about to be spawned.
     pub starting: bool,
-    /// It came when the cluster was there: it is a part of it once the cluster says so.
+    /// It was added after the cluster started, and is a member only once the cluster reports so.
     #[serde(default)]
     pub joins: bool,
     /// It was force-removed, and is being added again with an empty folder.
@@ -107,22 +105,22 @@ pub struct Node {
     pub namespace: Option<String>,
     /// Gateways have none.
     pub data_dir: Option<PathBuf>,
-    /// Where what it prints goes.
+    /// The file for its stdout and stderr.
     pub log_file: PathBuf,
 }
 
-/// A process, told from a later one with the same id by when it started.
+/// A process, identified by id and start time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Process {
-    /// Its number, which another process may get after its end.
+    /// The process id, which may be reused after it exits.
     pub pid: u32,
-    /// When it was started, as the kernel counts: with the number this is one process only.
+    /// The start time in kernel ticks; unique together with `pid`.
     pub start_ticks: u64,
 }
 
 impl Process {
-    /// For whoever sends it a signal.
+    /// The identity for sending signals.
     pub fn identity(self) -> ProcessIdentity {
         ProcessIdentity { id: self.pid, start_ticks: self.start_ticks }
     }
@@ -134,10 +132,10 @@ impl From<ProcessIdentity> for Process {
     }
 }
 
-/// What a node is doing, as far as the machine knows.
+/// The state of a node's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeState {
-    /// Its process is there.
+    /// Its process is running.
     Running,
     /// Its process was paused.
     Paused,
@@ -146,7 +144,7 @@ pub enum NodeState {
 }
 
 impl NodeState {
-    /// In words.
+    /// The display text.
     pub fn text(self) -> &'static str {
         match self {
             Self::Running => "running",
@@ -157,7 +155,7 @@ impl NodeState {
 }
 
 impl Node {
-    /// A node of a new cluster, with places in its folder and its network.
+    /// A new node, with its paths and addresses.
     pub fn new(
         folder: &Path,
         seat: Seat,
@@ -181,12 +179,12 @@ impl Node {
         }
     }
 
-    /// Its place in the plan.
+    /// Its slot in the plan.
     pub fn seat(&self) -> Seat {
         Seat { kind: self.kind, id: self.id }
     }
 
-    /// How its process is at this moment.
+    /// The current state of its process.
     pub fn state(&self) -> NodeState {
         match self.process.map(|process| process.identity().state()) {
             None | Some(ProcessState::Ended) => NodeState::Down,
@@ -197,7 +195,7 @@ impl Node {
 }
 
 impl ClusterState {
-    /// How many partitions there are: a cluster that has grown says so in the folders of its brokers.
+    /// The current number of partitions, read from the brokers' folders because the cluster may have grown.
     pub fn partitions_now(&self) -> u32 {
         let folders = self.nodes.iter().filter_map(|node| node.data_dir.as_deref());
         let known =
@@ -205,7 +203,7 @@ impl ClusterState {
         known.map(|known| known.partitions).fold(self.partitions, u32::max)
     }
 
-    /// The cluster of a folder; none when there is none.
+    /// Loads a folder's cluster; `None` if it has none.
     pub fn load(folder: &Path) -> Result<Option<Self>, Failure> {
         let path = folder.join(FILE);
         let text = match fs::read_to_string(&path) {
@@ -226,7 +224,6 @@ impl ClusterState {
         Ok(Some(state))
     }
 
-    /// Reads the text of a file.
     fn parse(text: &str) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct Head {
@@ -239,7 +236,7 @@ impl ClusterState {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
-    /// Writes the file: all of it or nothing.
+    /// Writes the file atomically.
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let path = folder.join(FILE);
         let failed = |error: std::io::Error| Failure::file("write", &path, error);
@@ -252,7 +249,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Takes the file away: the cluster is no more.
+    /// Removes the file, and with it the cluster.
     pub fn remove(folder: &Path) -> Result<(), Failure> {
         let path = folder.join(FILE);
         match fs::remove_file(&path) {
@@ -276,7 +273,7 @@ impl ClusterState {
         })
     }
 
-    /// The node with this name, to be changed.
+    /// The node with this name.
     pub fn node_mut(&mut self, name: &str) -> Result<&mut Node, Failure> {
         self.node(name)?;
         let found = self.nodes.iter_mut().find(|node| node.name == name);
@@ -288,25 +285,30 @@ impl ClusterState {
         self.nodes.iter().filter(move |node| node.kind == kind)
     }
 
-    /// The directions with a fault that a node is an end of.
+    /// The names of the nodes of a kind.
+    pub fn names(&self, kind: NodeKind) -> Vec<String> {
+        self.of_kind(kind).map(|node| node.name.clone()).collect()
+    }
+
+    /// The network faults that involve a node.
     pub fn faults_of(&self, name: &str) -> Vec<(String, String)> {
         let its = self.faults.iter().filter(|fault| fault.from == name || fault.to == name);
         its.map(|fault| (fault.from.clone(), fault.to.clone())).collect()
     }
 
-    /// The next node of a kind.
+    /// The next free slot of a kind.
     pub fn next_seat(&self, kind: NodeKind) -> Seat {
         let last = self.of_kind(kind).map(|node| node.id).max();
         Seat { kind, id: last.map_or(0, |id| id + 1) }
     }
 
-    /// The nodes that clients talk to: the gateways, or the brokers where there are none.
+    /// The client-facing nodes: the gateways, or the brokers if there are none.
     pub fn entrances(&self) -> Vec<&Node> {
         let gateways: Vec<&Node> = self.of_kind(NodeKind::Gateway).collect();
         if gateways.is_empty() { self.of_kind(NodeKind::Broker).collect() } else { gateways }
     }
 
-    /// No process, namespace or device survives a restart of the machine.
+    /// Forgets all processes, namespaces and devices: none survives a reboot.
     fn after_reboot(&mut self) {
         for node in &mut self.nodes {
             (node.process, node.starting) = (None, false);
@@ -318,7 +320,7 @@ impl ClusterState {
     }
 }
 
-/// Which boot of the machine this is.
+/// The machine's boot id.
 pub fn boot() -> String {
     fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default().trim().to_owned()
 }

@@ -89,7 +89,7 @@ fn a_folder_has_one_network_and_another_folder_another() {
     assert_eq!(place.prefix, moved.prefix, "what was left is found by its prefix");
     assert_ne!(place.subnet, moved.subnet);
     for seat in layout::seats(PlanName::ProductionL.plan()) {
-        assert!(place.cable(seat).len() <= 15, "{}: the kernel's limit", place.cable(seat));
+        assert!(place.veth(seat).len() <= 15, "{}: the kernel's limit", place.veth(seat));
         assert!(place.address(seat).octets()[0] == 10);
     }
     let broker = Seat { kind: NodeKind::Broker, id: 2 };

@@ -1,45 +1,44 @@
-//! A slow wire from one namespace to another: packets are read from a device in the one, held for a
-//! while, and written to a device in the other.
+//! A delaying relay between two namespaces: reads packets from a TUN device in one, holds them, and writes them to a
+//! TUN device in the other.
 //!
-//! The kernel's own `netem` does this where it is built in, which many kernels of virtual machines
-//! lack; this works wherever there is `/dev/net/tun`. One direction is one process, `skep cluster
-//! wire`, and when it ends the devices and the routes through them go with it.
+//! `netem` does the same, but many VM kernels lack it; this needs only `/dev/net/tun`. Each direction is one process,
+//! `skep cluster wire`. Its devices and their routes disappear when it exits.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::time::{Duration, Instant};
 
+use skep_env::task::spawn_thread;
 use skep_env::tunnel::open_tunnel;
 use skep_terminal::failure::Failure;
 
 use super::network;
 
-/// Packets on the wire at most: more than a link of one gigabit holds in a second of delay with
-/// usual packets; beyond it packets are lost, as on any wire.
+/// Queued packets: more than a gigabit link carries in one second at usual packet sizes. Excess packets are dropped.
 const PACKETS_MAX: usize = 65_536;
 
-/// Largest packet that IP has, with the header that the device puts before it, bytes.
+/// Largest IP packet plus the device's header, bytes.
 const PACKET_BYTES_MAX: usize = 65_536 + 64;
 
-/// Packets that the kernel keeps for a reader that is busy.
+/// Length of the device's queue in the kernel, packets.
 const DEVICE_QUEUE: &str = "10000";
 
-/// How much longer a wire lives than its fault, so that whoever ends faults is there first.
+/// How long a relay outlives its fault's TTL, so that the guard normally ends it first.
 const ENDED_BY_OTHERS: Duration = Duration::from_secs(10);
 
-/// What a wire does to packets.
+/// The effect of a relay on packets.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct WireSettings {
-    /// How much later they arrive.
+    /// The added delay.
     pub delay: Duration,
     /// Share of packets that are lost, 0 to 1.
     pub loss: f64,
-    /// Decides which.
+    /// The seed for packet loss.
     pub seed: u64,
 }
 
-/// Carries packets until it is killed.
+/// Relays packets until the process is killed.
 pub fn run(
     from: &str,
     to: &str,
@@ -56,12 +55,16 @@ pub fn run(
     };
     let (near, far) = (open(from)?, open(to)?);
     let (sender, receiver) = sync_channel(PACKETS_MAX);
-    let reader = std::thread::Builder::new()
-        .name("skep-wire".to_owned())
-        .spawn(move || take(near, &sender, settings))
-        .map_err(|error| Failure::Local(format!("cannot start a thread: {error}")))?;
+    let no_thread = |error| Failure::Local(format!("cannot start a thread: {error}"));
+    let reader =
+        spawn_thread("skep-wire", move || take(near, &sender, settings)).map_err(no_thread)?;
     if let Some(ttl) = ttl {
-        end_after(ttl)?;
+        // If nothing else ends this process, its exit removes its devices and the routes through them.
+        let exit = move || {
+            std::thread::sleep(ttl.saturating_add(ENDED_BY_OTHERS));
+            std::process::exit(0);
+        };
+        spawn_thread("skep-wire-end", exit).map_err(no_thread)?;
     }
     give(far, &receiver);
     match reader.join() {
@@ -70,20 +73,7 @@ pub fn run(
     }
 }
 
-/// Ends this process when its fault is over, should nobody do it: its devices go with it, and the routes
-/// through them.
-fn end_after(ttl: Duration) -> Result<(), Failure> {
-    std::thread::Builder::new()
-        .name("skep-wire-end".to_owned())
-        .spawn(move || {
-            std::thread::sleep(ttl.saturating_add(ENDED_BY_OTHERS));
-            std::process::exit(0);
-        })
-        .map(|_| ())
-        .map_err(|error| Failure::Local(format!("cannot start a thread: {error}")))
-}
-
-/// A packet, and when it comes out.
+/// A packet and its release time.
 type Held = (Instant, Vec<u8>);
 
 fn take(mut near: File, wire: &SyncSender<Held>, settings: WireSettings) -> io::Result<()> {
@@ -105,7 +95,7 @@ fn take(mut near: File, wire: &SyncSender<Held>, settings: WireSettings) -> io::
 fn give(mut far: File, wire: &Receiver<Held>) {
     for (due, packet) in wire {
         std::thread::sleep(due.saturating_duration_since(Instant::now()));
-        // A packet that the other side does not take is lost, as on any wire.
+        // A packet that the receiver does not accept is dropped, as on a real link.
         let _ = far.write_all(&packet);
     }
 }
@@ -118,7 +108,7 @@ struct Losses {
 
 impl Losses {
     fn new(settings: WireSettings) -> Self {
-        // A share of u64::MAX; a share of one loses all but one in 2^64.
+        // The share scaled to u64::MAX; a share of one drops all but one packet in 2^64.
         Self {
             state: settings.seed,
             below: (settings.loss.clamp(0.0, 1.0) * u64::MAX as f64) as u64,

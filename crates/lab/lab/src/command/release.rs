@@ -25,7 +25,10 @@ impl ReleaseArgs {
 
     /// The release; `None` without a Kubernetes option.
     pub(super) fn find(&self, connection: &ConnectionArgs) -> Result<Option<Release>, Failure> {
-        let release = Release::named(&self.kubernetes, connection)?;
-        release.map(|it| it.with_token_file(self.chaos_token_file.as_deref())).transpose()
+        if !self.is_given() {
+            return Ok(None);
+        }
+        let release = Release::find(&self.kubernetes, connection)?;
+        release.with_token_file(self.chaos_token_file.as_deref()).map(Some)
     }
 }

@@ -14,7 +14,8 @@ use skep_terminal::table::rows_as_table;
 use super::release::ReleaseArgs;
 use crate::cluster::launch;
 use crate::cluster::plan::PlanName;
-use crate::testbench::{Existing, Run, Settings, runs, under_way};
+use crate::target::Endpoints;
+use crate::testbench::{self, Run, Settings, running, runs};
 
 /// What can be done with the testbench.
 #[derive(Debug, Subcommand)]
@@ -145,17 +146,18 @@ impl TestbenchCommand {
         match self {
             Self::Start(args) => args.run(connection, format).await,
             Self::Worker(args) => {
-                settings(&args.folder.dir, Some(args.on), connection)?.work().await
+                testbench::every(&settings(&args.folder.dir, Some(args.on), connection)?, None)
+                    .await
             }
             Self::Watch(args) => args.run(format).await,
         }
     }
 }
 
-/// Where nobody says otherwise; tests that others began have their own.
+/// The default; tests started by other clients bring their own.
 const STEP_MAX: Duration = Duration::from_secs(300);
 
-/// Of a test of this binary.
+/// The settings for testing this executable.
 pub(crate) fn settings(
     folder: &Path,
     on: Option<String>,
@@ -192,7 +194,7 @@ impl StartArgs {
             let token_file = self.cluster_token_file.map(|file| {
                 std::path::absolute(&file).map_err(|error| Failure::file("find", &file, error))
             });
-            settings.existing = Some(Existing {
+            settings.existing = Some(Endpoints {
                 addresses: self.cluster,
                 management: self.cluster_management,
                 token_file: token_file.transpose()?,
@@ -206,24 +208,24 @@ impl StartArgs {
         settings.webhook = self.webhook;
         settings.settle = self.settle;
         settings.step_max = self.step_max;
-        if let Some(time) = self.every {
-            return settings.every(time).await;
+        if self.every.is_some() {
+            return testbench::every(&settings, self.every).await;
         }
         test(&settings, format).await
     }
 }
 
-/// Tests once and prints what came of it, for commands without a runtime.
+/// Runs one test and prints the result, for callers without a runtime.
 pub(crate) fn once(settings: &Settings, format: Format) -> Result<(), Failure> {
     super::runtime()?.block_on(test(settings, format))
 }
 
 async fn test(settings: &Settings, format: Format) -> Result<(), Failure> {
-    let tested = settings.once().await?;
-    let report = tested.folder.join("report.md");
-    let text = format!("{}\n\nReport: {}", summary(&tested.report), report.display());
-    format.done(&text, &tested.report)?;
-    if tested.passed() {
+    let result = testbench::once(settings).await?;
+    let report = result.folder.join("report.md");
+    let text = format!("{}\n\nReport: {}", summary(&result.report), report.display());
+    format.done(&text, &result.report)?;
+    if result.report["result"] == "PASSED" {
         return Ok(());
     }
     Err(Failure::guided(
@@ -233,7 +235,7 @@ async fn test(settings: &Settings, format: Format) -> Result<(), Failure> {
     ))
 }
 
-/// What came of a test, or how far it is.
+/// A test's result or progress.
 fn summary(report: &Value) -> String {
     let experiments = report["experiments"].as_array().cloned().unwrap_or_default();
     let rows: Vec<Value> = experiments
@@ -255,28 +257,27 @@ fn summary(report: &Value) -> String {
     format!("{text}\n\n{result}: {passed} of {} experiments passed", experiments.len())
 }
 
-/// Pause between two looks.
-const LOOK_PAUSE: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 impl WatchArgs {
     async fn run(self, format: Format) -> Result<(), Failure> {
         let folder = &self.folder.dir;
-        let run = under_way(folder).filter(|_| !self.history);
+        let run = running(folder).filter(|_| !self.history);
         let Some(run) = run else { return history(&runs(folder), folder, format) };
-        let mut told = 0;
+        let mut reported = 0;
         loop {
             let all = runs(folder);
             let Some(now) = all.iter().find(|one| one.id == run.id) else { return Ok(()) };
             let experiments = now.report["experiments"].as_array().cloned().unwrap_or_default();
-            for one in experiments.iter().skip(told) {
+            for one in experiments.iter().skip(reported) {
                 let text = |name: &str| one[name].as_str().unwrap_or_default().to_owned();
                 format.done(&format!("{}: {}", text("title"), text("verdict")), one)?;
             }
-            told = experiments.len();
+            reported = experiments.len();
             if now.is_over {
                 return format.done(&summary(&now.report), &now.report);
             }
-            tokio::time::sleep(LOOK_PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }

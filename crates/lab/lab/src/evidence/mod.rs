@@ -1,8 +1,8 @@
-//! Evidence of a real cluster: what each broker wrote down of what it committed, in each of its lives, held against the
-//! promises that the simulation checks.
+//! Evidence from a real cluster: the entries that each broker incarnation committed, checked against the same
+//! invariants as in the simulation.
 
-mod follow;
 mod read;
+mod replay;
 
-pub use follow::State;
 pub use read::{Gathered, States, Unfinished};
+pub use replay::State;

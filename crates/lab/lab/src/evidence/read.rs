@@ -1,4 +1,4 @@
-//! The soak's side.
+//! Reads evidence files for the soak.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -13,97 +13,95 @@ use skep_check::frames;
 use skep_protocol::{Key, NO_KEY};
 use skep_terminal::failure::Failure;
 
-use super::follow::{Follow, State};
+use super::replay::{PartitionReplay, State};
 
 /// States of replicas, by partition.
 pub type States = BTreeMap<u32, Vec<State>>;
 
-/// Bytes of a file that are read at once: files are read side by side, since what one broker tells
-/// late another one told before.
+/// Bytes read from a file at a time. Files are read in turns, because their entries overlap.
 const CHUNK: u64 = 1024 * 1024;
 
-/// Looks without anything new, with pauses between them, after which a broker writes no more: two seconds are more
-/// than a busy one needs.
-const PATIENCE_LOOKS: u32 = 100;
-const PATIENCE_PAUSE: Duration = Duration::from_millis(20);
+/// Consecutive empty polls after which the brokers count as done writing: two seconds suffice even for a busy one.
+const IDLE_POLLS_MAX: u32 = 100;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// All evidence of a cluster, as far as it was read: what is open of it is kept.
+/// A cluster's evidence as read so far. Only state that is still open is retained.
 pub struct Gathered {
     folder: PathBuf,
-    /// Bytes that were read of each node's file in each life.
+    /// The read offset in the file of each node and incarnation.
     read: BTreeMap<(u32, u32), u64>,
     evidence: Evidence,
-    follows: BTreeMap<u32, Follow>,
+    replays: BTreeMap<u32, PartitionReplay>,
 }
 
 /// A process instance that has not ended.
 pub struct Unfinished {
-    /// The process that it is an instance of.
+    /// Its process id.
     pub process: String,
     /// Its key.
     pub key: Key,
-    /// Where it is.
+    /// Its partition.
     pub partition: u32,
     /// How many jobs it waits for.
     pub jobs: usize,
 }
 
 impl Gathered {
-    /// Nothing of this folder yet.
+    /// Starts at the beginning of the evidence in this folder.
     pub fn of(folder: &Path, partitions: u32) -> Self {
         Self {
             folder: folder.to_owned(),
             read: BTreeMap::new(),
             evidence: Evidence::of(partitions),
-            follows: BTreeMap::new(),
+            replays: BTreeMap::new(),
         }
     }
 
-    /// Reads what was written since, and compares these states with what is written up to them.
+    /// Reads new evidence, and compares these replica states with a replay of the log up to their positions.
     pub fn look(&mut self, states: &States) -> Result<Vec<Violation>, Failure> {
         let failed = |error| Failure::file("read", &self.folder, error);
         for entry in fs::read_dir(&self.folder).map_err(failed)? {
             let name = entry.map_err(failed)?.file_name();
-            if let Some(life) = name.to_str().and_then(frames::life_of) {
-                self.read.entry(life).or_insert(0);
+            if let Some(incarnation) = name.to_str().and_then(frames::life_of) {
+                self.read.entry(incarnation).or_insert(0);
             }
         }
         let mut differ = Vec::new();
         for (partition, states) in states {
-            match self.follow_of(*partition) {
+            match self.replay_of(*partition) {
                 Ok(follow) => follow.stop_at(states),
                 Err(what) => differ.push(what),
             }
         }
-        let mut patience = PATIENCE_LOOKS;
+        let mut idle_polls = IDLE_POLLS_MAX;
         loop {
-            if self.read_on()? {
+            if self.read_more()? {
                 differ.extend(self.follow());
-                patience = PATIENCE_LOOKS;
-            } else if patience > 0 && self.follows.values().any(Follow::waits) {
-                // A broker writes what it has committed, but does not wait for it.
-                patience -= 1;
-                std::thread::sleep(PATIENCE_PAUSE);
+                idle_polls = IDLE_POLLS_MAX;
+            } else if idle_polls > 0 && self.replays.values().any(PartitionReplay::waits) {
+                // Brokers write evidence asynchronously, after the commit.
+                idle_polls -= 1;
+                std::thread::sleep(POLL_INTERVAL);
             } else {
                 break;
             }
         }
-        differ.extend(self.follows.values_mut().filter_map(|follow| follow.end().err()));
+        differ.extend(self.replays.values_mut().filter_map(|follow| follow.end().err()));
         Ok(differ.into_iter().map(|what| Violation { checker: names::REPLICAS, what }).collect())
     }
 
-    /// Reads a little of each file; whether there was anything.
-    fn read_on(&mut self) -> Result<bool, Failure> {
+    /// Reads a chunk of each file. Returns whether there was new data.
+    fn read_more(&mut self) -> Result<bool, Failure> {
         let mut any = false;
-        for ((node, life), from) in &mut self.read {
-            let path = frames::file(&self.folder, *node, *life);
+        for ((node, incarnation), from) in &mut self.read {
+            let path = frames::file(&self.folder, *node, *incarnation);
             let failed = |error| Failure::file("read", &path, error);
             let mut limit = CHUNK;
             let read = loop {
                 let new = since(&path, *from, limit).map_err(failed)?;
                 let is_all = (new.len() as u64) < limit;
                 let read = frames::read(&Bytes::from(new), |partition, told| {
-                    let replica = Replica { node: *node, life: *life, partition };
+                    let replica = Replica { node: *node, life: *incarnation, partition };
                     self.evidence.recorded.tell(replica, told);
                 });
                 // One frame can be larger than what was read.
@@ -118,22 +116,22 @@ impl Gathered {
         Ok(any)
     }
 
-    fn follow_of(&mut self, partition: u32) -> Result<&mut Follow, String> {
+    fn replay_of(&mut self, partition: u32) -> Result<&mut PartitionReplay, String> {
         use std::collections::btree_map::Entry;
-        match self.follows.entry(partition) {
+        match self.replays.entry(partition) {
             Entry::Occupied(follow) => Ok(follow.into_mut()),
             Entry::Vacant(none) => {
-                Ok(none.insert(Follow::new(partition, self.evidence.partitions)?))
+                Ok(none.insert(PartitionReplay::new(partition, self.evidence.partitions)?))
             }
         }
     }
 
-    /// Replays what was read; what differs.
+    /// Replays the new records and returns the mismatches.
     fn follow(&mut self) -> Vec<String> {
         let logs = self.evidence.recorded.logs.iter_mut();
         let new: Vec<_> = logs.map(|(partition, log)| (*partition, log.take())).collect();
         let followed = new.into_iter().map(|(partition, records)| {
-            self.follow_of(partition).and_then(|follow| follow.on(&records))
+            self.replay_of(partition).and_then(|follow| follow.apply(&records))
         });
         followed.filter_map(Result::err).collect()
     }
@@ -148,8 +146,8 @@ impl Gathered {
         self.evidence.recorded.logs.values().map(|log| log.count()).sum()
     }
 
-    /// What breaks a promise now, epoch milliseconds, that the cluster is as calm as that;
-    /// `healed_ms`: since when there were no faults. `left`: what should have ended by now.
+    /// The invariant violations at the given time (epoch milliseconds) and recovery phase. `healed_ms` is when the last
+    /// fault ended; `left` lists what should have finished by now.
     pub fn check(
         &mut self,
         calm: Calm,
@@ -164,7 +162,7 @@ impl Gathered {
         check::of_records(&self.evidence, calm)
     }
 
-    /// The instances that have not ended, but for those that others called.
+    /// The unfinished root process instances.
     pub fn unfinished(&self) -> impl Iterator<Item = Unfinished> {
         self.evidence.recorded.logs.iter().flat_map(|(partition, log)| {
             let history = &log.reader.history;
@@ -188,7 +186,7 @@ impl Gathered {
     }
 }
 
-/// At most so many bytes of a file.
+/// Reads a bounded chunk of a file from an offset.
 fn since(path: &Path, from: u64, limit: u64) -> std::io::Result<Vec<u8>> {
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(from))?;

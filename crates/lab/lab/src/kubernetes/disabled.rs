@@ -43,13 +43,6 @@ impl std::fmt::Display for Release {
 }
 
 impl Release {
-    pub fn named(
-        options: &KubernetesArgs,
-        connection: &ConnectionArgs,
-    ) -> Result<Option<Self>, Failure> {
-        (!options.given().is_empty()).then(|| Self::find(options, connection)).transpose()
-    }
-
     pub fn find(_: &KubernetesArgs, _: &ConnectionArgs) -> Result<Self, Failure> {
         Err(Failure::guided(
             2,
@@ -106,7 +99,7 @@ impl Release {
         match self.0 {}
     }
 
-    pub(crate) fn clear_faults(&self) -> Result<(), Failure> {
+    pub(crate) fn token(&self) -> Result<Option<String>, Failure> {
         match self.0 {}
     }
 

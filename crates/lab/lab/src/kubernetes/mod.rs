@@ -29,7 +29,7 @@ use skep_terminal::server::Server;
 use tokio::runtime::Runtime;
 
 use crate::cluster::faults::remote::Remote;
-use crate::cluster::faults::{Which, token};
+use crate::cluster::faults::token;
 use crate::cluster::layout::NodeKind;
 use api::Api;
 pub(crate) use api::is_denied;
@@ -78,17 +78,6 @@ impl std::fmt::Display for Release {
 }
 
 impl Release {
-    /// The release that the options name; `None` if no option is given.
-    ///
-    /// # Errors
-    /// As [`Release::find`].
-    pub fn named(
-        options: &KubernetesArgs,
-        connection: &ConnectionArgs,
-    ) -> Result<Option<Self>, Failure> {
-        (!options.given().is_empty()).then(|| Self::find(options, connection)).transpose()
-    }
-
     /// Finds the release.
     ///
     /// # Errors
@@ -223,14 +212,6 @@ impl Release {
         }
     }
 
-    /// Clears every fault. Without a token none can have been injected.
-    pub(crate) fn clear_faults(&self) -> Result<(), Failure> {
-        if self.token()?.is_none() {
-            return Ok(());
-        }
-        self.fault_points(None)?.clear(&Which::All).map(drop)
-    }
-
     /// Replaces the addresses of tunnels by the names of pods, and adds why a tunnel failed.
     pub fn explain(&self, failure: Failure) -> Failure {
         let mut message = failure.message().to_owned();
@@ -259,7 +240,8 @@ impl Release {
         }
     }
 
-    fn token(&self) -> Result<Option<String>, Failure> {
+    /// The token of the fault points, from its file or from `SKEP_CHAOS_TOKEN`.
+    pub(crate) fn token(&self) -> Result<Option<String>, Failure> {
         match &self.token_file {
             Some(file) => token::read(file).map(Some),
             None => Ok(std::env::var("SKEP_CHAOS_TOKEN").ok().filter(|token| !token.is_empty())),

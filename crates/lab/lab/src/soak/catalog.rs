@@ -1,17 +1,36 @@
-//! What a soak is made of: faults, work that goes on meanwhile, and the checks that end a round.
+//! The building blocks of a soak round: faults, concurrent workloads and the final checks.
 
 use skep_env::Random;
 
-use super::shape::Shape;
+use crate::cluster::layout::NodeKind;
+use crate::cluster::state::ClusterState;
 
-/// A step: what it is called, and the words after `skep`.
+/// The properties of a cluster that decide which faults are possible.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Shape {
+    pub(super) brokers: u64,
+    pub(super) partitions: u64,
+    pub(super) has_fault_points: bool,
+}
+
+impl Shape {
+    pub(super) fn of(cluster: &ClusterState) -> Self {
+        Self {
+            brokers: cluster.of_kind(NodeKind::Broker).count() as u64,
+            partitions: u64::from(cluster.partitions_now()),
+            has_fault_points: cluster.chaos_token.is_some(),
+        }
+    }
+}
+
+/// A step's name and its arguments for `skep`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Step {
     pub(super) name: String,
     pub(super) words: Vec<String>,
 }
 
-fn step(name: impl Into<String>, words: &str) -> Step {
+pub(super) fn step(name: impl Into<String>, words: &str) -> Step {
     Step { name: name.into(), words: words.split_whitespace().map(str::to_owned).collect() }
 }
 
@@ -19,56 +38,56 @@ fn verb(name: impl Into<String>, words: &str) -> Step {
     step(name, &format!("zbchaos {words}"))
 }
 
-/// A fault, and what ends it; one that ends by itself has no such step.
+/// A fault and the step that heals it, unless it ends by itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Fault {
     pub(super) begin: Step,
     pub(super) end: Option<Step>,
-    /// How long it is left alone, seconds.
+    /// How long it lasts, seconds.
     pub(super) lasts_s: u64,
 }
 
-/// Longest that a fault lasts whatever happens: then the nodes end it themselves.
+/// The TTL after which the nodes heal a fault regardless.
 const TTL: &str = "60s";
 
-fn passing(begin: Step) -> Fault {
+fn transient(begin: Step) -> Fault {
     Fault { begin, end: None, lasts_s: 0 }
 }
 
-/// A fault of this cluster, by chance.
+/// A random fault for this cluster.
 pub(super) fn fault(random: &dyn Random, shape: Shape) -> Fault {
     let partition = 1 + random.below(shape.partitions);
     let node = random.below(shape.brokers);
     let kinds = if shape.has_fault_points { 13 } else { 8 };
-    // What cuts or loses something needs a second broker.
+    // Network faults need a second broker.
     match random.below(if shape.brokers > 1 { kinds } else { 5 }) {
-        0 => passing(verb(
+        0 => transient(verb(
             format!("Stop the leader of partition {partition}"),
             &format!("restart broker --role LEADER --partitionId {partition}"),
         )),
-        1 => passing(verb(
+        1 => transient(verb(
             format!("Kill the leader of partition {partition}"),
             &format!("terminate broker --role LEADER --partitionId {partition}"),
         )),
-        2 => passing(verb(
+        2 => transient(verb(
             format!("Kill broker {node}"),
             &format!("terminate broker --nodeId {node}"),
         )),
         3 => Fault {
             lasts_s: 10,
-            ..passing(verb(
+            ..transient(verb(
                 format!("Put stress on broker {node}"),
                 &format!("stress broker --nodeId {node} --timeout 10"),
             ))
         },
-        4 => passing(verb("Kill a gateway", "terminate gateway")),
-        5 => passing(verb(
+        4 => transient(verb("Kill a gateway", "terminate gateway")),
+        5 => transient(verb(
             format!("Kill a follower of partition {partition}"),
             &format!("terminate broker --role FOLLOWER --partitionId {partition}"),
         )),
-        6 | 7 => cut(random, shape, node),
-        8 => lost(random, shape),
-        other => of_a_node(random, other, node),
+        6 | 7 => network_partition(random, shape, node),
+        8 => message_fault(random, shape),
+        other => node_fault(random, other, node),
     }
 }
 
@@ -76,7 +95,7 @@ fn another(random: &dyn Random, shape: Shape, node: u64) -> u64 {
     (node + 1 + random.below(shape.brokers - 1)) % shape.brokers
 }
 
-fn cut(random: &dyn Random, shape: Shape, node: u64) -> Fault {
+fn network_partition(random: &dyn Random, shape: Shape, node: u64) -> Fault {
     let other = another(random, shape, node);
     let (one_way, how) = if random.below(2) == 0 {
         (" --one-direction", "in one direction")
@@ -95,8 +114,8 @@ fn cut(random: &dyn Random, shape: Shape, node: u64) -> Fault {
     }
 }
 
-/// Messages of one kind between two brokers.
-fn lost(random: &dyn Random, shape: Shape) -> Fault {
+/// A fault on one kind of message between two brokers.
+fn message_fault(random: &dyn Random, shape: Shape) -> Fault {
     let node = random.below(shape.brokers);
     let other = another(random, shape, node);
     let kinds = ["request", "acknowledgement", "append", "vote", "any"];
@@ -118,7 +137,7 @@ fn lost(random: &dyn Random, shape: Shape) -> Fault {
     }
 }
 
-fn of_a_node(random: &dyn Random, which: u64, node: u64) -> Fault {
+fn node_fault(random: &dyn Random, which: u64, node: u64) -> Fault {
     let (name, what) = match which {
         9 => ("Slow down the disk of", "slow-fsync --delay 20ms --jitter 30ms"),
         10 => ("Fill the disk of", "disk-full"),
@@ -127,7 +146,7 @@ fn of_a_node(random: &dyn Random, which: u64, node: u64) -> Fault {
             let seconds = 2 + random.below(6);
             return Fault {
                 lasts_s: seconds,
-                ..passing(step(
+                ..transient(step(
                     format!("Pause broker {node} for {seconds} s"),
                     &format!("chaos faults add pause --node broker-{node} --ttl {seconds}s"),
                 ))
@@ -144,8 +163,8 @@ fn of_a_node(random: &dyn Random, which: u64, node: u64) -> Fault {
     }
 }
 
-/// Work that goes on while something is broken, by chance; and what it needs before. It may fail, if it
-/// says so: what was acknowledged meanwhile is looked for afterwards.
+/// A random workload to run during the faults, and its setup. It may fail with an error; whatever was acknowledged is
+/// verified afterwards.
 pub(super) fn work(random: &dyn Random) -> Vec<Step> {
     match random.below(3) {
         0 => vec![verb(
@@ -154,7 +173,7 @@ pub(super) fn work(random: &dyn Random) -> Vec<Step> {
         )],
         1 => vec![
             verb("Start six hundred instances", "verify instance-count --instanceCount 600"),
-            // Not all of them: an answer that is lost may have completed one.
+            // Not all of them: a request whose response was lost may have completed one.
             verb(
                 "Complete five hundred jobs",
                 "verify job-completion --jobCount 500 --timeoutInSec 60",
@@ -164,18 +183,17 @@ pub(super) fn work(random: &dyn Random) -> Vec<Step> {
     }
 }
 
-/// Exit codes with which work may end while faults last: done, or not done and told so. What is called
-/// wrongly (2), fails for a reason of the engine's own (1) or dies is no such end.
-pub(super) const WORK_MAY_END_WITH: [u8; 7] = [0, 3, 4, 5, 6, 7, 8];
+/// Exit codes allowed for a workload during faults: success, or a reported failure. A usage error (2), an internal
+/// engine error (1) or a crash is not allowed.
+pub(super) const WORKLOAD_EXIT_CODES: [u8; 7] = [0, 3, 4, 5, 6, 7, 8];
 
-/// Exit codes with which a fault may begin: made, or not found (4), as a leader while an earlier fault of
-/// the round keeps the partition from having one.
-pub(super) const FAULT_MAY_END_WITH: [u8; 2] = [0, 4];
+/// Exit codes allowed for injecting a fault: success, or not found (4), as when an earlier fault has left a partition
+/// without a leader.
+pub(super) const FAULT_EXIT_CODES: [u8; 2] = [0, 4];
 
-/// What has to be true before anything is broken, and when nothing is broken any more: what was
-/// acknowledged is there and completes, what can be deployed is deployed, every partition works,
-/// nothing is under way, replicas are equal.
-pub(super) fn whole(shape: Shape) -> Vec<Step> {
+/// The steady state before and after the faults: acknowledged work exists and completes, deployments are distributed,
+/// every partition works, nothing is in flight, and replicas are equal.
+pub(super) fn steady_state(shape: Shape) -> Vec<Step> {
     let mut steps = vec![
         verb("All nodes should be ready", "verify readiness"),
         verb("A process should be deployed", "deploy process"),

@@ -1,4 +1,4 @@
-//! A round: an experiment that is a function of the seed, the number of the round and the cluster.
+//! Generates a round's experiment from the seed, the round number and the cluster.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -6,27 +6,26 @@ use std::path::Path;
 use serde_json::{Value, json};
 use skep_env::{Random, SeededRandom};
 
-use super::catalog::{self, Step};
-use super::shape::Shape;
+use super::catalog::{self, Shape, Step};
+use crate::files;
 
-/// Seconds that a step may take: a cluster that heals has minutes.
+/// Timeout of a step, seconds: recovery may take minutes.
 const STEP_SECONDS: u64 = 300;
 
-/// Faults of one round at most: they overlap.
+/// Most faults per round; they overlap.
 const FAULTS_MAX: u64 = 3;
 
 /// The experiment of a round; `program` runs its steps.
 pub(super) fn experiment(seed: u64, round: u64, shape: Shape, program: &Path) -> Value {
     let random = SeededRandom::new(seed ^ round.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let probe = |step: &Step| activity("probe", step, program);
-    let whole: Vec<Value> = catalog::whole(shape).iter().map(probe).collect();
-    let capture =
-        Step { name: "Capture the incident count".to_owned(), words: words("zbchaos capture") };
+    let steady_state: Vec<Value> = catalog::steady_state(shape).iter().map(probe).collect();
+    let capture = catalog::step("Capture the incident count", "zbchaos capture");
     let mut method = vec![activity("action", &capture, program)];
     let mut names = BTreeSet::new();
     for _ in 0..=random.below(2) {
         let mut works = catalog::work(&random);
-        // Two that deploy the same versions at once would take each other's.
+        // Two workloads that deploy the same versions concurrently would interfere.
         if !works.iter().all(|work| names.insert(work.name.clone())) {
             continue;
         }
@@ -35,43 +34,38 @@ pub(super) fn experiment(seed: u64, round: u64, shape: Shape, program: &Path) ->
         if let Some(work) = last {
             let mut work = probe(&work);
             work["background"] = true.into();
-            work["tolerance"] = json!(catalog::WORK_MAY_END_WITH);
+            work["tolerance"] = json!(catalog::WORKLOAD_EXIT_CODES);
             method.push(work);
         }
     }
     let faults: Vec<_> =
         (0..=random.below(FAULTS_MAX)).map(|_| catalog::fault(&random, shape)).collect();
     for fault in &faults {
-        // A probe, because only those have a tolerance.
+        // A probe, because only probes have a tolerance.
         let mut begin = activity("probe", &fault.begin, program);
-        begin["tolerance"] = json!(catalog::FAULT_MAY_END_WITH);
+        begin["tolerance"] = json!(catalog::FAULT_EXIT_CODES);
         if fault.lasts_s > 0 {
             begin["pauses"] = json!({ "after": fault.lasts_s });
         }
         method.push(begin);
     }
-    let ends: Vec<Value> = faults
-        .iter()
-        .filter_map(|fault| fault.end.as_ref())
-        .map(|end| activity("action", end, program))
-        .collect();
-    method.extend(ends);
-    let clear =
-        Step { name: "Clear all faults".to_owned(), words: words("chaos faults clear --all") };
+    let ends = faults.iter().filter_map(|fault| fault.end.as_ref());
+    method.extend(ends.map(|end| activity("action", end, program)));
+    let clear = catalog::step("Clear all faults", "chaos faults clear --all");
     json!({
         "version": "0.1.0",
         "title": format!("Soak {seed}, round {round}"),
         "description": "Randomly generated: faults under load; afterwards the cluster must be healthy.",
-        "steady-state-hypothesis": { "title": "The cluster is healthy", "probes": whole },
+        "steady-state-hypothesis": { "title": "The cluster is healthy", "probes": steady_state },
         "method": method,
         "rollbacks": [activity("action", &clear, program)],
     })
 }
 
-/// Since when a round had no fault, epoch milliseconds: when all nodes were ready afterwards. None when
-/// they were not. `ended_ms`: when the round ended; its journal says how long each step took.
+/// When all nodes were ready again after the faults, epoch milliseconds; `None` if they never were. Computed from the
+/// round's end, `ended_ms`, and the step durations in its journal.
 pub(super) fn healed_ms(journal: &Path, ended_ms: i64) -> Option<i64> {
-    let journal: Value = serde_json::from_slice(&std::fs::read(journal).ok()?).ok()?;
+    let journal: Value = files::read_json(journal)?;
     let probes = journal["steady_states"]["after"]["probes"].as_array()?;
     let (ready, later) = probes.split_first()?;
     if ready["status"] != "succeeded" {
@@ -81,10 +75,6 @@ pub(super) fn healed_ms(journal: &Path, ended_ms: i64) -> Option<i64> {
     let seconds: f64 =
         later.iter().chain(rollbacks).filter_map(|step| step["duration"].as_f64()).sum();
     Some(ended_ms - (seconds * 1000.0) as i64)
-}
-
-fn words(text: &str) -> Vec<String> {
-    text.split_whitespace().map(str::to_owned).collect()
 }
 
 fn activity(kind: &str, step: &Step, program: &Path) -> Value {

@@ -1,10 +1,10 @@
-//! What the suite reads in the journal of an experiment.
+//! The parts of an experiment's journal that the suite reports.
 
 use std::path::Path;
 
 use serde_json::Value;
 
-/// Words that a step which makes a fault begins with: verbs, and names of programs that are one.
+/// Prefixes of the commands and script names that inject a fault.
 const FAULTS: [&str; 9] = [
     "disconnect",
     "terminate",
@@ -17,10 +17,9 @@ const FAULTS: [&str; 9] = [
     "cluster",
 ];
 
-/// Verbs and options that end a fault or look at one.
+/// Commands and options that heal or inspect a fault.
 const NO_FAULTS: [&str; 6] = ["--end", "recover", "failback", "wait", "status", "prepare"];
 
-/// See the module.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub(super) struct Journal {
     pub(super) title: String,
@@ -28,14 +27,14 @@ pub(super) struct Journal {
     pub(super) deviated: bool,
     /// Activities that were run.
     pub(super) activities: usize,
-    /// Those of the method that made a fault.
+    /// Method activities that injected a fault.
     pub(super) faults: usize,
-    /// What went wrong, a sentence each: the step and its reason.
+    /// One sentence per failure: the step and its reason.
     pub(super) causes: Vec<String>,
 }
 
 impl Journal {
-    /// Of a file; without one nothing was run.
+    /// Reads a journal file; a missing one means that nothing ran.
     pub(super) fn read(path: &Path) -> Self {
         let text = std::fs::read_to_string(path).unwrap_or_default();
         let causes = skep_chaos::Journal::read(&text).map(|it| skep_chaos::report::causes(&it));
@@ -50,15 +49,15 @@ impl Journal {
             status: journal["status"].as_str().unwrap_or("not run").to_owned(),
             deviated: journal["deviated"].as_bool().unwrap_or(false),
             activities: run("run").len() + run("rollbacks").len(),
-            faults: run("run").iter().filter(|step| makes_fault(step)).count(),
+            faults: run("run").iter().filter(|step| injects_fault(step)).count(),
             causes: Vec::new(),
         }
     }
 }
 
-/// Whether a step has succeeded that troubles the cluster: `zbchaos disconnect brokers`,
+/// Whether a step succeeded in injecting a fault, such as `zbchaos disconnect brokers` or
 /// `disconnect-leaders-one-way.sh`.
-fn makes_fault(step: &Value) -> bool {
+fn injects_fault(step: &Value) -> bool {
     let provider = &step["activity"]["provider"];
     let path = provider["path"].as_str().unwrap_or_default();
     let program = Path::new(path).file_stem().and_then(|stem| stem.to_str()).unwrap_or_default();

@@ -1,20 +1,16 @@
-//! `skep chaos suite`: every experiment of a plan against a cluster that is started for it, one after
-//! the other, with one report, and nothing left behind.
+//! `skep chaos suite`: runs a plan's experiments in sequence on a temporary cluster and writes one report.
 //!
-//! Each experiment is a process of its own (`skep chaos run`) under a name of its own, so that no
-//! version, message or job of one is seen by another. A client beside it watches what the cluster
-//! promises (`witness`). After each the cluster has to be ready again; if it is not, the next gets a
-//! new one. A release on Kubernetes is neither started nor replaced: the suite ends if it does not recover.
+//! Each experiment is a separate `skep chaos run` process with a unique name, so that experiments do not see each
+//! other's versions, messages or jobs. A concurrent client (`witness`) checks the cluster's guarantees. A cluster that
+//! is not ready again after an experiment is replaced. A release on Kubernetes is neither started nor replaced: the
+//! suite ends if it does not recover.
 
-mod figure;
-mod glob;
 mod journal;
 mod report;
-pub(crate) mod step;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use skep_env::{Clock, SystemClock};
 use skep_protocol::COMPATIBLE_VERSION;
@@ -22,44 +18,37 @@ use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 use skep_terminal::variables;
 
-use crate::cluster::admin;
-use crate::cluster::launch;
+use crate::cluster::layout::NodeKind;
 use crate::cluster::plan::PlanName;
 use crate::cluster::state::ClusterState;
+use crate::cluster::{admin, health, launch};
 use crate::experiments::{self, Entry};
 use crate::kubernetes::Release;
-use crate::witness::{self, Scene, Witness};
-pub(crate) use figure::{Bar, svg};
+use crate::runner::{self, READINESS, Stop};
+use crate::target::Target;
+use crate::witness::{self, Witness};
+use crate::{files, glob};
 use journal::Journal;
 pub use report::Report;
 use report::{Skipped, Verdict};
-use step::{Stop, run};
 
-/// Whether the path of an experiment is like a pattern, in which `*` is anything.
-pub(crate) fn is_like(pattern: &str, path: &str) -> bool {
-    glob::matches(pattern, path)
-}
-
-/// How long a cluster may take until it serves.
+/// Timeout for a new cluster to become ready.
 const START_SECONDS: u64 = 120;
 
-/// How long it may take to be ready again after an experiment.
+/// Timeout for recovery after an experiment.
 const HEAL_MAX: Duration = Duration::from_secs(330);
 
-/// The command that waits for the cluster.
-const READINESS: [&str; 5] = ["zbchaos", "verify", "readiness", "--timeoutInSec", "300"];
-
-/// How long the nodes may take to end.
+/// Grace period for stopping the nodes.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// What is run, and how.
+/// Options of a suite.
 #[derive(Debug)]
 pub struct Settings {
     /// The plan: which cluster is started, and which experiments are run.
     pub plan: PlanName,
-    /// Only experiments whose path is like one of these, if there are any.
+    /// Glob patterns for experiment paths; empty selects all.
     pub only: Vec<String>,
-    /// A folder with a `manifest.yml`, whose experiments are run instead of those that are built in.
+    /// A folder with a `manifest.yml`, whose experiments replace the built-in ones.
     pub experiments: Option<PathBuf>,
     /// Folder for journals, logs and the report.
     pub report: PathBuf,
@@ -67,29 +56,31 @@ pub struct Settings {
     pub keep: bool,
     /// Give each node a network namespace of its own.
     pub has_namespaces: bool,
-    /// Let a client ask every partition for something small all the time.
+    /// Run the witness, which keeps sending small requests to every partition.
     pub has_witness: bool,
-    /// Seconds of the long pauses of the field's experiments.
+    /// Length of the long pauses in Zeebe's experiments, seconds.
     pub settle: u64,
     /// Test this release instead of a temporary cluster.
     pub release: Option<Release>,
 }
 
 impl Settings {
-    /// Runs every experiment that is chosen, and writes the report.
+    /// Runs the selected experiments and writes the report.
     ///
     /// # Errors
-    /// When the cluster cannot be started or ended, or the report not be written. Experiments that fail are in the
+    /// When the cluster cannot be started or stopped, or the report cannot be written. Failed experiments are in the
     /// report.
     pub fn run(self) -> Result<Report, Failure> {
         let (chosen, skipped) = self.runnable()?;
-        let folder = self.report.clone();
-        std::fs::create_dir_all(&folder).map_err(|error| Failure::file("make", &folder, error))?;
-        let folder = admin::full_path(&folder)?;
+        files::create_dir(&self.report)?;
+        let folder = admin::full_path(&self.report)?;
         let stop = Stop::listen()?;
         let witness = if self.has_witness { Some(Witness::new(&folder)?) } else { None };
         let mut suite = Suite {
-            cluster: folder.join("cluster"),
+            target: match &self.release {
+                Some(release) => Target::Kubernetes(Box::new(release.clone())),
+                None => Target::Local(folder.join("cluster")),
+            },
             report: Report::new(self.plan.text(), &folder),
             began_ms: SystemClock.now_ms(),
             witness,
@@ -106,7 +97,7 @@ impl Settings {
         Ok(suite.report)
     }
 
-    /// The paths of the experiments that are to be run.
+    /// The paths of the selected experiments.
     ///
     /// # Errors
     /// When there are none.
@@ -114,7 +105,7 @@ impl Settings {
         Ok(self.runnable()?.0.into_iter().map(|entry| entry.path).collect())
     }
 
-    /// The chosen experiments that can run on the target, and the others.
+    /// Splits the selected experiments into those that can run on the target and those that are skipped.
     fn runnable(&self) -> Result<(Vec<Entry>, Vec<Skipped>), Failure> {
         let (mut runnable, mut skipped) = (Vec::new(), Vec::new());
         for entry in self.chosen()? {
@@ -134,7 +125,7 @@ impl Settings {
         Ok((runnable, skipped))
     }
 
-    /// An experiment that cannot be read has none: it fails when it runs.
+    /// An unreadable experiment has no obstacle: it fails when it runs.
     fn kubernetes_obstacle(&self, entry: &Entry) -> Option<String> {
         let text = match &self.experiments {
             Some(own) => {
@@ -145,7 +136,7 @@ impl Settings {
         crate::zbchaos::kubernetes_obstacle(&serde_json::from_str(&text).ok()?)
     }
 
-    /// The experiments that are to be run.
+    /// The selected experiments.
     fn chosen(&self) -> Result<Vec<Entry>, Failure> {
         let all = match &self.experiments {
             None => experiments::built_in()?,
@@ -156,9 +147,7 @@ impl Settings {
         };
         let plan = self.plan.text();
         let wanted = |entry: &Entry| {
-            entry.is_for(plan, COMPATIBLE_VERSION)
-                && (self.only.is_empty()
-                    || self.only.iter().any(|only| glob::matches(only, &entry.path)))
+            entry.is_for(plan, COMPATIBLE_VERSION) && glob::selects(&self.only, &entry.path)
         };
         let chosen: Vec<Entry> = all.into_iter().filter(wanted).collect();
         if chosen.is_empty() {
@@ -169,7 +158,7 @@ impl Settings {
         Ok(chosen)
     }
 
-    /// The file of an experiment, which is written down if it is built in.
+    /// An experiment's file; a built-in one is written to disk first.
     fn file(&self, entry: &Entry, folder: &Path) -> Result<PathBuf, Failure> {
         if let Some(own) = &self.experiments {
             return Ok(own.join(&entry.path).join("experiment.json"));
@@ -178,16 +167,16 @@ impl Settings {
             Failure::Local(format!("{} is in the manifest and not built in", entry.path))
         })?;
         let path = folder.join("experiment.json");
-        std::fs::write(&path, text).map_err(|error| Failure::file("write", &path, error))?;
+        files::write(&path, text)?;
         Ok(path)
     }
 }
 
-/// A suite under way.
+/// A running suite.
 struct Suite {
     settings: Settings,
-    /// The folder of the cluster, in that of the report.
-    cluster: PathBuf,
+    /// The release, or a local cluster in the folder of the report.
+    target: Target,
     folder: PathBuf,
     report: Report,
     witness: Option<Witness>,
@@ -198,169 +187,127 @@ struct Suite {
 impl Suite {
     fn run_all(&mut self, chosen: &[Entry]) -> Result<(), Failure> {
         for (number, entry) in chosen.iter().enumerate() {
-            if self.stop.is_set() {
-                self.report.interrupted = true;
-                return Ok(());
+            if self.is_interrupted() {
+                break;
             }
-            match &self.settings.release {
-                None => self.start_cluster()?,
-                Some(release) if number == 0 => self.await_release(release)?,
-                Some(_) => {}
-            }
+            self.prepare(number == 0)?;
             note!("[{}/{}] {}", number + 1, chosen.len(), entry.path);
             let verdict = self.run_one(number, entry)?;
             note!("  {}", verdict.line());
             self.report.verdicts.push(verdict);
-            if self.stop.is_set() {
-                self.report.interrupted = true;
-                return Ok(());
+            if self.is_interrupted() {
+                break;
             }
-            if let Some(release) = &self.settings.release {
-                release.clear_faults()?;
+            if let Target::Kubernetes(release) = &self.target {
+                self.target.clear_faults()?;
                 self.await_readiness(release)?;
             } else if !self.heal()? {
                 note!("  the cluster is no longer ready: the next experiment gets a new one");
-                self.remove_cluster()?;
+                admin::destroy(self.target.folder()?, GRACE)?;
             }
         }
         Ok(())
     }
 
-    /// Starts the cluster, if there is none.
-    fn start_cluster(&self) -> Result<(), Failure> {
-        if ClusterState::load(&self.cluster)?.is_some() {
-            return Ok(());
-        }
-        let plan = self.settings.plan.text();
-        note!("starting {plan} in {}", self.cluster.display());
-        let wait = START_SECONDS.to_string();
-        let mut words = vec!["cluster", "start", "--plan", plan, "--wait", &wait, "--chaos"];
-        if self.settings.has_namespaces {
-            words.push("--netns");
-        }
-        let mut command = self.skep(&words)?;
-        let log = self.folder.join("cluster-start.log");
-        let done = run(&mut command, &log, None, &self.stop)?;
-        if done.code != Some(0) {
-            let text = std::fs::read_to_string(&log).unwrap_or_default();
-            return Err(Failure::guided(
-                7,
-                format!("the cluster does not start: {}", text.trim()),
-                "Without root use --no-netns.",
-            ));
-        }
-        self.deploy_witness()
+    fn is_interrupted(&mut self) -> bool {
+        self.report.interrupted = self.stop.is_set();
+        self.report.interrupted
     }
 
-    fn await_release(&self, release: &Release) -> Result<(), Failure> {
-        note!("testing the release {release}");
-        self.await_readiness(release)?;
-        self.deploy_witness()
+    /// Starts a local cluster if there is none, or waits for the release, and deploys the witness to it.
+    fn prepare(&self, is_first: bool) -> Result<(), Failure> {
+        match &self.target {
+            Target::Local(folder) if ClusterState::load(folder)?.is_none() => {
+                self.start_cluster(folder)?
+            }
+            Target::Kubernetes(release) if is_first => {
+                note!("testing the release {release}");
+                self.await_readiness(release)?;
+            }
+            _ => return Ok(()),
+        }
+        self.witness.iter().try_for_each(|it| it.deploy(&witness::gateways(&self.target)?))
+    }
+
+    fn start_cluster(&self, folder: &Path) -> Result<(), Failure> {
+        let plan = self.settings.plan.text();
+        note!("starting {plan} in {}", folder.display());
+        let wait = START_SECONDS.to_string();
+        let mut words = vec!["cluster", "start", "--plan", plan, "--wait", &wait, "--chaos"];
+        words.extend(self.settings.has_namespaces.then_some("--netns"));
+        let Some(cause) = self.run_step(&words, "cluster-start.log", None)? else { return Ok(()) };
+        let message = format!("the cluster does not start: {cause}");
+        Err(Failure::guided(7, message, "Without root use --no-netns."))
     }
 
     fn await_readiness(&self, release: &Release) -> Result<(), Failure> {
-        let log = self.folder.join("heal.log");
-        let done = run(&mut self.skep(&READINESS)?, &log, Some(HEAL_MAX), &self.stop)?;
-        if done.code == Some(0) {
-            return Ok(());
-        }
-        if self.stop.is_set() {
-            return Err(Failure::guided(
-                13,
-                "the suite was interrupted".to_owned(),
-                "The report has what was run.",
-            ));
-        }
-        let cause = std::fs::read_to_string(&log).unwrap_or_default();
-        Err(Failure::guided(
-            7,
-            format!("{release} is not ready: {}", cause.trim()),
-            "The remaining experiments were not run.",
-        ))
-    }
-
-    fn deploy_witness(&self) -> Result<(), Failure> {
-        match &self.witness {
-            Some(witness) => witness.settle_in(&self.scene()?),
+        match self.run_step(&READINESS, "heal.log", Some(HEAL_MAX))? {
             None => Ok(()),
-        }
-    }
-
-    fn scene(&self) -> Result<Scene, Failure> {
-        match &self.settings.release {
-            Some(release) => witness::runtime()?.block_on(Scene::of_release(release)),
-            None => Scene::of(&self.cluster),
+            Some(_) if self.stop.is_set() => Err(report::interrupted()),
+            Some(cause) => {
+                let message = format!("{release} is not ready: {cause}");
+                Err(Failure::guided(7, message, "The remaining experiments were not run."))
+            }
         }
     }
 
     fn run_one(&self, number: usize, entry: &Entry) -> Result<Verdict, Failure> {
         let folder = self.folder.join(&entry.path);
-        std::fs::create_dir_all(&folder).map_err(|error| Failure::file("make", &folder, error))?;
+        files::create_dir(&folder)?;
         let file = self.settings.file(entry, &folder)?;
-        let journal = folder.join("journal.json");
+        let (journal, log) = (folder.join("journal.json"), folder.join("run.log"));
         let _ = std::fs::remove_file(&journal);
-        let (journal_text, file_text) = (journal.display().to_string(), file.display().to_string());
-        let mut command =
-            self.skep(&["chaos", "run", "--journal-path", &journal_text, &file_text])?;
+        let mut command = self.skep(&["chaos", "run", "--journal-path"])?;
         command
+            .args([&journal, &file])
             .args(self.settings.release.iter().flat_map(Release::flags))
             .env(crate::zbchaos::RUN_VARIABLE, format!("s{}n{number}", self.began_ms))
             .env("SKEP_CHAOS_SETTLE", self.settings.settle.to_string());
-        let watch = match &self.witness {
-            Some(witness) => {
-                command.env(crate::quiet::QUIET_VARIABLE, witness.quiet_variable());
-                Some(witness.begin(&self.scene()?)?)
-            }
-            None => None,
-        };
-        let began = Instant::now();
-        let log = folder.join("run.log");
-        let done = run(&mut command, &log, None, &self.stop);
-        let took = began.elapsed();
-        let seen = watch.map(witness::Watch::end).transpose()?;
-        Ok(Verdict::of(&entry.path, done?.code, took, Journal::read(&journal), &log, seen))
+        let witness = self.witness.as_ref();
+        let run = runner::run_experiment(&mut command, &log, &self.target, witness, &self.stop)?;
+        Ok(Verdict::of(&entry.path, run.code, run.took, Journal::read(&journal), &log, run.witness))
     }
 
-    /// Ends what an experiment may have left, and waits until the cluster is ready.
+    /// Clears the faults of a local cluster and waits for readiness. Returns whether the next experiment can use it.
     fn heal(&self) -> Result<bool, Failure> {
-        let log = self.folder.join("heal.log");
         for words in [&["chaos", "faults", "clear", "--all"][..], &READINESS] {
-            let done = run(&mut self.skep(words)?, &log, Some(HEAL_MAX), &self.stop)?;
-            if done.code != Some(0) {
+            if self.run_step(words, "heal.log", Some(HEAL_MAX))?.is_some() {
                 return Ok(false);
             }
         }
-        // One that was scaled and did not come back is another cluster.
-        let plan = self.settings.plan.plan();
-        let cluster = admin::existing(&self.cluster)?;
-        let topology = crate::cluster::health::any_topology(&cluster).unwrap_or_default();
-        let brokers = cluster.of_kind(crate::cluster::layout::NodeKind::Broker).count();
+        // A cluster that was left scaled no longer matches the plan.
+        let (plan, cluster) = (self.settings.plan.plan(), self.target.cluster()?);
+        let topology = health::any_topology(&cluster).unwrap_or_default();
+        let brokers = cluster.of_kind(NodeKind::Broker).count();
         Ok(brokers == usize::from(plan.brokers) && topology.led().len() == plan.partitions as usize)
     }
 
-    /// This program again, on the suite's cluster.
+    /// Runs a command on the cluster. Returns its output if it fails.
+    fn run_step(
+        &self,
+        words: &[&str],
+        log: &str,
+        timeout: Option<Duration>,
+    ) -> Result<Option<String>, Failure> {
+        let log = self.folder.join(log);
+        let code = runner::run(&mut self.skep(words)?, &log, timeout, &self.stop)?;
+        Ok((code != Some(0))
+            .then(|| std::fs::read_to_string(log).unwrap_or_default().trim().to_owned()))
+    }
+
+    /// This program, directed to the suite's cluster.
     fn skep(&self, words: &[&str]) -> Result<Command, Failure> {
         let mut command = launch::own_command()?;
-        command.args(words);
-        match &self.settings.release {
-            Some(release) => command.envs(release.environment()),
-            None => command.env("SKEP_CLUSTER_DIR", &self.cluster),
-        };
+        command.args(words).envs(self.target.environment());
         Ok(command)
     }
 
-    fn remove_cluster(&self) -> Result<(), Failure> {
-        admin::destroy(&self.cluster, GRACE)
-    }
-
     fn end(&self) -> Result<(), Failure> {
-        if let Some(release) = &self.settings.release {
-            return release.clear_faults();
-        }
+        let Target::Local(folder) = &self.target else { return self.target.clear_faults() };
         if self.settings.keep {
-            note!("the cluster keeps running in {}", self.cluster.display());
+            note!("the cluster keeps running in {}", folder.display());
             return Ok(());
         }
-        self.remove_cluster()
+        admin::destroy(folder, GRACE)
     }
 }

@@ -1,4 +1,4 @@
-//! What came of the experiments: a line each on the way, a table at the end, and files.
+//! The suite's results: a progress line per experiment, a final table, and report files.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -8,17 +8,18 @@ use skep_chaos::report::escaped;
 use skep_terminal::failure::Failure;
 use skep_terminal::table::rows_as_table;
 
-use super::figure::{self, Bar};
 use super::journal::Journal;
-use crate::witness::Seen;
+use crate::chart::{self, Bar};
+use crate::files;
+use crate::witness::WitnessReport;
 
-/// The file of the picture.
-const FIGURE: &str = "unavailability.svg";
+/// The chart's file name.
+const CHART: &str = "unavailability.svg";
 
 /// Lines of a log that are shown with a failure.
 const LOG_LINES: usize = 8;
 
-/// What came of one experiment.
+/// The result of one experiment.
 #[derive(Debug)]
 pub(super) struct Verdict {
     path: String,
@@ -26,11 +27,11 @@ pub(super) struct Verdict {
     code: Option<i32>,
     took: Duration,
     journal: Journal,
-    /// What the witness saw, if there was one.
-    seen: Option<Seen>,
-    /// Why it did not pass: the steps that failed with their reasons, and what the witness found.
+    /// The witness's report, if there was a witness.
+    witness: Option<WitnessReport>,
+    /// Why it failed: the failed steps with their reasons, and the witness's violations.
     causes: Vec<String>,
-    /// The end of the log, when it did not pass.
+    /// The tail of the log, if it failed.
     log: String,
 }
 
@@ -41,7 +42,7 @@ impl Verdict {
         took: Duration,
         journal: Journal,
         log: &Path,
-        seen: Option<Seen>,
+        witness: Option<WitnessReport>,
     ) -> Self {
         let (mut causes, mut end) = (Vec::new(), Vec::new());
         if code != Some(0) {
@@ -49,44 +50,43 @@ impl Verdict {
             let log = std::fs::read_to_string(log).unwrap_or_default();
             let from = log.lines().count().saturating_sub(LOG_LINES);
             end.extend(log.lines().skip(from).map(ToOwned::to_owned));
-            // What was not run has no steps: the log says why.
+            // An experiment that did not run has no steps; the reason is in the log.
             causes.extend(end.last().filter(|_| causes.is_empty()).cloned());
         }
-        let findings = seen.iter().flat_map(Seen::findings);
-        causes.extend(findings.map(|it| format!("{}: {}", it.checker, it.what)));
-        Self { path: path.to_owned(), code, took, journal, seen, causes, log: end.join("\n") }
+        causes.extend(witness.iter().flat_map(WitnessReport::messages));
+        Self { path: path.to_owned(), code, took, journal, witness, causes, log: end.join("\n") }
     }
 
-    /// Why it did not pass, and the end of the log.
+    /// The causes and the tail of the log.
     fn why(&self) -> String {
         [self.causes.join("\n"), self.log.clone()].join("\n\n").trim().to_owned()
     }
 
     fn passed(&self) -> bool {
-        self.code == Some(0) && !self.broke_promises()
+        self.code == Some(0) && !self.has_violations()
     }
 
-    /// Something was lost, or done twice.
-    fn broke_promises(&self) -> bool {
-        self.seen.as_ref().is_some_and(|seen| !seen.findings().is_empty())
+    /// Whether anything was lost or duplicated.
+    fn has_violations(&self) -> bool {
+        self.witness.as_ref().is_some_and(|witness| !witness.findings().is_empty())
     }
 
-    /// The longest time that a partition did not acknowledge anything, for people.
+    /// The longest time without an acknowledgement from a partition, formatted.
     fn longest_wait(&self) -> String {
-        match &self.seen {
-            Some(seen) => format!("{} ms", seen.longest().as_millis()),
+        match &self.witness {
+            Some(witness) => format!("{} ms", witness.longest().as_millis()),
             None => "-".to_owned(),
         }
     }
 
     fn acknowledged(&self) -> u64 {
-        self.seen.as_ref().map_or(0, Seen::acknowledged)
+        self.witness.as_ref().map_or(0, WitnessReport::acknowledged)
     }
 
-    /// In a few words.
+    /// The verdict in a few words.
     fn word(&self) -> &'static str {
         match self.code {
-            Some(0) if self.broke_promises() => "promises broken",
+            Some(0) if self.has_violations() => "promises broken",
             Some(0) => "passed",
             Some(10) => "not ready before",
             Some(11) => "deviated",
@@ -102,7 +102,7 @@ impl Verdict {
         format!("{}{first}", self.word())
     }
 
-    /// For the one who waits.
+    /// The progress line.
     pub(super) fn line(&self) -> String {
         let mut line = format!(
             "{} after {} s, {} activities, status {}{}",
@@ -112,7 +112,7 @@ impl Verdict {
             self.journal.status,
             if self.journal.deviated { ", deviated" } else { "" }
         );
-        if self.seen.is_some() {
+        if self.witness.is_some() {
             line.push_str(&format!(
                 ", {} acknowledged, longest wait {}",
                 self.acknowledged(),
@@ -135,7 +135,7 @@ impl Verdict {
             "deviated": self.journal.deviated,
             "activities": self.journal.activities,
             "faults": self.journal.faults,
-            "witness": self.seen.as_ref().map(Seen::json),
+            "witness": self.witness.as_ref().map(WitnessReport::json),
             "tookMs": u64::try_from(self.took.as_millis()).unwrap_or(u64::MAX),
             "causes": self.causes,
             "log": self.why(),
@@ -150,10 +150,11 @@ pub(super) struct Skipped {
     pub(super) reason: String,
 }
 
-/// What came of all of them.
+/// The results of all experiments.
+#[derive(Default)]
 pub struct Report {
     plan: &'static str,
-    /// Where it is written to.
+    /// The report folder.
     folder: PathBuf,
     pub(super) verdicts: Vec<Verdict>,
     pub(super) skipped: Vec<Skipped>,
@@ -162,20 +163,14 @@ pub struct Report {
 
 impl Report {
     pub(super) fn new(plan: &'static str, folder: &Path) -> Self {
-        Self {
-            plan,
-            folder: folder.to_owned(),
-            verdicts: Vec::new(),
-            skipped: Vec::new(),
-            interrupted: false,
-        }
+        Self { plan, folder: folder.to_owned(), ..Self::default() }
     }
 
     fn passed(&self) -> usize {
         self.verdicts.iter().filter(|verdict| verdict.passed()).count()
     }
 
-    /// For programs.
+    /// The JSON form.
     pub fn json(&self) -> Value {
         let all: Vec<Value> = self.verdicts.iter().map(Verdict::json).collect();
         json!({
@@ -188,7 +183,7 @@ impl Report {
         })
     }
 
-    /// For people.
+    /// The human-readable summary.
     pub fn summary(&self) -> String {
         let rows: Vec<Value> = self
             .verdicts
@@ -200,9 +195,8 @@ impl Report {
                 })
             })
             .collect();
-        let table =
+        let mut table =
             rows_as_table(&["experiment", "verdict", "status", "seconds", "longest wait"], &rows);
-        let mut table = table;
         for one in self.verdicts.iter().filter(|one| !one.passed()) {
             let causes = one.causes.join("\n  ");
             table.push_str(&format!("\n\n{} ({}):\n  {causes}", one.path, one.word()));
@@ -219,35 +213,34 @@ impl Report {
         )
     }
 
-    /// Writes `report.json`, `report.md`, `junit.xml` and the picture of the waits.
+    /// Writes `report.json`, `report.md`, `junit.xml` and the chart.
     pub(super) fn write(&self) -> Result<(), Failure> {
         for (name, text) in [
             ("report.json", format!("{:#}\n", self.json())),
             ("report.md", self.markdown()),
             ("junit.xml", self.junit()),
-            (FIGURE, self.figure()),
+            (CHART, self.chart()),
         ] {
-            let path = self.folder.join(name);
-            std::fs::write(&path, text).map_err(|error| Failure::file("write", &path, error))?;
+            files::write(&self.folder.join(name), text)?;
         }
         Ok(())
     }
 
-    /// The longest wait of each experiment that had a witness.
-    fn figure(&self) -> String {
+    /// Charts the longest wait of each experiment that had a witness.
+    fn chart(&self) -> String {
         let bars = self.verdicts.iter().filter_map(|one| {
-            let wait_ms = one.seen.as_ref()?.longest().as_secs_f64() * 1_000.0;
+            let wait_ms = one.witness.as_ref()?.longest().as_secs_f64() * 1_000.0;
             Some(Bar { name: &one.path, wait_ms, passed: one.passed() })
         });
         let bars: Vec<Bar<'_>> = bars.collect();
         let title = format!("{}: longest time until a partition acknowledged", self.plan);
-        figure::svg(&title, &bars)
+        chart::svg(&title, &bars)
     }
 
     fn markdown(&self) -> String {
         let mut text = format!(
             "# Chaos suite: {}\n\n{} of {} experiments passed.\n\n\
-             ![longest time until a partition acknowledged]({FIGURE})\n\n| experiment | title | verdict | status | \
+             ![longest time until a partition acknowledged]({CHART})\n\n| experiment | title | verdict | status | \
              activities | faults | seconds | acknowledged | longest wait |\n|---|---|---|---|---|---|---|---|---|\n",
             self.plan,
             self.passed(),
@@ -320,14 +313,13 @@ impl Report {
         text
     }
 
-    /// The exit code of the suite.
+    /// The suite's exit status.
     ///
     /// # Errors
-    /// When an experiment did not pass, or was not run.
+    /// When an experiment failed or did not run.
     pub fn verdict(&self) -> Result<(), Failure> {
         if self.interrupted {
-            let message = "the suite was interrupted".to_owned();
-            return Err(Failure::guided(13, message, "The report has what was run."));
+            return Err(interrupted());
         }
         match self.verdicts.len() - self.passed() {
             0 => Ok(()),
@@ -340,16 +332,20 @@ impl Report {
     }
 }
 
+pub(super) fn interrupted() -> Failure {
+    Failure::guided(13, "the suite was interrupted".to_owned(), "The report has what was run.")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn verdict(path: &str, code: Option<i32>) -> Verdict {
         let none = Path::new("/nonexistent");
-        let seen = Some(Seen::default());
+        let witness = Some(WitnessReport::default());
         let causes = vec!["probe 'p' failed: too <long>".to_owned()];
         let journal = Journal { causes, ..Journal::default() };
-        Verdict::of(path, code, Duration::from_secs(3), journal, none, seen)
+        Verdict::of(path, code, Duration::from_secs(3), journal, none, witness)
     }
 
     #[test]
@@ -376,7 +372,7 @@ mod tests {
         let text = report.junit();
         assert!(text.contains("failures=\"1\"") && text.contains("b&lt;c"), "{text}");
         assert!(report.markdown().contains("1 of 2 experiments passed"));
-        assert!(report.figure().contains(">b&lt;c<"));
+        assert!(report.chart().contains(">b&lt;c<"));
         assert_eq!(report.json()["experiments"][1]["verdict"], "deviated");
         assert_eq!(report.json()["experiments"][1]["witness"]["lost"], 0);
         report.interrupted = true;

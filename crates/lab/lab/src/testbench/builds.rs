@@ -1,4 +1,4 @@
-//! Builds under test: each is copied when its test begins, so that a newer one at the same path disturbs nobody.
+//! Builds under test. Each is copied when its test begins, so that replacing the original has no effect.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -7,7 +7,7 @@ use std::process::Command;
 
 use crate::cluster::state::ClusterState;
 
-/// Folder of the copies, in that of the bench.
+/// The folder of the copies, inside the testbench's folder.
 const BUILDS: &str = "builds";
 
 /// A build, ready to be started.
@@ -17,7 +17,7 @@ pub(super) struct Build {
     pub(super) version: String,
 }
 
-/// Takes the binary at a path. It has to say its version, which shows that it runs here.
+/// Copies the binary at a path, and checks that it runs here by asking for its version.
 pub(super) fn take(folder: &Path, image: &Path, run: &str) -> Result<Build, String> {
     let wrong =
         |error: std::io::Error| format!("cannot use the build {}: {error}", image.display());
@@ -40,7 +40,7 @@ pub(super) fn take(folder: &Path, image: &Path, run: &str) -> Result<Build, Stri
     Ok(Build { binary, version })
 }
 
-/// Removes those that no cluster is made of any more, but for the one of this run.
+/// Removes copies that no cluster uses, except this run's.
 pub(super) fn clean(folder: &Path, run: &str) {
     let clusters = fs::read_dir(folder.join("clusters")).into_iter().flatten().flatten();
     let used: Vec<PathBuf> = clusters
@@ -49,7 +49,7 @@ pub(super) fn clean(folder: &Path, run: &str) {
     for build in fs::read_dir(folder.join(BUILDS)).into_iter().flatten().flatten() {
         let is_used = used.iter().any(|binary| binary.starts_with(build.path()));
         if !is_used && build.file_name() != run {
-            // What cannot be removed costs space, and is tried again after the next run.
+            // A failed removal only costs space, and is retried after the next run.
             let _ = fs::remove_dir_all(build.path());
         }
     }

@@ -8,13 +8,12 @@ use skep_terminal::failure::Failure;
 use tokio::process::Command;
 
 use crate::cluster::admin;
-use crate::cluster::health::{self, Health};
 use crate::cluster::state::{ClusterState, NodeState};
 
-/// How long the nodes may take to end.
+/// Grace period for stopping the nodes.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// Starts a cluster. One that was begun by a worker that is gone is made anew.
+/// Starts a cluster, replacing one left by a dead worker.
 pub(super) async fn create(
     binary: &Path,
     folder: &Path,
@@ -40,23 +39,12 @@ pub(super) async fn create(
         return Ok(());
     }
     let reason = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    // Half a cluster helps nobody.
+    // Clean up the partly started cluster.
     let _ = destroy(folder).await;
     Err(format!("the cluster does not start: {reason}"))
 }
 
-/// Whether every node takes requests; else which do not.
-pub(super) fn trouble(folder: &Path) -> Result<Option<String>, Failure> {
-    let cluster = admin::existing(folder)?;
-    let unwell = cluster.nodes.iter().filter_map(|node| {
-        let health = health::health(node);
-        (health != Health::Ready).then(|| format!("{} is {}", node.name, health.text()))
-    });
-    let unwell: Vec<String> = unwell.collect();
-    Ok((!unwell.is_empty()).then(|| unwell.join(", ")))
-}
-
-/// Ends a cluster and removes everything of it; one that is gone is no failure.
+/// Stops and removes a cluster, if it exists.
 pub(super) async fn destroy(folder: &Path) -> Result<(), Failure> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || admin::destroy(&folder, GRACE))

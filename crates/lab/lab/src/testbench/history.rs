@@ -1,4 +1,4 @@
-//! What came of all runs of a folder.
+//! The results of all runs in a folder.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,13 +14,13 @@ use super::report::{self, REPORT, RUN};
 pub struct Run {
     /// The key of its process instance, with a suffix if an earlier run had that key.
     pub id: String,
-    /// As `report.json` has it; of one that goes on, what is known so far.
+    /// The content of `report.json`, or the progress so far.
     pub report: Value,
-    /// Whether it is over.
+    /// Whether it has finished.
     pub is_over: bool,
 }
 
-/// All of them, the newest first.
+/// All runs, newest first.
 pub fn runs(folder: &Path) -> Vec<Run> {
     let found = fs::read_dir(folder.join("runs")).into_iter().flatten().flatten();
     let mut runs: Vec<Run> = found
@@ -82,8 +82,8 @@ fn has_results(run: &Path) -> std::io::Result<bool> {
     Ok(false)
 }
 
-/// The newest one that is not over.
-pub fn under_way(folder: &Path) -> Option<Run> {
+/// The newest unfinished run.
+pub fn running(folder: &Path) -> Option<Run> {
     runs(folder).into_iter().find(|run| !run.is_over)
 }
 

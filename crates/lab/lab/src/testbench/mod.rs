@@ -1,21 +1,19 @@
-//! `skep testbench`: one Skep runs processes that test others, every night or once.
+//! `skep testbench`: one Skep runs BPMN processes that test other builds, nightly or once.
 //!
-//! The processes are in `experiments/models/testbench`: they take the build under test, prepare a cluster for each plan, try
-//! it, run the chaos plan on it (`chaosToolkit`) and report. This module is their worker ([`work`](self)), starts the engine
-//! that they run on (`orchestrator`), and shows what came of them (`history`).
+//! The processes are in `experiments/models/testbench`. They copy the build under test, create a cluster for each plan,
+//! run a smoke test and the chaos experiments (`chaosToolkit`), and report. This module is their job worker
+//! ([`work`](self)), starts the engine that they run on (`orchestrator`), and lists the results (`history`).
 
-mod bench;
 mod builds;
 mod cluster;
-mod course;
+mod context;
 mod history;
 mod models;
 mod orchestrator;
-mod order;
 mod report;
 mod run;
+mod sequence;
 mod sequential;
-mod subject;
 mod work;
 
 use std::path::PathBuf;
@@ -27,13 +25,13 @@ use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
-use crate::automation::documents::{self, RELEASE_VARIABLE, Wanted};
+use crate::automation::documents::{self, CLUSTER_VARIABLE, RELEASE_VARIABLE, Selection};
 use crate::kubernetes::Release;
-pub use history::{Run, runs, under_way};
-pub use run::Tested;
-pub use subject::Existing;
+use crate::target::Endpoints;
+pub use history::{Run, running, runs};
+pub(crate) use run::{every, once};
 
-/// What is tested, and how.
+/// Options of the testbench.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// Folder for clusters, reports and the engine that runs the processes.
@@ -42,34 +40,34 @@ pub struct Settings {
     pub on: Option<String>,
     /// The binary under test.
     pub image: PathBuf,
-    /// A cluster that is tested in place of those that are made of the binary.
-    pub existing: Option<Existing>,
-    /// A release on Kubernetes that is tested in their place. It has its own TLS settings and credentials.
+    /// An existing cluster to test, instead of clusters started from the binary.
+    pub(crate) existing: Option<Endpoints>,
+    /// A release on Kubernetes to test instead. It has its own TLS settings and credentials.
     pub release: Option<Release>,
     /// TLS and credentials for `existing`, or without it for `on`.
     pub connection: ConnectionArgs,
     /// Cluster plans, one after the other.
     pub plans: Vec<String>,
-    /// Only experiments whose path is like one of these, if there are any.
+    /// Glob patterns for experiment paths; empty selects all.
     pub only: Vec<String>,
     /// Give each node a network namespace of its own.
     pub has_namespaces: bool,
     /// Keep a cluster that failed until its user task is completed.
     pub keep_failed: bool,
-    /// Where the result is posted to, as JSON.
+    /// A URL to post the result to, as JSON.
     pub webhook: Option<String>,
-    /// Seconds of the long pauses of the field's experiments.
+    /// Length of the long pauses in Zeebe's experiments, seconds.
     pub settle: u64,
-    /// Longest time of a step of an experiment.
+    /// Caps the timeout of every step.
     pub step_max: Duration,
 }
 
 impl Settings {
-    /// What the processes begin with.
+    /// The initial process variables.
     fn variables(&self) -> Value {
         json!({
             "image": self.image,
-            "existingCluster": self.existing,
+            CLUSTER_VARIABLE: self.existing,
             RELEASE_VARIABLE: self.release.as_ref().map(Release::to_string),
             "clusterPlans": self.plans,
             "only": self.only,
@@ -102,39 +100,15 @@ impl Settings {
 
     fn is_matched(&self, pattern: &String) -> bool {
         self.plans.iter().any(|plan| {
-            let wanted = Wanted {
+            let selection = Selection {
                 plan,
                 version: COMPATIBLE_VERSION,
                 only: std::slice::from_ref(pattern),
                 settle_seconds: self.settle,
                 step_seconds_max: None,
-                by_address: false,
+                is_remote: false,
             };
-            !documents::of_plan(&wanted).is_empty()
+            !documents::of_plan(&selection).is_empty()
         })
-    }
-
-    /// Tests once, and tells what came of it.
-    ///
-    /// # Errors
-    /// When it cannot be run. A build that fails is in the answer.
-    pub async fn once(&self) -> Result<Tested, Failure> {
-        run::once(self).await
-    }
-
-    /// Tests again and again, until somebody ends it.
-    ///
-    /// # Errors
-    /// When it cannot begin.
-    pub async fn every(&self, time: Duration) -> Result<(), Failure> {
-        run::every(self, Some(time)).await
-    }
-
-    /// Works on the jobs of tests that others begin, until somebody ends it.
-    ///
-    /// # Errors
-    /// When it cannot begin.
-    pub async fn work(&self) -> Result<(), Failure> {
-        run::every(self, None).await
     }
 }

@@ -1,4 +1,4 @@
-//! The processes, and the one that begins them by the clock.
+//! The testbench's BPMN processes, and the timer process that starts them.
 
 use std::time::Duration;
 
@@ -25,10 +25,10 @@ models! {
     "testbench/testbench",
 }
 
-/// The process that everything begins with.
+/// The root process.
 pub(super) const TESTBENCH: &str = "testbench";
 
-/// All processes of tests, for whoever looks for what is wrong with them.
+/// All of the testbench's process ids, for finding incidents.
 pub(super) const PROCESSES: [&str; 6] = [
     TESTBENCH,
     "testbenchCluster",
@@ -38,10 +38,10 @@ pub(super) const PROCESSES: [&str; 6] = [
     "actionRunner",
 ];
 
-/// The message that begins an analysis.
+/// The message that starts an analysis.
 pub(super) const CLUSTER_FAILED: &str = "testbench-cluster-failed";
 
-/// Deploys them; with a time also the process that begins a test each time.
+/// Deploys the processes and, given a schedule, the timer process.
 pub(super) async fn deploy(
     client: &Client,
     schedule: Option<(Duration, &Value)>,
@@ -57,10 +57,10 @@ pub(super) async fn deploy(
     Ok(())
 }
 
-/// A process that calls the testbench again and again. Timers bring no variables: they stand in the model.
+/// A process that calls the testbench on a timer. Timer starts have no variables, so they are embedded in the model.
 fn timer(time: Duration, variables: &Value) -> String {
     let inputs = variables.as_object().into_iter().flatten().map(|(name, value)| {
-        // JSON is FEEL, but for the escapes that both have in common.
+        // JSON is valid FEEL, as long as it uses only the escapes that both share.
         format!(r#"<zeebe:input source="={}" target="{name}" />"#, escaped(&value.to_string()))
     });
     format!(

@@ -1,8 +1,6 @@
-//! The engine that runs the tests: a server of its own, started again whenever it ends.
+//! The engine that runs the tests: a separate server process, restarted whenever it exits.
 
-use std::fs::File;
-use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::path::Path;
 use std::time::Duration;
 
 use skep_terminal::failure::Failure;
@@ -13,85 +11,66 @@ use tokio::task::JoinHandle;
 
 use crate::cluster::launch;
 use crate::cluster::layout::{Addresses, free_ports};
+use crate::files;
 
-/// Pause before it is started again: what ends at once must not take the machine.
+/// Restart delay, so that a crash loop does not saturate the machine.
 const RESTART_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long it may take to end in order.
+/// Grace period for an orderly shutdown.
 const GRACE: Duration = Duration::from_secs(20);
 
-/// See the module.
+/// Supervises the server process.
 pub(super) struct Orchestrator {
     pub(super) address: String,
     pub(super) console: String,
     stop: oneshot::Sender<()>,
-    keeper: JoinHandle<()>,
-}
-
-/// How it is started, each time.
-struct Start {
-    binary: PathBuf,
-    folder: PathBuf,
-    addresses: Addresses,
+    supervisor: JoinHandle<()>,
 }
 
 impl Orchestrator {
     /// Starts it with its data in this folder.
     pub(super) fn start(folder: &Path) -> Result<Self, Failure> {
-        std::fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
-        let binary = launch::own_binary()?;
-        let addresses = free_ports(1).map_err(Failure::Local)?.remove(0);
-        let start = Start { binary, folder: folder.to_owned(), addresses };
-        let Addresses { grpc, rest, .. } = start.addresses;
-        let first = start.spawn()?;
+        files::create_dir(folder)?;
+        let mut command = Command::new(launch::own_binary()?);
+        let Addresses { grpc, rest, management, .. } =
+            free_ports(1).map_err(Failure::Local)?.remove(0);
+        command.args(["serve", "--bind", "127.0.0.1", "--data-dir"]).arg(folder.join("data"));
+        for (flag, address) in
+            [("--grpc-port", grpc), ("--rest-port", rest), ("--management-port", management)]
+        {
+            command.args([flag, &address.port().to_string()]);
+        }
+        files::log_to(command.as_std_mut(), &folder.join("server.log"), true)?;
+        let first = spawn(command.kill_on_drop(true))?;
         let (stop, stopped) = oneshot::channel();
         Ok(Self {
             address: grpc.to_string(),
             console: format!("http://{rest}/console"),
             stop,
-            keeper: tokio::spawn(keep(start, first, stopped)),
+            supervisor: tokio::spawn(supervise(command, first, stopped)),
         })
     }
 
-    /// Ends it.
     pub(super) async fn stop(self) {
-        // The keeper has ended when it could not start it again.
+        // The supervisor has already ended if a restart failed.
         let _ = self.stop.send(());
-        let _ = self.keeper.await;
+        let _ = self.supervisor.await;
     }
 }
 
-impl Start {
-    fn spawn(&self) -> Result<Child, Failure> {
-        let log = self.folder.join("server.log");
-        let unwritable = |error| Failure::file("write", &log, error);
-        let output = File::options().create(true).append(true).open(&log).map_err(unwritable)?;
-        let errors = output.try_clone().map_err(unwritable)?;
-        let Addresses { grpc, rest, management, .. } = self.addresses;
-        let [grpc, rest, management] = [grpc, rest, management].map(|it| it.port().to_string());
-        Command::new(&self.binary)
-            .args(["serve", "--bind", "127.0.0.1", "--data-dir"])
-            .arg(self.folder.join("data"))
-            .args(["--grpc-port", &grpc, "--rest-port", &rest, "--management-port", &management])
-            .stdin(Stdio::null())
-            .stdout(output)
-            .stderr(errors)
-            .kill_on_drop(true)
-            .spawn()
-            .map_err(|error| {
-                Failure::Local(format!("the orchestrating engine cannot be started: {error}"))
-            })
-    }
+fn spawn(command: &mut Command) -> Result<Child, Failure> {
+    let failed = |error| format!("the orchestrating engine cannot be started: {error}");
+    command.spawn().map_err(|error| Failure::Local(failed(error)))
 }
 
-async fn keep(start: Start, mut child: Child, mut stopped: oneshot::Receiver<()>) {
+async fn supervise(mut command: Command, mut child: Child, mut stopped: oneshot::Receiver<()>) {
     loop {
         tokio::select! {
             _ = &mut stopped => return end(child).await,
             _ = child.wait() => note!("the orchestrating engine has exited and is started again"),
         }
         tokio::time::sleep(RESTART_PAUSE).await;
-        child = match start.spawn() {
+        child = match spawn(&mut command) {
             Ok(child) => child,
             Err(failure) => return note!("{}", failure.text()),
         };

@@ -1,4 +1,4 @@
-//! What came of a run: `run.json` while it goes on, `report.json`, `report.md` and a picture at its end.
+//! A run's results: `run.json` while it runs; `report.json`, `report.md` and a chart at its end.
 
 use std::fmt::Write;
 use std::fs;
@@ -8,39 +8,31 @@ use serde_json::{Value, json};
 use skep_env::{Clock, SystemClock, rfc3339};
 use skep_terminal::failure::Failure;
 
-use super::builds::Build;
-use super::course::EXPERIMENTS;
-use crate::suite::{Bar, svg};
+use super::sequence::EXPERIMENTS;
+use crate::chart::{Bar, svg};
+use crate::files;
 
-/// The file of a run that has begun.
+/// Written when a run starts.
 pub(super) const RUN: &str = "run.json";
 
-/// The file of a run that is over.
+/// Written when a run finishes.
 pub(super) const REPORT: &str = "report.json";
 
-/// The file of the picture.
-const FIGURE: &str = "unavailability.svg";
+/// The chart's file name.
+const CHART: &str = "unavailability.svg";
 
-/// A run begins.
-pub(super) fn begin(folder: &Path, build: &Build, image: &str) -> Result<(), Failure> {
-    fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
+/// Records the start of a run.
+pub(super) fn begin(folder: &Path, version: &str, image: &str) -> Result<(), Failure> {
+    files::create_dir(folder)?;
     let run = json!({
-        "began": rfc3339(SystemClock.now_ms()), "image": image, "version": build.version,
+        "began": rfc3339(SystemClock.now_ms()), "image": image, "version": version,
     });
-    write(folder, RUN, &format!("{run:#}\n"))
+    files::write_atomic(&folder.join(RUN), &format!("{run:#}\n"))
 }
 
-fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
-    let path = folder.join(name);
-    let new = folder.join(format!("{name}.new"));
-    let failed = |error| Failure::file("write", &path, error);
-    fs::write(&new, text).map_err(failed)?;
-    fs::rename(&new, &path).map_err(failed)
-}
-
-/// What is known of a run: its report, else how far it is.
+/// A run's report, or its progress if it has not finished.
 pub(super) fn read(folder: &Path) -> Result<Value, Failure> {
-    let read = |name: &str| serde_json::from_slice(&fs::read(folder.join(name)).ok()?).ok();
+    let read = |name: &str| files::read_json(&folder.join(name));
     if let Some(report) = read(REPORT) {
         return Ok(report);
     }
@@ -60,9 +52,9 @@ fn experiments(folder: &Path) -> Vec<Value> {
     text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
 }
 
-/// Any that failed: failed. Else any that passed: passed.
-fn together(results: &[Value]) -> &'static str {
-    let has = |wanted: &str| results.iter().any(|report| report["testResult"] == wanted);
+/// Failed if any failed; otherwise passed if any passed.
+fn aggregate(results: &[Value]) -> &'static str {
+    let has = |selection: &str| results.iter().any(|report| report["testResult"] == selection);
     match (has("FAILED"), has("PASSED")) {
         (true, _) => "FAILED",
         (_, true) => "PASSED",
@@ -70,12 +62,12 @@ fn together(results: &[Value]) -> &'static str {
     }
 }
 
-/// The run is over: writes its report and gives the result. Broken promises fail a run whose steps all passed.
+/// Writes the report and returns the result. Invariant violations fail a run even if all its steps passed.
 pub(super) fn finish(folder: &Path, results: &[Value]) -> Result<&'static str, Failure> {
     let mut report = read(folder)?;
     let experiments = experiments(folder);
     let is_broken = experiments.iter().any(|one| one["passed"] == false);
-    let result = match together(results) {
+    let result = match aggregate(results) {
         _ if is_broken => "FAILED",
         // Only the smoke test has run.
         "PASSED" if experiments.is_empty() => "SKIPPED",
@@ -88,10 +80,10 @@ pub(super) fn finish(folder: &Path, results: &[Value]) -> Result<&'static str, F
     report["failures"] = json!(messages);
     report["longestWaitMs"] = json!(experiments.iter().map(wait).max().unwrap_or(0));
     report["experiments"] = Value::Array(experiments);
-    write(folder, "report.md", &markdown(&report))?;
-    write(folder, FIGURE, &figure(&report))?;
-    // Whoever waits for this file finds the others.
-    write(folder, REPORT, &format!("{report:#}\n"))?;
+    files::write_atomic(&folder.join("report.md"), &markdown(&report))?;
+    files::write_atomic(&folder.join(CHART), &chart(&report))?;
+    // Written last, so that a reader who waits for this file finds the others.
+    files::write_atomic(&folder.join(REPORT), &format!("{report:#}\n"))?;
     Ok(result)
 }
 
@@ -103,7 +95,7 @@ fn all(report: &Value) -> &[Value] {
     report["experiments"].as_array().map_or(&[], Vec::as_slice)
 }
 
-fn figure(report: &Value) -> String {
+fn chart(report: &Value) -> String {
     let bars: Vec<Bar<'_>> = all(report)
         .iter()
         .map(|one| Bar {
@@ -119,7 +111,7 @@ fn markdown(report: &Value) -> String {
     let text =
         |value: &Value| value.as_str().unwrap_or_default().replace('|', "\\|").replace('<', "&lt;");
     let mut page = format!(
-        "# Testbench: {}\n\n{} from {} to {}.\n\n![longest time until a partition acknowledged]({FIGURE})\n\n\
+        "# Testbench: {}\n\n{} from {} to {}.\n\n![longest time until a partition acknowledged]({CHART})\n\n\
          | plan | experiment | verdict | steps | seconds | longest wait |\n|---|---|---|---|---|---|\n",
         text(&report["result"]),
         text(&report["version"]),
@@ -152,8 +144,7 @@ mod tests {
     #[test]
     fn a_broken_promise_fails_a_run_whose_steps_all_passed() {
         let folder = tempfile::tempdir().expect("a folder");
-        let build = Build { binary: "skep".into(), version: "skep 1".to_owned() };
-        begin(folder.path(), &build, "/x").expect("begun");
+        begin(folder.path(), "skep 1", "/x").expect("begun");
         let passed = [json!({"testResult": "PASSED", "failureMessages": []})];
         assert_eq!(finish(folder.path(), &passed).expect("written"), "SKIPPED");
         fs::write(folder.path().join(EXPERIMENTS), "{\"passed\": true}\n").expect("written");
@@ -180,7 +171,7 @@ mod tests {
         let of = |results: &[&str]| {
             let reports: Vec<Value> =
                 results.iter().map(|it| json!({ "testResult": it })).collect();
-            together(&reports)
+            aggregate(&reports)
         };
         assert_eq!(of(&["PASSED", "FAILED"]), "FAILED");
         assert_eq!(of(&["SKIPPED", "PASSED"]), "PASSED");

@@ -1,62 +1,53 @@
-//! From a command to processes and back: the engine, the worker, a run, and nothing left behind.
+//! Runs the testbench from the command line: starts the engine and the worker, awaits a run, and cleans up.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use skep_client::Client;
 use skep_client::proto::CreateProcessInstanceRequest;
-use skep_client::search_proto::SearchRequest;
-use skep_rest_model::search::{Incident, SearchResult};
+use skep_rest_model::search::Incident;
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
 
-use super::bench::Bench;
+use super::context::Context;
 use super::history::UsedIds;
 use super::orchestrator::Orchestrator;
 use super::report::REPORT;
 use super::{Settings, builds, cluster, models, report, work};
-use crate::response::parse;
+use crate::files;
+use crate::retry::{Attempt, retry};
+use crate::target::search;
 
-/// How long the engine may take until it serves.
+/// Timeout for the engine to become ready.
 const READY_MAX: Duration = Duration::from_secs(60);
 
-/// Pause between two looks at a run.
-const LOOK_PAUSE: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// What came of a test.
 #[derive(Debug)]
-pub struct Tested {
+pub(crate) struct TestResult {
     /// Folder with the report.
-    pub folder: PathBuf,
-    /// As `report.json` has it.
-    pub report: Value,
-}
-
-impl Tested {
-    /// Whether the build passed.
-    #[must_use]
-    pub fn passed(&self) -> bool {
-        self.report["result"] == "PASSED"
-    }
+    pub(crate) folder: PathBuf,
+    /// The content of `report.json`.
+    pub(crate) report: Value,
 }
 
 /// An engine with a worker.
-struct Stage {
+struct Session {
     own: Option<Orchestrator>,
-    bench: Arc<Bench>,
+    context: Arc<Context>,
     workers: Vec<skep_client::WorkerHandle>,
 }
 
-impl Stage {
-    async fn set(settings: &Settings, schedule: Option<Duration>) -> Result<Self, Failure> {
+impl Session {
+    async fn start(settings: &Settings, schedule: Option<Duration>) -> Result<Self, Failure> {
         settings.check_selection()?;
         let folder = &settings.folder;
-        std::fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
+        files::create_dir(folder)?;
         let folder = crate::cluster::admin::full_path(folder)?;
         let own = match &settings.on {
             Some(_) => None,
@@ -73,24 +64,20 @@ impl Stage {
         let client = connect(&connection.to(&address)).await?;
         let variables = settings.variables();
         models::deploy(&client, schedule.map(|time| (time, &variables))).await?;
-        let bench = Arc::new(Bench::new(&folder, client, settings));
-        let workers = work::start(&bench);
+        let context = Arc::new(Context::new(&folder, client, settings));
+        let workers = work::start(&context);
         match &own {
             Some(own) => {
                 note!("The tests run on {}, with the console at {}", own.address, own.console)
             }
             None => note!("The tests run on {address}"),
         }
-        Ok(Self { own, bench, workers })
+        Ok(Self { own, context, workers })
     }
 
-    /// Ends worker and engine. What is at work ends with this program, or is finished before.
-    async fn strike(self, finishes: bool) {
-        for worker in self.workers {
-            if finishes {
-                worker.stop().await;
-            }
-        }
+    /// Stops the workers without waiting for their jobs, and then the engine.
+    async fn stop(self) {
+        drop(self.workers);
         if let Some(own) = self.own {
             own.stop().await;
         }
@@ -98,26 +85,18 @@ impl Stage {
 }
 
 async fn connect(connection: &ConnectionArgs) -> Result<Client, Failure> {
-    let began = Instant::now();
-    loop {
-        let tried = match connection.connect().await {
-            Ok(client) => client.topology().await.map(|_| client).map_err(Failure::from),
-            Err(error) => Err(error),
-        };
-        match tried {
-            Ok(client) => return Ok(client),
-            Err(error) if error.is_access_error() || began.elapsed() > READY_MAX => {
-                return Err(error);
-            }
-            Err(_) => tokio::time::sleep(LOOK_PAUSE).await,
-        }
-    }
+    let connect = async || {
+        let client = connection.connect().await?;
+        client.topology().await?;
+        Ok(client)
+    };
+    retry(READY_MAX, POLL_INTERVAL, async || Attempt::unless_denied(connect().await)).await
 }
 
-/// See [`Settings::every`] and [`Settings::work`].
-pub(super) async fn every(settings: &Settings, time: Option<Duration>) -> Result<(), Failure> {
+/// Works on the jobs of tests until it is interrupted. With an interval, it also starts a test that often.
+pub(crate) async fn every(settings: &Settings, time: Option<Duration>) -> Result<(), Failure> {
     let mut stop = StopSignals::new()?;
-    let stage = Stage::set(settings, time).await?;
+    let session = Session::start(settings, time).await?;
     if let Some(time) = time {
         note!(
             "A test starts every {time:?}; ctrl-c stops this worker, and the tests wait for the \
@@ -125,55 +104,55 @@ pub(super) async fn every(settings: &Settings, time: Option<Duration>) -> Result
         );
     }
     stop.first().await;
-    stage.strike(false).await;
+    session.stop().await;
     Ok(())
 }
 
-/// See [`Settings::once`].
-pub(super) async fn once(settings: &Settings) -> Result<Tested, Failure> {
+/// Runs one test. A build that fails is reported in the result, not as an error.
+pub(crate) async fn once(settings: &Settings) -> Result<TestResult, Failure> {
     let mut stop = StopSignals::new()?;
-    let stage = Stage::set(settings, None).await?;
-    let tested = tokio::select! {
-        tested = test(&stage.bench, settings) => tested,
+    let session = Session::start(settings, None).await?;
+    let result = tokio::select! {
+        result = test(&session.context, settings) => result,
         () = stop.first() => Err(Failure::guided(
             13, "the test was interrupted".to_owned(), "Its clusters were destroyed; its folder has the results so far.",
         )),
     };
-    let bench = Arc::clone(&stage.bench);
-    let is_own = stage.own.is_some();
-    stage.strike(false).await;
-    if is_own && !settings.keep_failed || tested.is_err() {
-        leave_nothing(&bench).await;
+    let context = Arc::clone(&session.context);
+    let is_own = session.own.is_some();
+    session.stop().await;
+    if is_own && !settings.keep_failed || result.is_err() {
+        destroy_clusters(&context).await;
     }
     if is_own && !settings.keep_failed {
-        // The report has what is wanted of them.
+        // The report has everything needed from these folders.
         for folder in ["engine", "steps", "clusters", "builds"] {
-            let _ = std::fs::remove_dir_all(bench.folder.join(folder));
+            let _ = std::fs::remove_dir_all(context.folder.join(folder));
         }
     }
-    tested
+    result
 }
 
 /// Runs the processes once, and waits for their report.
-async fn test(bench: &Bench, settings: &Settings) -> Result<Tested, Failure> {
+async fn test(context: &Context, settings: &Settings) -> Result<TestResult, Failure> {
     let request = CreateProcessInstanceRequest::latest(models::TESTBENCH)
         .with_variables(settings.variables());
     // Read before the run can have results, so that its worker chooses the same id.
-    let used = UsedIds::read(&bench.folder)?;
-    let key = bench.client.create_process_instance(request).await?.process_instance_key;
-    let folder = bench.run(&used.new_id(key));
-    let mut told = BTreeSet::new();
+    let used = UsedIds::read(&context.folder)?;
+    let key = context.client.create_process_instance(request).await?.process_instance_key;
+    let folder = context.run(&used.new_id(key));
+    let mut reported = BTreeSet::new();
     loop {
         if folder.join(REPORT).exists() {
-            return Ok(Tested { report: report::read(&folder)?, folder });
+            return Ok(TestResult { report: report::read(&folder)?, folder });
         }
-        // The engine may be away for a moment.
-        for (incident, reason) in incidents(&bench.client).await.unwrap_or_default() {
-            if !told.insert(incident.clone()) {
+        // The engine may be down briefly.
+        for (incident, reason) in incidents(&context.client).await.unwrap_or_default() {
+            if !reported.insert(incident.clone()) {
                 continue;
             }
             if settings.on.is_none() {
-                // Nobody else can repair what stands on an engine that ends with this command.
+                // Nobody can resolve an incident on an engine that exits with this command.
                 return stuck(key, &folder, &reason);
             }
             note!(
@@ -181,19 +160,18 @@ async fn test(bench: &Bench, settings: &Settings) -> Result<Tested, Failure> {
                  incident {incident}`"
             );
         }
-        tokio::time::sleep(LOOK_PAUSE).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn stuck(key: i64, folder: &Path, reason: &str) -> Result<Tested, Failure> {
-    let build = builds::Build { binary: PathBuf::new(), version: String::new() };
+fn stuck(key: i64, folder: &Path, reason: &str) -> Result<TestResult, Failure> {
     if !folder.join(report::RUN).exists() {
-        report::begin(folder, &build, "")?;
+        report::begin(folder, "", "")?;
     }
     let failed = json!({ "testResult": "FAILED", "failureMessages": [reason] });
     report::finish(folder, &[failed])?;
     note!("Run {key} cannot continue: {reason}");
-    Ok(Tested { report: report::read(folder)?, folder: folder.to_owned() })
+    Ok(TestResult { report: report::read(folder)?, folder: folder.to_owned() })
 }
 
 /// Incidents of the tests' processes, with their messages.
@@ -201,27 +179,18 @@ async fn incidents(client: &Client) -> Result<Vec<(String, String)>, Failure> {
     let query = json!({
         "filter": { "state": "ACTIVE", "processDefinitionId": { "$in": models::PROCESSES } },
     });
-    let request = SearchRequest {
-        entity: "incidents".to_owned(),
-        query: query.to_string(),
-        history: true,
-        ..SearchRequest::default()
-    };
-    let found: SearchResult<Incident> = parse(&client.search(request).await?.answer)?;
-    Ok(found
-        .items
-        .into_iter()
-        .map(|it| (it.incident_key.to_string(), it.error_message.into()))
-        .collect())
+    let found: Vec<Incident> = search(client, "incidents", &query).await?;
+    Ok(found.into_iter().map(|it| (it.incident_key.to_string(), it.error_message.into())).collect())
 }
 
-/// Ends every cluster of the bench: whoever interrupted a test does not want any.
-async fn leave_nothing(bench: &Bench) {
-    let clusters = std::fs::read_dir(bench.folder.join("clusters")).into_iter().flatten().flatten();
+/// Destroys all of the testbench's clusters, after an interrupted test.
+async fn destroy_clusters(context: &Context) {
+    let clusters =
+        std::fs::read_dir(context.folder.join("clusters")).into_iter().flatten().flatten();
     for entry in clusters {
         if let Err(failure) = cluster::destroy(&entry.path()).await {
             note!("{} was not destroyed: {}", entry.path().display(), failure.text());
         }
     }
-    builds::clean(&bench.folder, "");
+    builds::clean(&context.folder, "");
 }

@@ -1,4 +1,4 @@
-//! The sequential test: instances one after the other, each to its end, on a cluster that is under no other load.
+//! The sequential test: runs instances to completion one at a time, on an otherwise idle cluster.
 
 use std::fmt::Write;
 use std::time::{Duration, Instant};
@@ -9,21 +9,21 @@ use skep_client::{Client, ErrorKind, JobOutcome, Options, Worker};
 use skep_env::{Clock, SystemClock};
 use skep_terminal::failure::Failure;
 
-use crate::witness::Scene;
+use crate::target::Gateways;
 
-/// What is asked of a cluster.
+/// Parameters of the test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Demand {
+pub(super) struct Parameters {
     /// Service tasks of an instance.
     pub(super) steps: u32,
     pub(super) iterations: u32,
-    /// Longest time of one.
+    /// Timeout of one instance.
     pub(super) iteration_max: Duration,
-    /// Longest time of all.
+    /// Timeout of the whole test.
     pub(super) test_max: Duration,
 }
 
-impl Demand {
+impl Parameters {
     pub(super) const TEST: Self = Self {
         steps: 3,
         iterations: 10,
@@ -31,29 +31,28 @@ impl Demand {
         test_max: Duration::from_secs(240),
     };
 
-    /// So many successes until a new cluster counts as warm.
+    /// Successes after which a new cluster counts as warmed up.
     pub(super) const WARM_UP: Self = Self { steps: 1, ..Self::TEST };
 }
 
 const JOB_TYPE: &str = "test-job";
 
-/// Pause before a call that was refused for now.
+/// Backoff after a retryable error.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Runs the test, and gives its report.
-pub(super) async fn test(scene: &Scene, demand: Demand) -> Result<Value, Failure> {
-    let entrance = scene.addresses.first();
-    let address =
-        entrance.ok_or_else(|| Failure::Local("the cluster has no gateway".to_owned()))?;
-    let options = Options { request_timeout: demand.iteration_max, ..Options::default() };
-    let client = scene.connection.to(address).connect_with(options).await?;
-    let process = format!("sequential-test-{}", demand.steps);
+/// Runs the test and returns its report.
+pub(super) async fn test(gateways: &Gateways, parameters: Parameters) -> Result<Value, Failure> {
+    let gateway = gateways.addresses.first();
+    let address = gateway.ok_or_else(|| Failure::Local("the cluster has no gateway".to_owned()))?;
+    let options = Options { request_timeout: parameters.iteration_max, ..Options::default() };
+    let client = gateways.connection.to(address).connect_with(options).await?;
+    let process = format!("sequential-test-{}", parameters.steps);
     let request =
-        DeployResourceRequest::new(format!("{process}.bpmn"), model(&process, demand.steps));
+        DeployResourceRequest::new(format!("{process}.bpmn"), model(&process, parameters.steps));
     client.deploy_resource(request).await?;
     let worker = Worker::new(client.clone(), JOB_TYPE).start(|_| async { JobOutcome::complete() });
     let began_ms = SystemClock.now_ms();
-    let failures = iterate(&client, &process, demand).await;
+    let failures = iterate(&client, &process, parameters).await;
     worker.stop().await;
     Ok(json!({
         "testResult": if failures.is_empty() { "PASSED" } else { "FAILED" },
@@ -64,18 +63,18 @@ pub(super) async fn test(scene: &Scene, demand: Demand) -> Result<Value, Failure
     }))
 }
 
-async fn iterate(client: &Client, process: &str, demand: Demand) -> Vec<String> {
+async fn iterate(client: &Client, process: &str, parameters: Parameters) -> Vec<String> {
     let (began, mut failures) = (Instant::now(), Vec::new());
-    for iteration in 1..=demand.iterations {
+    for iteration in 1..=parameters.iterations {
         let started = Instant::now();
         let request = CreateProcessInstanceRequest::latest(process)
-            .awaiting_result(demand.iteration_max, Vec::new());
-        // A deployment may be on its way to a partition, and a new cluster may be asked too much at once.
+            .awaiting_result(parameters.iteration_max, Vec::new());
+        // A deployment may not have reached every partition yet, and a new cluster may apply backpressure.
         let outcome = loop {
             match client.create_process_instance_with_result(request.clone()).await {
                 Err(error)
                     if matches!(error.kind(), ErrorKind::Exhausted | ErrorKind::NotFound)
-                        && started.elapsed() < demand.iteration_max =>
+                        && started.elapsed() < parameters.iteration_max =>
                 {
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
@@ -84,10 +83,10 @@ async fn iterate(client: &Client, process: &str, demand: Demand) -> Vec<String> 
         };
         if let Err(error) = outcome {
             failures.push(format!("Iteration {iteration} failed: {}", error.message()));
-        } else if started.elapsed() > demand.iteration_max {
+        } else if started.elapsed() > parameters.iteration_max {
             failures.push(format!("Iteration {iteration} took {:?}", started.elapsed()));
         }
-        if began.elapsed() > demand.test_max {
+        if began.elapsed() > parameters.test_max {
             failures
                 .push(format!("After {:?} only {iteration} iterations were done", began.elapsed()));
             break;
@@ -96,7 +95,7 @@ async fn iterate(client: &Client, process: &str, demand: Demand) -> Vec<String> 
     failures
 }
 
-/// A process with so many service tasks in a row.
+/// A process with this many service tasks in sequence.
 fn model(process: &str, steps: u32) -> String {
     let mut text = format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>

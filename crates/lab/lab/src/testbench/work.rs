@@ -1,31 +1,27 @@
-//! The jobs of the testbench's processes, by their types.
+//! The job handlers of the testbench's processes.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use skep_client::proto::{ActivatedJob, PublishMessageRequest};
-use skep_client::{JobOutcome, Worker, WorkerHandle};
+use skep_client::{JobOutcome, WorkerHandle};
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
-use super::bench::{Bench, Given};
-use super::course::{self, Experiment, Place};
+use super::context::{Context, Variables};
 use super::history::UsedIds;
-use super::sequential::{self, Demand};
-use super::subject::{self, Subject};
-use super::{builds, cluster, models, report};
+use super::sequential::{self, Parameters};
+use super::{builds, cluster, models, report, sequence};
 use crate::automation::documents::STEP_JOB;
-use crate::automation::renewal::{JOB_TIMEOUT, renewed};
-use crate::automation::step::{self, Ground};
+use crate::automation::job::{self, renewed};
+use crate::automation::step;
 use crate::cluster::plan::PlanName;
-use crate::zbchaos;
+use crate::{files, zbchaos};
 
-/// The error that a cluster cannot be had, as the model catches it.
+/// The BPMN error code for a cluster that cannot be prepared.
 const PREPARE_FAILED: &str = "prepareFailed";
 
-/// Every type of job.
 const TYPES: [&str; 11] = [
     STEP_JOB,
     "readExperiments",
@@ -40,241 +36,223 @@ const TYPES: [&str; 11] = [
     "testbench-notify",
 ];
 
-/// How long a failed job waits before it is tried again.
+/// Retry backoff of a failed job.
 const BACKOFF: Duration = Duration::from_secs(5);
 
-/// Why a job is not done.
-enum Trouble {
-    /// It may work later.
-    Again(String),
-    /// Somebody has to look.
-    Stuck(String),
-    /// The process knows what to do.
-    Unprepared(String),
+/// Why a job failed.
+enum JobError {
+    /// A transient failure.
+    Retry(String),
+    /// A failure that needs an operator.
+    Incident(String),
+    /// Thrown as a BPMN error, which the process catches.
+    PrepareFailed(String),
 }
 
-impl From<Failure> for Trouble {
+impl From<Failure> for JobError {
     fn from(failure: Failure) -> Self {
-        Self::Again(failure.text())
+        Self::Retry(failure.text())
     }
 }
 
-/// Works on all of them.
-pub(super) fn start(bench: &Arc<Bench>) -> Vec<WorkerHandle> {
+/// An invalid variable, or a build that cannot be used.
+impl From<String> for JobError {
+    fn from(reason: String) -> Self {
+        Self::Incident(reason)
+    }
+}
+
+/// Starts workers for all job types.
+pub(super) fn start(context: &Arc<Context>) -> Vec<WorkerHandle> {
     let worker = |job_type: &&str| {
-        let bench = Arc::clone(bench);
-        Worker::new(bench.client.clone(), *job_type)
-            .with_name("testbench")
-            .with_jobs_active_max(1)
-            .with_job_timeout(JOB_TIMEOUT)
-            .start(move |job| {
-                let bench = Arc::clone(&bench);
-                async move { renewed(&bench.client, job.key, work(&bench, &job)).await }
-            })
+        let context = Arc::clone(context);
+        job::worker(&context.client, "testbench", job_type).start(move |job| {
+            let context = Arc::clone(&context);
+            async move {
+                let done = renewed(&context.client, job.key, work(&context, &job)).await;
+                done.unwrap_or_else(|error| error.outcome(&job))
+            }
+        })
     };
     TYPES.iter().map(worker).collect()
 }
 
-async fn work(bench: &Arc<Bench>, job: &ActivatedJob) -> JobOutcome {
-    let given = match Given::of(job) {
-        Ok(given) => given,
-        Err(reason) => return outcome(job, Err(Trouble::Stuck(reason))),
-    };
+async fn work(context: &Context, job: &ActivatedJob) -> Result<JobOutcome, JobError> {
+    let variables = Variables::of(job)?;
     let done = match job.r#type.as_str() {
-        STEP_JOB => return step(bench, job, &given).await,
+        STEP_JOB => return step(context, job, &variables).await,
         "readExperiments" => {
-            let scene = match Subject::of(bench, &given) {
-                Ok(subject) => subject.scene().await,
-                Err(reason) => return outcome(job, Err(Trouble::Stuck(reason))),
-            };
-            return zbchaos::read_experiments(job, scene).await;
+            return Ok(zbchaos::read_experiments(job, &context.target(&variables)?).await);
         }
-        "testbench-begin" => begin(bench, job, &given).await,
-        "testbench-create-cluster" => create_cluster(bench, job, &given).await,
-        "testbench-cluster-state" => cluster_state(bench, &given).await,
-        "testbench-warm-up" => sequential_test(bench, &given, Demand::WARM_UP).await,
-        "testbench-sequential-test" => sequential_test(bench, &given, Demand::TEST).await,
-        "testbench-destroy-cluster" => destroy_cluster(bench, &given).await,
-        "testbench-keep-cluster" => keep_cluster(bench, job, &given).await,
-        "testbench-report" => write_report(bench, &given).await,
+        "testbench-begin" => begin(context, job, &variables).await,
+        "testbench-create-cluster" => create_cluster(context, job, &variables).await,
+        "testbench-cluster-state" => cluster_state(context, &variables).await,
+        "testbench-warm-up" => sequential_test(context, &variables, Parameters::WARM_UP).await,
+        "testbench-sequential-test" => sequential_test(context, &variables, Parameters::TEST).await,
+        "testbench-destroy-cluster" => destroy_cluster(context, &variables).await,
+        "testbench-keep-cluster" => keep_cluster(context, job, &variables).await,
+        "testbench-report" => write_report(context, &variables).await,
         "testbench-notify" => {
-            note!("a test has not ended after 6 hours: run {}", given.value("run"));
+            note!("a test has not ended after 6 hours: run {}", variables.value("run"));
             Ok(json!({}))
         }
-        other => Err(Trouble::Stuck(format!("unknown job type '{other}'"))),
+        other => Err(JobError::Incident(format!("unknown job type '{other}'"))),
     };
-    outcome(job, done)
+    done.map(JobOutcome::complete_with)
 }
 
-fn outcome(job: &ActivatedJob, done: Result<Value, Trouble>) -> JobOutcome {
-    let failed = |message: String, retries: i32| JobOutcome::Fail {
-        message,
-        retries: Some(retries),
-        backoff: BACKOFF,
-        variables: String::new(),
-    };
-    match done {
-        Ok(variables) => JobOutcome::complete_with(variables),
-        Err(Trouble::Again(reason)) => failed(reason, job.retries - 1),
-        Err(Trouble::Stuck(reason)) => failed(reason, 0),
-        Err(Trouble::Unprepared(reason)) => JobOutcome::Error {
-            code: PREPARE_FAILED.to_owned(),
-            variables: json!({ "failure": reason }).to_string(),
-            message: reason,
-        },
+impl JobError {
+    fn outcome(self, job: &ActivatedJob) -> JobOutcome {
+        match self {
+            Self::Retry(reason) => job::fail(job.retries - 1, BACKOFF, reason),
+            Self::Incident(reason) => job::fail(0, BACKOFF, reason),
+            Self::PrepareFailed(reason) => JobOutcome::Error {
+                code: PREPARE_FAILED.to_owned(),
+                variables: json!({ "failure": reason }).to_string(),
+                message: reason,
+            },
+        }
     }
 }
 
-/// The name of the cluster under test, unless the test starts its own.
-fn existing_name(bench: &Bench, given: &Given) -> Result<Option<String>, Trouble> {
-    if let Some(release) = bench.release(given).map_err(Trouble::Stuck)? {
-        return Ok(Some(release.to_string()));
+async fn begin(
+    context: &Context,
+    job: &ActivatedJob,
+    variables: &Variables,
+) -> Result<Value, JobError> {
+    let run = UsedIds::read(&context.folder)?.new_id(job.process_instance_key);
+    if let Some((target, name)) = context.existing(variables)? {
+        let version = target.gateways().await?.topology().await?.gateway_version;
+        report::begin(&context.run(&run), &version, &name)?;
+        return Ok(json!({ "run": run, "zeebeImage": version }));
     }
-    let existing = subject::existing(given).map_err(Trouble::Stuck)?;
-    Ok(existing.map(|existing| existing.addresses.join(", ")))
-}
-
-async fn begin(bench: &Bench, job: &ActivatedJob, given: &Given) -> Result<Value, Trouble> {
-    let run = UsedIds::read(&bench.folder)?.new_id(job.process_instance_key);
-    if let Some(name) = existing_name(bench, given)? {
-        let scene = Subject::of(bench, given).map_err(Trouble::Stuck)?.scene().await?;
-        let build = builds::Build { binary: PathBuf::new(), version: scene.version().await? };
-        report::begin(&bench.run(&run), &build, &name)?;
-        return Ok(json!({ "run": run, "zeebeImage": build.version }));
-    }
-    let image = given.text("image").map_err(Trouble::Stuck)?;
-    let build = builds::take(&bench.folder, image.as_ref(), &run).map_err(Trouble::Stuck)?;
-    report::begin(&bench.run(&run), &build, image)?;
+    let image = variables.text("image")?;
+    let build = builds::take(&context.folder, image.as_ref(), &run)?;
+    report::begin(&context.run(&run), &build.version, image)?;
     Ok(json!({ "run": run, "binary": build.binary, "zeebeImage": build.version }))
 }
 
 async fn create_cluster(
-    bench: &Bench,
+    context: &Context,
     job: &ActivatedJob,
-    given: &Given,
-) -> Result<Value, Trouble> {
-    let plan = given.text("clusterPlan").map_err(Trouble::Stuck)?;
+    variables: &Variables,
+) -> Result<Value, JobError> {
+    let plan = variables.text("clusterPlan")?;
     let known: PlanName = serde_json::from_value(json!(plan)).map_err(|_| {
-        Trouble::Unprepared(format!(
+        JobError::PrepareFailed(format!(
             "There is no cluster plan '{plan}': see `skep cluster start --help`"
         ))
     })?;
     let id = format!("{}-{}", known.text(), job.process_instance_key);
-    if let Some(name) = existing_name(bench, given)? {
-        // What is remembered of the test goes there.
-        let folder = bench.cluster(&id);
-        std::fs::create_dir_all(&folder).map_err(|error| Failure::file("make", &folder, error))?;
+    if let Some((_, name)) = context.existing(variables)? {
+        // The test's state is stored there.
+        files::create_dir(&context.cluster(&id))?;
         return Ok(json!({ "clusterId": id, "clusterName": name }));
     }
-    let binary = given.text("binary").map_err(Trouble::Stuck)?;
-    cluster::create(binary.as_ref(), &bench.cluster(&id), known.text(), given.is("hasNamespaces"))
-        .await
-        .map_err(Trouble::Unprepared)?;
-    note!("{plan}: the cluster is {}", bench.cluster(&id).display());
+    let binary = variables.text("binary")?;
+    let (folder, has_namespaces) = (context.cluster(&id), variables.value("hasNamespaces") == true);
+    let created = cluster::create(binary.as_ref(), &folder, known.text(), has_namespaces).await;
+    created.map_err(JobError::PrepareFailed)?;
+    note!("{plan}: the cluster is {}", folder.display());
     Ok(json!({ "clusterId": id, "clusterName": id }))
 }
 
-async fn cluster_state(bench: &Bench, given: &Given) -> Result<Value, Trouble> {
-    let subject = Subject::of(bench, given).map_err(Trouble::Stuck)?;
-    Ok(match course::blocking(move || subject.trouble()).await?? {
-        None => json!({ "clusterStatus": "Healthy" }),
-        Some(trouble) => json!({ "clusterStatus": trouble }),
-    })
+async fn cluster_state(context: &Context, variables: &Variables) -> Result<Value, JobError> {
+    let target = context.target(variables)?;
+    let unready = sequence::blocking(move || target.unready()).await??;
+    Ok(json!({ "clusterStatus": unready.as_deref().unwrap_or("Healthy") }))
 }
 
-async fn sequential_test(bench: &Bench, given: &Given, demand: Demand) -> Result<Value, Trouble> {
-    let subject = Subject::of(bench, given).map_err(Trouble::Stuck)?;
-    let report = sequential::test(&subject.scene().await?, demand).await?;
-    if demand == Demand::TEST {
+async fn sequential_test(
+    context: &Context,
+    variables: &Variables,
+    parameters: Parameters,
+) -> Result<Value, JobError> {
+    let target = context.target(variables)?;
+    let report = sequential::test(&target.gateways().await?, parameters).await?;
+    if parameters == Parameters::TEST {
         return Ok(json!({ "testReport": report }));
     }
     match report["failureMessages"][0].as_str() {
         None => Ok(json!({})),
         Some(reason) => {
-            Err(Trouble::Unprepared(format!("The warm-up of the cluster failed: {reason}")))
+            Err(JobError::PrepareFailed(format!("The warm-up of the cluster failed: {reason}")))
         }
     }
 }
 
-/// A step of an experiment, with a witness beside it.
-async fn step(bench: &Bench, job: &ActivatedJob, given: &Given) -> JobOutcome {
-    let (place, subject) = match (Place::of(given), Subject::of(bench, given)) {
-        (Ok(place), Ok(subject)) => (place, subject),
-        (Err(reason), _) | (_, Err(reason)) => {
-            return outcome(job, Err(Trouble::Stuck(reason)));
-        }
-    };
-    let ledger = match bench.ledger(&place.run) {
-        Ok(ledger) => ledger,
-        Err(failure) => return outcome(job, Err(failure.into())),
-    };
-    let environment = match course::enter(bench, &place, &subject, Experiment::of(given)).await {
-        Ok(environment) => environment,
-        Err(failure) => return outcome(job, Err(failure.into())),
-    };
-    let ground = Ground { ledger: &ledger, environment };
-    let done = step::run(job, &ground).await;
+/// Runs a step of an experiment, with a witness beside it.
+async fn step(
+    context: &Context,
+    job: &ActivatedJob,
+    variables: &Variables,
+) -> Result<JobOutcome, JobError> {
+    let (id, run, target) =
+        (variables.id("clusterId")?, variables.id("run")?, context.target(variables)?);
+    let steps = context.steps(run)?;
+    let environment = sequence::enter(context, (id, run), &target, variables).await?;
+    let done = step::run(job, &steps, &environment).await;
     let failure = match &done {
         JobOutcome::Fail { message, .. } => Some(message.as_str()),
         _ => None,
     };
-    if let Some(course) = bench.courses.lock().get_mut(&place.cluster) {
-        course.done(failure);
+    if let Some(sequence) = context.sequences.lock().get_mut(id) {
+        sequence.done(failure);
     }
-    done
+    Ok(done)
 }
 
-async fn destroy_cluster(bench: &Arc<Bench>, given: &Given) -> Result<Value, Trouble> {
+async fn destroy_cluster(context: &Context, variables: &Variables) -> Result<Value, JobError> {
     // A cluster that could not be prepared has no id.
-    if given.value("clusterId").is_null() {
+    if variables.value("clusterId").is_null() {
         return Ok(json!({}));
     }
-    let id = given.id("clusterId").map_err(Trouble::Stuck)?;
-    course::leave(bench, id, &Subject::of(bench, given).map_err(Trouble::Stuck)?).await?;
-    cluster::destroy(&bench.cluster(id)).await?;
-    // Those of the next plan are not to be taken for this one's.
+    let id = variables.id("clusterId")?;
+    sequence::leave(context, id, &context.target(variables)?).await?;
+    cluster::destroy(&context.cluster(id)).await?;
+    // Keep the next plan from using this cluster's id.
     Ok(json!({ "clusterId": null }))
 }
 
 async fn keep_cluster(
-    bench: &Arc<Bench>,
+    context: &Context,
     job: &ActivatedJob,
-    given: &Given,
-) -> Result<Value, Trouble> {
-    if given.value("clusterId").is_null() {
+    variables: &Variables,
+) -> Result<Value, JobError> {
+    if variables.value("clusterId").is_null() {
         return Ok(json!({}));
     }
-    let id = given.id("clusterId").map_err(Trouble::Stuck)?;
-    let subject = Subject::of(bench, given).map_err(Trouble::Stuck)?;
-    course::leave(bench, id, &subject).await?;
-    if let Some(name) = existing_name(bench, given)? {
+    let id = variables.id("clusterId")?;
+    let target = context.target(variables)?;
+    sequence::leave(context, id, &target).await?;
+    if let Some((_, name)) = context.existing(variables)? {
         note!("{name} is as the test left it, without faults");
-        cluster::destroy(&bench.cluster(id)).await?;
+        cluster::destroy(&context.cluster(id)).await?;
         return Ok(json!({ "clusterId": null }));
     }
     let variables = json!({
-        "clusterId": id, "folder": bench.cluster(id), "testReport": given.value("testReport"),
+        "clusterId": id, "folder": context.cluster(id), "testReport": variables.value("testReport"),
     });
     let message = PublishMessageRequest::new(models::CLUSTER_FAILED, "")
         .with_message_id(job.key.to_string())
         .with_time_to_live(Duration::from_secs(60))
         .with_variables(variables);
-    bench.client.publish_message(message).await.map_err(Failure::from)?;
-    note!("the cluster is kept for analysis: {}", bench.cluster(id).display());
+    context.client.publish_message(message).await.map_err(Failure::from)?;
+    note!("the cluster is kept for analysis: {}", context.cluster(id).display());
     Ok(json!({}))
 }
 
-async fn write_report(bench: &Arc<Bench>, given: &Given) -> Result<Value, Trouble> {
-    let run = given.id("run").map_err(Trouble::Stuck)?;
-    let results = given.value("testResults").as_array().cloned().unwrap_or_default();
-    let result = report::finish(&bench.run(run), &results)?;
-    // The console shows what stands in the process.
-    let report = report::read(&bench.run(run))?;
-    builds::clean(&bench.folder, "");
-    if let Some(url) = given.value("webhook").as_str() {
+async fn write_report(context: &Context, variables: &Variables) -> Result<Value, JobError> {
+    let run = variables.id("run")?;
+    let results = variables.value("testResults").as_array().cloned().unwrap_or_default();
+    let result = report::finish(&context.run(run), &results)?;
+    // The console shows the process variables.
+    let report = report::read(&context.run(run))?;
+    builds::clean(&context.folder, "");
+    if let Some(url) = variables.value("webhook").as_str() {
         skep_chaos::post(url, &report).await.map_err(|reason| {
             let url = skep_http::redact(url);
-            Trouble::Again(format!("the result cannot be sent to {url}: {reason}"))
+            JobError::Retry(format!("the result cannot be sent to {url}: {reason}"))
         })?;
     }
     Ok(json!({ "aggregatedTestResult": result, "report": report }))

@@ -1,4 +1,4 @@
-//! What `stress` starts: a process that uses the processor, memory or disk up for a while.
+//! The process that `stress` starts: generates CPU, memory or disk load for a while.
 
 use std::io::{Seek, SeekFrom, Write};
 use std::path::PathBuf;
@@ -7,16 +7,16 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use skep_terminal::failure::Failure;
 
-/// Memory of one worker, bytes: as much as the original's.
+/// Memory per worker, bytes: the same as in zbchaos.
 const MEMORY_BYTES: usize = 256 * 1024 * 1024;
 
-/// Bytes that a worker of the disk writes between two flushes.
+/// Bytes that a disk worker writes between flushes.
 const WRITE_BYTES: usize = 1024 * 1024;
 
-/// Flushes after which it begins anew at the start of its file.
+/// Flushes after which it rewinds its file.
 const WRITES_PER_FILE: u64 = 64;
 
-/// Bytes between two bytes that are touched: a page.
+/// Stride for touching memory, bytes: one page.
 const PAGE_BYTES: usize = 4096;
 
 #[derive(Debug, Args)]
@@ -85,7 +85,7 @@ fn burn_memory(until: Instant) {
     }
 }
 
-/// A full disk ends it: that is stress enough.
+/// Stops when the disk is full, which is stress enough.
 fn burn_disk(mut file: std::fs::File, until: Instant) {
     let bytes = vec![1_u8; WRITE_BYTES];
     let mut writes = 0_u64;

@@ -1,73 +1,58 @@
-//! `zbchaos capture`: how the cluster is now, so that later commands can say what has changed.
+//! `zbchaos capture`: records a baseline of the cluster for later commands to compare with.
 
 use std::collections::BTreeMap;
 
-use clap::Args;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
 use super::context::Context;
-use super::memory::Captured;
-use super::target::{Target, ask_one, states_of};
+use super::store::Captured;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::NodeState;
+use crate::target::{Target, get_body, states_of};
 
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  skep zbchaos capture\n  skep zbchaos capture && skep zbchaos verify unchanged"
-)]
-pub(super) struct CaptureArgs {}
-
-impl CaptureArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let captured = capture(context).await?;
-        let leaders: Vec<String> = captured
-            .leaders
-            .iter()
-            .map(|(partition, broker)| format!("{partition} by broker {broker}"))
-            .collect();
-        context.memory()?.change(|run| {
-            run.captured = Some(Captured { deployments_made: run.deployments, ..captured });
-        })?;
-        context.say.line(&format!("Captured: partitions are led {}.", leaders.join(", ")))
-    }
-}
-
-/// How the cluster is now.
-pub(super) async fn capture(context: &Context) -> Result<Captured, Failure> {
-    Ok(Captured {
+pub(super) async fn run(context: &Context) -> Result<(), Failure> {
+    let captured = Captured {
         leaders: context.topology().await?.leaders(),
         deployments: deployments(context, PROCESSED)?,
         rejected: deployments(context, REJECTED)?,
         deployments_made: 0,
         incidents: incidents(context)?,
-    })
+    };
+    let leaders: Vec<String> = captured
+        .leaders
+        .iter()
+        .map(|(partition, broker)| format!("{partition} by broker {broker}"))
+        .collect();
+    context.store()?.change(|run| {
+        run.captured = Some(Captured { deployments_made: run.deployments, ..captured });
+    })?;
+    context.info(&format!("Captured: partitions are led {}.", leaders.join(", ")))
 }
 
-/// Commands that a partition has processed.
+/// The metric of processed commands.
 pub(super) const PROCESSED: &str = "skep_commands_total";
 
-/// Those of them that it has rejected.
+/// The metric of rejected commands.
 pub(super) const REJECTED: &str = "skep_rejections_total";
 
-/// Broker, partition, and how many distributed deployments it has processed, or rejected, as its
-/// leader since it started.
+/// By broker and partition, the distributed deployments that it has processed or rejected as leader since it started.
 pub(super) fn deployments(
     context: &Context,
     metric: &str,
 ) -> Result<Vec<(u32, u32, u64)>, Failure> {
     let mut counted = Vec::new();
     for (broker, address) in counters(context)? {
-        let Some(text) = ask_one(&address, "/metrics")? else { continue };
+        let Some(text) = get_body(&address, "/metrics")? else { continue };
         let of_broker = deployments_of(&text, metric).into_iter();
         counted.extend(of_broker.map(|(id, count)| (broker, id, count)));
     }
     Ok(counted)
 }
 
-/// Who can be asked for its counters, by number; of addresses the place in the list is the number.
+/// The nodes to read counters from, by id. Nodes given by address are numbered by their index in the list.
 fn counters(context: &Context) -> Result<Vec<(u32, Server)>, Failure> {
-    if let Target::Addresses(..) = context.target {
+    if let Target::Remote(..) = context.target {
         return Ok((0..).zip(context.target.brokers()?).collect());
     }
     if let Target::Kubernetes(release) = &context.target {
@@ -80,7 +65,7 @@ fn counters(context: &Context) -> Result<Vec<(u32, Server)>, Failure> {
     Ok(running.map(|node| (u32::from(node.id), node.addresses.management.into())).collect())
 }
 
-/// What the metrics of a node say about deployments: partition and number.
+/// The deployment counts by partition in a node's metrics.
 fn deployments_of(metrics: &str, metric: &str) -> Vec<(u32, u64)> {
     let counted = metrics.lines().filter(|line| {
         line.strip_prefix(metric).is_some_and(|rest| rest.starts_with('{'))
@@ -91,13 +76,13 @@ fn deployments_of(metrics: &str, metric: &str) -> Vec<(u32, u64)> {
         .filter_map(|line| {
             let partition = line.split("partition=\"").nth(1)?.split('"').next()?.parse().ok()?;
             let number: f64 = line.rsplit(' ').next()?.parse().ok()?;
-            // Counters are whole.
+            // Counters are integers.
             Some((partition, number as u64))
         })
         .collect()
 }
 
-/// Incidents of each partition, as its replicas have them.
+/// The number of incidents per partition, read from its replicas.
 pub(super) fn incidents(context: &Context) -> Result<BTreeMap<u32, u64>, Failure> {
     let mut incidents = BTreeMap::new();
     for address in context.target.brokers()? {

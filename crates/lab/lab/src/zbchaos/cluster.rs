@@ -1,4 +1,4 @@
-//! `zbchaos cluster`: what the cluster consists of, shown and changed while it works.
+//! `zbchaos cluster`: shows and changes the topology of a running cluster.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -8,34 +8,35 @@ use skep_rest_model::management::cluster::{Cluster, ClusterChange};
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::target::Target;
 use super::verify::readiness;
 use crate::cluster::health::{self, Health};
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::ClusterState;
+use crate::retry::{Attempt, retry};
+use crate::target::Target;
 
-/// How long those that are left may take to elect: when they can, seconds are many.
+/// Timeout for the remaining brokers to elect a leader; a successful election takes seconds at most.
 const ELECTION_MAX: Duration = Duration::from_secs(10);
 
-/// How long a change is waited for, as in the original.
+/// Timeout for a change, the same as in zbchaos.
 const WAIT_MAX: Duration = Duration::from_secs(15 * 60);
 
-/// How long a change to fewer brokers is waited for before nodes go.
+/// Timeout for a scale-down, before the nodes are removed.
 const SHRINK_MAX: Duration = Duration::from_secs(25 * 60);
 
-/// How long a new node may take until it answers.
+/// Timeout for a new node to respond.
 const ANSWER_MAX: Duration = Duration::from_secs(60);
 
-/// Pause between two looks at a change.
-const LOOK_PAUSE: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How long a node that has given everything away may take to end.
+/// Grace period for stopping a drained node.
 const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
     /// Print the cluster topology as JSON
-    Status(StatusArgs),
+    #[command(after_help = "Example:\n  skep zbchaos cluster status")]
+    Status,
     /// Wait for a cluster change to complete
     Wait(WaitArgs),
     /// Scale brokers, partitions and the replication factor; starts and stops nodes as needed
@@ -44,10 +45,6 @@ pub(super) enum ClusterCommand {
     #[command(name = "forceFailover")]
     ForceFailover(FailoverArgs),
 }
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos cluster status")]
-pub(super) struct StatusArgs {}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos cluster wait --changeId 3")]
@@ -96,9 +93,9 @@ pub(super) struct FailoverArgs {
 impl ClusterCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Status(_) => {
-                let status = context.target.ask("GET", "/actuator/cluster", None)?;
-                context.say.line(&format!("{status:#}"))
+            Self::Status => {
+                let status = context.target.request("GET", "/actuator/cluster", None)?;
+                context.info(&format!("{status:#}"))
             }
             Self::Wait(args) => wait(context, args.change, WAIT_MAX).await,
             Self::Scale(args) => args.run(context).await,
@@ -107,7 +104,7 @@ impl ClusterCommand {
     }
 }
 
-/// How far a change is.
+/// The progress of a cluster change.
 #[derive(Debug, PartialEq, Eq)]
 enum Progress {
     Done(String),
@@ -116,7 +113,7 @@ enum Progress {
     Unknown,
 }
 
-/// Where a change stands in an answer of `GET /actuator/cluster`; id 0 is whichever is there.
+/// A change's progress in a response of `GET /actuator/cluster`; id 0 matches any change.
 fn progress(status: &Cluster, id: u64) -> Progress {
     let (last, pending) = (status.last_change.as_ref(), status.pending_change.as_ref());
     let Some(id) = Some(id).filter(|id| *id > 0).or(pending.or(last).map(|it| it.id)) else {
@@ -139,32 +136,26 @@ fn progress(status: &Cluster, id: u64) -> Progress {
     }
 }
 
-pub(super) async fn wait(context: &Context, id: u64, patience: Duration) -> Result<(), Failure> {
-    let began = Instant::now();
-    let mut said = String::new();
-    loop {
-        let status = context.target.status();
-        match status.as_ref().map(|status| progress(status, id)) {
-            Ok(Progress::Done(text)) => return context.say.line(&text),
+pub(super) async fn wait(context: &Context, id: u64, timeout: Duration) -> Result<(), Failure> {
+    let mut progress_text = String::new();
+    retry(timeout, POLL_INTERVAL, async || {
+        match context.target.status().map(|status| progress(&status, id)) {
+            Ok(Progress::Done(text)) => return context.info(&text).map(Attempt::Done),
             Ok(Progress::Failed(text)) => {
                 return Err(Failure::guided(5, text, "See `skep cluster changes`."));
             }
-            Ok(Progress::Pending(text)) if text != said => {
-                context.say.line(&text)?;
-                said = text;
+            Ok(Progress::Pending(text)) if text != progress_text => {
+                context.info(&text)?;
+                progress_text = text;
             }
-            _ => {}
+            Ok(_) => {}
+            Err(failure) => return Ok(Attempt::Retry(failure)),
         }
-        if began.elapsed() > patience {
-            status?;
-            return Err(Failure::guided(
-                7,
-                format!("change {id} is not done after {patience:?}: {said}"),
-                "It is still running. See `skep cluster changes`.",
-            ));
-        }
-        tokio::time::sleep(LOOK_PAUSE).await;
-    }
+        let message = format!("change {id} is not done after {timeout:?}: {progress_text}");
+        let advice = "It is still running. See `skep cluster changes`.";
+        Ok(Attempt::Retry(Failure::guided(7, message, advice)))
+    })
+    .await
 }
 
 impl ScaleArgs {
@@ -193,7 +184,7 @@ impl ScaleArgs {
             ClusterChange::scale(Some(self.brokers).filter(|it| *it > 0), partitions, factor);
         let planned = context.target.change(&change, false)?;
         let (id, steps) = (planned.change_id, planned.planned_changes.len());
-        context.say.line(&format!("Change {id} was requested: {steps} operations"))?;
+        context.info(&format!("Change {id} was requested: {steps} operations"))?;
         if wanted > 0 && wanted < now {
             wait(context, id, SHRINK_MAX).await?;
             remove_brokers(context, wanted)?;
@@ -202,9 +193,9 @@ impl ScaleArgs {
     }
 }
 
-/// Starts nodes until there are so many brokers, and waits until they answer.
+/// Starts nodes until there are this many brokers, and waits until they respond.
 async fn add_brokers(context: &Context, wanted: usize) -> Result<(), Failure> {
-    let Target::Folder(_) = context.target else { return Ok(()) };
+    let Target::Local(_) = context.target else { return Ok(()) };
     let mut admin = context.target.admin()?;
     let mut names = Vec::new();
     while admin.state.of_kind(NodeKind::Broker).count() < wanted {
@@ -226,25 +217,25 @@ pub(super) async fn await_responses(
             if began.elapsed() > ANSWER_MAX {
                 return Err(Failure::Unreachable(format!("{name} does not respond")));
             }
-            tokio::time::sleep(LOOK_PAUSE).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        context.say.verbose(&format!("Started {name}"))?;
+        context.debug(&format!("Started {name}"))?;
     }
     Ok(())
 }
 
-/// Ends the nodes that are not part of the cluster any more.
+/// Stops the nodes that are no longer members.
 fn remove_brokers(context: &Context, wanted: usize) -> Result<(), Failure> {
-    let Target::Folder(_) = context.target else { return Ok(()) };
+    let Target::Local(_) = context.target else { return Ok(()) };
     let mut admin = context.target.admin()?;
     for name in surplus(&admin.state, wanted) {
         admin.remove_node(&name, GRACE)?;
-        context.say.verbose(&format!("Ended {name}"))?;
+        context.debug(&format!("Ended {name}"))?;
     }
     Ok(())
 }
 
-/// The brokers that came last and are too many.
+/// The most recently added brokers beyond the requested number.
 fn surplus(cluster: &ClusterState, wanted: usize) -> Vec<String> {
     let brokers = cluster.of_kind(NodeKind::Broker).skip(wanted);
     brokers.filter(|node| node.joins).map(|node| node.name.clone()).collect()
@@ -252,28 +243,20 @@ fn surplus(cluster: &ClusterState, wanted: usize) -> Vec<String> {
 
 /// Forces a change and returns its id. The remaining brokers may still be electing.
 async fn force(context: &Context, change: &ClusterChange) -> Result<u64, Failure> {
-    let began = Instant::now();
-    loop {
-        let failure = match context.target.change(change, true) {
-            Ok(planned) => return Ok(planned.change_id),
-            Err(failure) => failure,
-        };
-        let has_no_leader = failure.is_about("HTTP 501") || failure.is_about("HTTP 503");
-        if !has_no_leader || began.elapsed() > ELECTION_MAX {
-            return Err(failure);
-        }
-        tokio::time::sleep(LOOK_PAUSE).await;
-    }
+    retry(ELECTION_MAX, POLL_INTERVAL, async || match context.target.change(change, true) {
+        Err(it) if it.is_about("HTTP 501") || it.is_about("HTTP 503") => Ok(Attempt::Retry(it)),
+        planned => Ok(Attempt::Done(planned?.change_id)),
+    })
+    .await
 }
 
 impl FailoverArgs {
     async fn run(self, context: &Context) -> Result<(), Failure> {
         let id = force(context, &self.change(&context.target.status()?)?).await?;
-        wait(context, id, readiness::PATIENCE).await
+        wait(context, id, readiness::TIMEOUT).await
     }
 
-    /// The change that leaves only the brokers of the region, and no more replicas than there are
-    /// brokers for.
+    /// The change that keeps only the region's brokers, and caps the replication factor at their number.
     fn change(&self, status: &Cluster) -> Result<ClusterChange, Failure> {
         if self.region >= self.regions {
             return Err(Failure::Usage(format!(

@@ -1,49 +1,80 @@
-//! What every verb has at hand: the target, a client, the topology, and a place for messages.
+//! State shared by all zbchaos commands: the target, a client, the topology and output.
 
-use std::time::{Duration, Instant};
+use std::path::Path;
+use std::time::Duration;
 
+use serde_json::json;
 use skep_client::{Client, Options};
+use skep_env::{Clock, SystemClock, rfc3339};
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
+use skep_terminal::print::{note, print_line};
 
-use super::Globals;
-use super::memory::Memory;
 use super::run::Run;
-use super::say::Say;
 use super::select::Topology;
-use super::target::Target;
+use super::store::Store;
+use super::{Globals, Verb, support};
+use crate::cluster::admin;
+use crate::cluster::faults::Faults;
 use crate::cluster::state::{ClusterState, NodeState};
+use crate::kubernetes::Release;
 use crate::kubernetes::limits::CONNECT_TIMEOUT;
+use crate::retry::{Attempt, retry};
+use crate::target::{Endpoints, Target};
 
-/// How long opening a connection may take: there may be another entrance.
+/// The folder of the local cluster if none is named.
+const FOLDER_DEFAULT: &str = "skep-cluster";
+
+/// Connect timeout: short, because another gateway may be available.
 const CONNECT_MAX: Duration = Duration::from_secs(2);
 
-/// How long a call may take before it is given up: most are repeated.
+/// Call timeout; most calls are retried.
 const CALL_MAX: Duration = Duration::from_secs(15);
 
-/// Pause between two looks.
-pub(super) const LOOK_PAUSE: Duration = Duration::from_millis(100);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// See the module.
+/// The options and the target of one command.
 pub(super) struct Context {
     pub(super) globals: Globals,
     pub(super) connection: ConnectionArgs,
     pub(super) target: Target,
-    pub(super) say: Say,
+
     pub(super) run: Run,
 }
 
 impl Context {
     pub(super) fn new(globals: Globals, connection: ConnectionArgs, target: Target) -> Self {
-        let say = Say { verbose: globals.verbose, json: globals.json_logging };
-        Self { globals, connection, target, say, run: Run::of_environment() }
+        Self { globals, connection, target, run: Run::of_environment() }
+    }
+
+    /// Prints a line of output.
+    pub(super) fn info(&self, message: &str) -> Result<(), Failure> {
+        self.print("info", message)
+    }
+
+    /// Prints a line with `--verbose`.
+    pub(super) fn debug(&self, message: &str) -> Result<(), Failure> {
+        if self.globals.verbose { self.print("debug", message) } else { Ok(()) }
+    }
+
+    fn print(&self, level: &str, message: &str) -> Result<(), Failure> {
+        if !self.globals.json_logging {
+            return print_line(message);
+        }
+        let time = rfc3339(SystemClock.now_ms());
+        print_line(&json!({"level": level, "time": time, "message": message}).to_string())
+    }
+
+    pub(super) fn faults(&self) -> Result<Faults, Failure> {
+        self.target.faults(self.globals.chaos_token.as_deref())
     }
 
     fn has_address(&self) -> bool {
         !self.has_folder() || self.connection.is_given()
     }
 
-    /// The settings for the target's gateways. A local cluster gets no credentials: those are for another one.
+    /// Connection settings for the target's gateways. A local cluster gets no credentials, which are meant for another
+    /// cluster.
     pub(super) fn gateway(&self) -> ConnectionArgs {
         if let Target::Kubernetes(release) = &self.target {
             release.connection().clone()
@@ -54,8 +85,8 @@ impl Context {
         }
     }
 
-    /// The gRPC addresses that clients may use, those of running nodes.
-    pub(super) fn entrances(&self) -> Result<Vec<String>, Failure> {
+    /// The gRPC addresses of the running client-facing nodes.
+    pub(super) fn gateway_addresses(&self) -> Result<Vec<String>, Failure> {
         if let Target::Kubernetes(release) = &self.target {
             return release.gateways();
         }
@@ -68,7 +99,7 @@ impl Context {
         Ok(running.map(|node| node.addresses.grpc.to_string()).collect())
     }
 
-    /// A connection to whichever gateway answers.
+    /// A connection to the first gateway that responds.
     pub(super) async fn client(&self) -> Result<Client, Failure> {
         let is_tunnelled = matches!(self.target, Target::Kubernetes(_));
         let options = Options {
@@ -77,7 +108,7 @@ impl Context {
             ..self.connection.options()
         };
         let mut refused = None;
-        for address in self.entrances()? {
+        for address in self.gateway_addresses()? {
             match self.gateway().to(&address).connect_with(options.clone()).await {
                 Ok(client) => return Ok(client),
                 Err(error) => refused = Some(error),
@@ -88,49 +119,27 @@ impl Context {
         }))
     }
 
-    /// Who leads and follows what, as a gateway knows it.
+    /// Leaders and followers, as a gateway sees them.
     pub(super) async fn topology(&self) -> Result<Topology, Failure> {
         Ok(Topology::of(&self.client().await?.topology().await?))
     }
 
-    /// The client as soon as a gateway answers, for as long as `patience`.
-    pub(super) async fn patient_client(&self, patience: Duration) -> Result<Client, Failure> {
-        let began = Instant::now();
-        loop {
-            match self.client().await {
-                Ok(client) => return Ok(client),
-                Err(error) if error.is_access_error() || began.elapsed() > patience => {
-                    return Err(error);
-                }
-                Err(_) => tokio::time::sleep(LOOK_PAUSE).await,
-            }
-        }
+    /// Waits until a gateway responds and knows the partitions.
+    pub(super) async fn await_topology(&self, timeout: Duration) -> Result<Topology, Failure> {
+        retry(timeout, POLL_INTERVAL, async || match self.topology().await {
+            Ok(topology) if topology.partitions == 0 => Ok(Attempt::Retry(Failure::Unreachable(
+                "the gateway knows no partition".to_owned(),
+            ))),
+            result => Attempt::unless_denied(result),
+        })
+        .await
     }
 
-    /// The topology as soon as a gateway answers, for as long as `patience`.
-    pub(super) async fn patient_topology(&self, patience: Duration) -> Result<Topology, Failure> {
-        let began = Instant::now();
-        loop {
-            match self.topology().await {
-                Ok(topology) if topology.partitions > 0 => return Ok(topology),
-                Err(error) if error.is_access_error() || began.elapsed() > patience => {
-                    return Err(error);
-                }
-                Ok(_) if began.elapsed() > patience => {
-                    return Err(Failure::Unreachable("the gateway knows no partition".to_owned()));
-                }
-                _ => tokio::time::sleep(LOOK_PAUSE).await,
-            }
-        }
-    }
-
-    /// The options of this command for another that it stands for.
+    /// This command's global options, for a command that it delegates to.
     pub(super) fn own_globals(&self) -> Vec<std::ffi::OsString> {
         let mut words = match &self.target {
-            Target::Folder(folder) => vec!["--dir".into(), folder.into()],
-            Target::Addresses(addresses, _) => {
-                vec!["--management".into(), addresses.join(",").into()]
-            }
+            Target::Local(folder) => vec!["--dir".into(), folder.into()],
+            Target::Remote(it, _) => vec!["--management".into(), it.management.join(",").into()],
             Target::Kubernetes(release) => release.flags(),
         };
         if let Some(file) = &self.globals.chaos_token_file {
@@ -141,18 +150,53 @@ impl Context {
         words
     }
 
-    /// Whether the target is a cluster of this machine.
+    /// Whether the target is a local cluster.
     pub(super) fn has_folder(&self) -> bool {
-        matches!(self.target, Target::Folder(_))
+        matches!(self.target, Target::Local(_))
     }
 
-    /// Whether `capture` was called in this run.
-    pub(super) fn has_capture(&self) -> Result<bool, Failure> {
-        Ok(self.memory()?.read().captured.is_some())
+    /// The stored state of this run.
+    pub(super) fn store(&self) -> Result<Store, Failure> {
+        Store::load(&self.target, &self.run)
     }
+}
 
-    /// What this run has done so far.
-    pub(super) fn memory(&self) -> Result<Memory, Failure> {
-        Memory::load(&self.target, &self.run)
+/// The target that the options name. Releases accepted `--namespace` and `--kubeconfig` and ignored them, so these
+/// alone select Kubernetes only where no other cluster would be reached.
+pub(super) fn select_target(
+    globals: &Globals,
+    connection: &ConnectionArgs,
+    verb: &Verb,
+) -> Result<Target, Failure> {
+    let options = globals.kubernetes.or_variables(|name| std::env::var(name).ok())?;
+    let is_requested = verb.needs_cluster() && !options.given().is_empty();
+    if !globals.management.is_empty() {
+        if is_requested {
+            note!(
+                "warning: the Kubernetes options are ignored: --management or SKEP_MANAGEMENT is set"
+            );
+        }
+        let (management, token_file) =
+            (globals.management.clone(), globals.chaos_token_file.clone());
+        let endpoints = Endpoints { management, token_file, ..Endpoints::default() };
+        return Ok(Target::Remote(endpoints, Box::new(connection.clone())));
     }
+    let folder = admin::full_path(globals.dir.as_deref().unwrap_or(Path::new(FOLDER_DEFAULT)))?;
+    if !is_requested {
+        return Ok(Target::Local(folder));
+    }
+    if globals.dir.is_some() || (!options.has_release() && ClusterState::load(&folder)?.is_some()) {
+        note!(
+            "warning: the Kubernetes options are ignored for the local cluster in {}. To act on \
+             Kubernetes, give --namespace and --release without --dir or SKEP_CLUSTER_DIR.",
+            folder.display()
+        );
+        return Ok(Target::Local(folder));
+    }
+    if let Some(refusal) = support::refusal(verb) {
+        return Err(refusal);
+    }
+    options.check_against_variables()?;
+    let release = Release::find(&options, connection)?;
+    Ok(Target::Kubernetes(Box::new(release.with_token_file(globals.chaos_token_file.as_deref())?)))
 }

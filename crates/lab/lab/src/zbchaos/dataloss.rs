@@ -1,4 +1,4 @@
-//! `zbchaos dataloss`: a broker loses its disk, or a region its brokers.
+//! `zbchaos dataloss`: a broker loses its disk, or a region loses its brokers.
 
 use std::time::Duration;
 
@@ -6,43 +6,40 @@ use clap::{ArgAction, Args, Subcommand};
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::region::{FailbackArgs, OutageArgs};
-use super::rollback::{RollbackArgs, SnapshotArgs};
+use super::region::{self, OutageArgs};
+use super::rollback::NodeArgs;
 use super::select::broker_name;
-use super::verify::{readiness, until_right};
-use crate::cluster::health::{Health, health};
+use super::verify::{readiness, until_ok};
+use crate::cluster::health;
 use crate::cluster::layout::NodeKind;
 
-/// How long a broker may take until it has everything again, as in the original.
+/// Timeout for a broker to recover its data, the same as in zbchaos.
 const RECOVERY_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum DatalossCommand {
     /// Keep brokers down after `delete` until `recover`
-    Prepare(PrepareArgs),
+    #[command(after_help = "Example:\n  skep zbchaos dataloss prepare")]
+    Prepare,
     /// Kill a broker and delete its data
     Delete(DeleteArgs),
     /// Restart a broker and wait until it has caught up
     Recover(RecoverArgs),
     /// Delete the data of each broker in turn, as soon as the one before is ready
-    Replace(ReplaceArgs),
+    #[command(after_help = "Example:\n  skep zbchaos dataloss replace")]
+    Replace,
     /// Kill the brokers of a region; they keep their data and stay down
     Outage(OutageArgs),
     /// Start all brokers; force-removed ones are emptied and added again
-    Failback(FailbackArgs),
+    #[command(after_help = "Example:\n  skep zbchaos dataloss failback")]
+    Failback,
     /// Restart a broker, and keep a copy of its data
-    Snapshot(SnapshotArgs),
+    #[command(after_help = "Example:\n  skep zbchaos dataloss snapshot --nodeId 1")]
+    Snapshot(NodeArgs),
     /// Kill all brokers, put that copy back, and start first the brokers that lack the later data
-    Rollback(RollbackArgs),
+    #[command(after_help = "Example:\n  skep zbchaos dataloss rollback --nodeId 1")]
+    Rollback(NodeArgs),
 }
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos dataloss replace")]
-pub(super) struct ReplaceArgs {}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos dataloss prepare")]
-pub(super) struct PrepareArgs {}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos dataloss delete --nodeId 1")]
@@ -78,24 +75,24 @@ pub(super) struct RecoverArgs {
 impl DatalossCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Prepare(_) => {
+            Self::Prepare => {
                 context.target.cluster()?;
-                context.memory()?.share(|shared| shared.dataloss_prepared = true)?;
-                context.say.line("Prepared: a broker whose data is deleted stays down.")
+                context.store()?.change_shared(|shared| shared.dataloss_prepared = true)?;
+                context.info("Prepared: a broker whose data is deleted stays down.")
             }
             Self::Delete(args) => delete(context, args.node, args.stay_down),
-            Self::Replace(_) => replace(context).await,
+            Self::Replace => replace(context).await,
             Self::Outage(args) => args.run(context).await,
-            Self::Failback(args) => args.run(context).await,
-            Self::Snapshot(args) => args.run(context).await,
-            Self::Rollback(args) => args.run(context).await,
+            Self::Failback => region::failback(context).await,
+            Self::Snapshot(args) => args.snapshot(context).await,
+            Self::Rollback(args) => args.roll_back(context).await,
             Self::Recover(args) => {
                 let name = broker_name(args.node);
                 context.target.admin()?.start_node(&name)?;
                 if args.await_readiness {
                     readiness::wait(context, RECOVERY_MAX).await?;
                 }
-                context.say.line(&format!("Recovered {name}"))
+                context.info(&format!("Recovered {name}"))
             }
         }
     }
@@ -103,7 +100,7 @@ impl DatalossCommand {
 
 fn delete(context: &Context, node: u32, stay_down: bool) -> Result<(), Failure> {
     let name = broker_name(node);
-    let stays_down = stay_down || context.memory()?.shared().dataloss_prepared;
+    let stays_down = stay_down || context.store()?.shared().dataloss_prepared;
     let mut admin = context.target.admin()?;
     let folder = admin.state.node(&name)?.data_dir.clone();
     admin.kill_node(&name)?;
@@ -113,15 +110,15 @@ fn delete(context: &Context, node: u32, stay_down: bool) -> Result<(), Failure> 
         return Err(Failure::Local(format!("there is still data of {name}")));
     }
     if !stays_down {
-        // What watches over it would start it again.
+        // A supervisor would restart it.
         admin.start_node(&name)?;
     }
-    context.say.line(&format!("Deleted the data of {name}"))
+    context.info(&format!("Deleted the data of {name}"))
 }
 
-/// Between two brokers it waits for `/ready` and nothing else, as a rolling update of Kubernetes does.
+/// Waits only for `/ready` between brokers, like a Kubernetes rolling update.
 async fn replace(context: &Context) -> Result<(), Failure> {
-    readiness::wait(context, readiness::PATIENCE).await?;
+    readiness::wait(context, readiness::TIMEOUT).await?;
     let cluster = context.target.cluster()?;
     if context.topology().await?.replication_factor < 2 {
         let message = "the partitions have one replica, so their data would be lost".to_owned();
@@ -130,12 +127,11 @@ async fn replace(context: &Context) -> Result<(), Failure> {
     for node in cluster.of_kind(NodeKind::Broker) {
         delete(context, node.id.into(), true)?;
         context.target.admin()?.start_node(&node.name)?;
-        until_right("Awaited readiness of the emptied broker", RECOVERY_MAX, async || {
-            let health = health(node);
-            Ok((health != Health::Ready).then(|| format!("{} is {}", node.name, health.text())))
+        until_ok("Awaited readiness of the emptied broker", RECOVERY_MAX, async || {
+            Ok(health::unready(node))
         })
         .await?;
-        context.say.line(&format!("{} is ready", node.name))?;
+        context.info(&format!("{} is ready", node.name))?;
     }
     Ok(())
 }

@@ -1,61 +1,50 @@
-//! `zbchaos exporting`: exporters stand still and go on; and an exporter for experiments, whose records wait until
-//! `verify exporting` reads them.
+//! `zbchaos exporting`: pauses and resumes exporters, and sets up a test exporter that holds its records until `verify
+//! exporting` reads them.
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use skep_rest_model::management::exporters::Exporting;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::lifecycle::restart_one_by_one;
+use super::lifecycle::rolling_restart;
+use crate::files;
 
-/// The exporter for experiments.
+/// The test exporter's name.
 pub(super) const EXPORTER: &str = "records";
 
-/// The file with its settings, in the folder of the cluster.
+/// Its settings file, in the cluster's folder.
 const SETTINGS: &str = "exporting.yaml";
 
-/// The option of brokers that names a file with settings.
+/// The broker option that names a settings file.
 const OPTION: &str = "--config=";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ExportingCommand {
     /// Pause all exporters
-    Pause(PauseArgs),
+    #[command(after_help = "Example:\n  skep zbchaos exporting pause")]
+    Pause,
     /// Resume all exporters
-    Resume(ResumeArgs),
+    #[command(after_help = "Example:\n  skep zbchaos exporting resume")]
+    Resume,
     /// Configure a pull exporter that only `verify exporting` reads, with a rolling restart
-    Setup(SetupArgs),
+    #[command(after_help = "Example:\n  skep zbchaos exporting setup")]
+    Setup,
     /// Remove that exporter
-    Remove(RemoveArgs),
+    #[command(after_help = "Example:\n  skep zbchaos exporting remove")]
+    Remove,
 }
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos exporting pause")]
-pub(super) struct PauseArgs {}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos exporting resume")]
-pub(super) struct ResumeArgs {}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos exporting setup")]
-pub(super) struct SetupArgs {}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos exporting remove")]
-pub(super) struct RemoveArgs {}
 
 impl ExportingCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let (path, wanted) = match self {
-            Self::Setup(_) => return setup(context).await,
-            Self::Remove(_) => return remove(context).await,
-            Self::Pause(_) => ("/actuator/exporting/pause", "PAUSED"),
-            Self::Resume(_) => ("/actuator/exporting/resume", "EXPORTING"),
+            Self::Setup => return setup(context).await,
+            Self::Remove => return remove(context).await,
+            Self::Pause => ("/actuator/exporting/pause", "PAUSED"),
+            Self::Resume => ("/actuator/exporting/resume", "EXPORTING"),
         };
-        context.target.ask("POST", path, None)?;
+        context.target.request("POST", path, None)?;
         let Exporting { state } = context.target.get("/actuator/exporting")?;
         let state = state.as_deref().unwrap_or("unknown");
         if state != wanted {
@@ -65,7 +54,7 @@ impl ExportingCommand {
                 "Another client may have changed it concurrently.",
             ));
         }
-        context.say.line(&format!("Exporting is {state}."))
+        context.info(&format!("Exporting is {state}."))
     }
 }
 
@@ -81,21 +70,21 @@ async fn setup(context: &Context) -> Result<(), Failure> {
             &format!("Add an exporter `{EXPORTER}` of the type `pull` there, and restart them."),
         ));
     }
-    // A page of so few records is small enough for whoever reads it.
+    // Small pages keep the responses small enough for the reader.
     let settings =
         format!("exporters:\n  {EXPORTER}:\n    type: pull\n    bulk:\n      size: 500\n");
-    std::fs::write(&path, settings).map_err(|error| Failure::file("write", &path, error))?;
+    files::write(&path, settings)?;
     if !options.contains(&option) {
         options.push(option);
         admin.save()?;
     }
     drop(admin);
-    // Written down when all of them have it, so that a set-up that was ended goes on.
-    if !context.memory()?.shared().exports {
-        restart_one_by_one(context).await?;
-        context.memory()?.share(|shared| shared.exports = true)?;
+    // Recorded only once all brokers have it, so that an interrupted setup is resumed.
+    if !context.store()?.shared().exports {
+        rolling_restart(context).await?;
+        context.store()?.change_shared(|shared| shared.exports = true)?;
     }
-    context.say.line("The brokers keep records for `verify exporting`")
+    context.info("The brokers keep records for `verify exporting`")
 }
 
 async fn remove(context: &Context) -> Result<(), Failure> {
@@ -105,11 +94,11 @@ async fn remove(context: &Context) -> Result<(), Failure> {
     if admin.state.broker_options.contains(&option) {
         admin.state.broker_options.retain(|one| *one != option);
         admin.save()?;
-    } else if !context.memory()?.shared().exports {
-        return context.say.line("The brokers have no exporter for experiments");
+    } else if !context.store()?.shared().exports {
+        return context.info("The brokers have no exporter for experiments");
     }
     drop(admin);
-    restart_one_by_one(context).await?;
-    context.memory()?.share(|shared| shared.exports = false)?;
-    context.say.line("The brokers keep no records for `verify exporting` any more")
+    rolling_restart(context).await?;
+    context.store()?.change_shared(|shared| shared.exports = false)?;
+    context.info("The brokers keep no records for `verify exporting` any more")
 }

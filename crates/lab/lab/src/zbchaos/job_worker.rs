@@ -1,5 +1,5 @@
-//! Workers for the job of the built-in process: processes that `deploy worker` starts, and `restart
-//! worker` and `terminate worker` replace. They end with their cluster.
+//! Job workers for the built-in process. `deploy worker` starts them; `restart worker` and `terminate worker` replace
+//! them. They exit with their cluster.
 
 use std::time::{Duration, Instant};
 
@@ -11,29 +11,30 @@ use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
 
-use super::context::{Context, LOOK_PAUSE};
+use super::context::{Context, POLL_INTERVAL};
 use crate::cluster::launch;
 use crate::cluster::state::Process;
+use crate::retry::{Attempt, retry};
 
-/// How long a job takes, as in the original.
+/// Duration of a job, the same as in zbchaos.
 const WORK: Duration = Duration::from_millis(50);
 
-/// Jobs that a worker has at once.
+/// Concurrent jobs per worker.
 const CAPACITY: u32 = 10;
 
-/// How long a job is a worker's: when the worker ends, others get the job after this.
+/// Job timeout, after which the jobs of a dead worker go to others.
 const JOB_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A worker that asks less often than this does not ask at all: what it gets was pushed.
+/// A longer polling delay disables polling, so all jobs arrive by push.
 const POLL_MAX: Duration = Duration::from_secs(3_600);
 
-/// How long a worker may take until it works, and until it has ended.
+/// Timeout for a worker to start or to exit.
 const EFFECT_MAX: Duration = Duration::from_secs(30);
 
 /// The type of the built-in process' jobs.
 pub(super) const JOB_TYPE: &str = "benchmark-task";
 
-/// What the workers print, in the folder of the cluster.
+/// The workers' log, in the cluster's folder.
 const LOG: &str = "workers.log";
 
 #[derive(Debug, Args)]
@@ -50,14 +51,15 @@ pub(super) struct WorkArgs {
 
 impl WorkArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let client = context.patient_client(EFFECT_MAX).await?;
+        let connect = async || Attempt::unless_denied(context.client().await);
+        let client = retry(EFFECT_MAX, POLL_INTERVAL, connect).await?;
         let pause = Duration::from_millis(self.polling_delay);
         let delivery = if pause > POLL_MAX { Delivery::Stream } else { Delivery::StreamAndPoll };
         let worker = Worker::new(client, &self.job_type)
             .with_name("zbchaos-worker")
             .with_job_timeout(JOB_TIMEOUT)
             .with_jobs_active_max(CAPACITY)
-            .with_poll_interval(pause.max(LOOK_PAUSE))
+            .with_poll_interval(pause.max(POLL_INTERVAL))
             .with_delivery(delivery)
             .start(|_| async {
                 tokio::time::sleep(WORK).await;
@@ -70,19 +72,19 @@ impl WorkArgs {
     }
 }
 
-/// Starts so many workers and remembers them; answers when each works.
+/// Starts workers and records them. Returns once all are working.
 pub(super) async fn start(
     context: &Context,
     replicas: u32,
     polling_delay_ms: u64,
 ) -> Result<(), Failure> {
-    let mut memory = context.memory()?;
-    end(&memory.read().workers, Duration::ZERO).await?;
+    let mut store = context.store()?;
+    end(&store.read().workers, Duration::ZERO).await?;
     let mut workers = Vec::new();
     for _ in 0..replicas {
         workers.push(launch_one(context, polling_delay_ms)?);
     }
-    memory.change(|run| run.workers.clone_from(&workers))?;
+    store.change(|run| run.workers.clone_from(&workers))?;
     wait_for_streams(context, replicas).await
 }
 
@@ -100,36 +102,34 @@ fn launch_one(context: &Context, polling_delay_ms: u64) -> Result<Process, Failu
     launch::detached(command, &folder.join(LOG))
 }
 
-/// Waits until gateways know so many streams for the jobs.
+/// Waits until the gateways report this many job streams.
 async fn wait_for_streams(context: &Context, wanted: u32) -> Result<(), Failure> {
     let job_type = context.run.name(JOB_TYPE);
-    let began = Instant::now();
-    loop {
-        let nodes: Vec<JobStreams> = context.target.ask_each("/actuator/jobstreams")?;
+    retry(EFFECT_MAX, POLL_INTERVAL, async || {
+        let nodes: Vec<JobStreams> = context.target.get_each("/actuator/jobstreams")?;
         let open =
             nodes.iter().flat_map(|it| &it.client).filter(|it| it.job_type == job_type).count();
         if open >= wanted as usize {
-            return Ok(());
+            return Ok(Attempt::Done(()));
         }
-        if began.elapsed() > EFFECT_MAX {
-            return Err(Failure::guided(
-                7,
-                format!("only {open} of {wanted} workers have a job stream"),
-                "See workers.log in the folder of the cluster.",
-            ));
-        }
-        tokio::time::sleep(LOOK_PAUSE).await;
-    }
+        let message = format!("only {open} of {wanted} workers have a job stream");
+        Ok(Attempt::Retry(Failure::guided(
+            7,
+            message,
+            "See workers.log in the folder of the cluster.",
+        )))
+    })
+    .await
 }
 
-/// Ends the first worker, or all, and starts as many; answers their names.
+/// Replaces the first worker, or all of them, and returns their names.
 pub(super) async fn replace(
     context: &Context,
     grace: Duration,
     all: bool,
 ) -> Result<Vec<String>, Failure> {
-    let mut memory = context.memory()?;
-    let mut workers = memory.read().workers;
+    let mut store = context.store()?;
+    let mut workers = store.read().workers;
     if workers.is_empty() {
         return Err(Failure::guided(
             4,
@@ -144,19 +144,19 @@ pub(super) async fn replace(
         *worker = launch_one(context, delay)?;
     }
     let replicas = u32::try_from(workers.len()).unwrap_or(u32::MAX);
-    memory.change(|run| run.workers = workers)?;
+    store.change(|run| run.workers = workers)?;
     wait_for_streams(context, replicas).await?;
     Ok((0..count).map(|number| format!("worker-{number}")).collect())
 }
 
-/// The pause that a running worker was started with.
+/// The polling delay that a running worker was started with.
 fn polling_delay(worker: &Process) -> Option<u64> {
     let line = std::fs::read(format!("/proc/{}/cmdline", worker.pid)).ok()?;
     let text = String::from_utf8_lossy(&line).into_owned();
     text.split('\0').find_map(|word| word.strip_prefix("--pollingDelay=")?.parse().ok())
 }
 
-/// Ends processes: asks, and after `grace` does not ask any more.
+/// Terminates processes, and kills them after `grace`.
 async fn end(workers: &[Process], grace: Duration) -> Result<(), Failure> {
     let signal = |worker: &Process, signal| {
         worker.identity().signal(signal).map(drop).map_err(|error| {
@@ -175,7 +175,7 @@ async fn end(workers: &[Process], grace: Duration) -> Result<(), Failure> {
         if began.elapsed() > grace + EFFECT_MAX {
             return Err(Failure::Local("a worker does not exit after SIGKILL".to_owned()));
         }
-        tokio::time::sleep(LOOK_PAUSE).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

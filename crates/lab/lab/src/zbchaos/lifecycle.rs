@@ -1,5 +1,5 @@
-//! `zbchaos restart` and `terminate`: nodes and workers that end, with or without warning, and come
-//! back at once, as something that watches over them would let them.
+//! `zbchaos restart` and `terminate`: stops nodes and workers, gracefully or not, and restarts them at once as a
+//! supervisor would.
 
 use std::time::Duration;
 
@@ -9,34 +9,34 @@ use skep_terminal::failure::Failure;
 use super::context::Context;
 use super::job_worker;
 use super::select::BrokerChoice;
-use super::target::Target;
 use super::verify::readiness;
 use crate::cluster::layout::NodeKind;
 use crate::kubernetes::{Pod, Release};
+use crate::target::Target;
 
-/// How long a node may take to finish what is under way.
+/// Grace period for stopping a node.
 const GRACE: Duration = Duration::from_secs(30);
 
-/// With warning or without.
+/// A graceful stop or a kill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum How {
+enum Stop {
     Restart,
     Terminate,
 }
 
-impl How {
+impl Stop {
     fn grace(self) -> Duration {
         if self == Self::Restart { GRACE } else { Duration::ZERO }
     }
 
-    /// What is said of one node.
-    fn past(self) -> &'static str {
-        if self == Self::Restart { "Restarted" } else { "Terminated" }
-    }
-
-    /// What is said of each of all nodes.
-    fn verb(self) -> &'static str {
-        if self == Self::Restart { "restart" } else { "terminate" }
+    /// The word before a node's name in the output. zbchaos prints the bare verb with `--all`.
+    fn word(self, all: bool) -> &'static str {
+        match (self, all) {
+            (Self::Restart, false) => "Restarted",
+            (Self::Terminate, false) => "Terminated",
+            (Self::Restart, true) => "restart",
+            (Self::Terminate, true) => "terminate",
+        }
     }
 }
 
@@ -90,9 +90,9 @@ pub(super) enum TerminateCommand {
 impl RestartCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Broker(args) => args.run(context, How::Restart).await,
-            Self::Gateway(args) => gateways(context, How::Restart, args.all),
-            Self::Worker(args) => workers(context, How::Restart, args.all).await,
+            Self::Broker(args) => args.run(context, Stop::Restart).await,
+            Self::Gateway(args) => gateways(context, Stop::Restart, args.all),
+            Self::Worker(args) => workers(context, Stop::Restart, args.all).await,
         }
     }
 }
@@ -100,98 +100,95 @@ impl RestartCommand {
 impl TerminateCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Broker(args) => args.run(context, How::Terminate).await,
-            Self::Gateway(args) => gateways(context, How::Terminate, args.all),
-            Self::Worker(args) => workers(context, How::Terminate, args.all).await,
+            Self::Broker(args) => args.run(context, Stop::Terminate).await,
+            Self::Gateway(args) => gateways(context, Stop::Terminate, args.all),
+            Self::Worker(args) => workers(context, Stop::Terminate, args.all).await,
         }
     }
 }
 
 impl BrokerArgs {
-    async fn run(self, context: &Context, how: How) -> Result<(), Failure> {
+    async fn run(self, context: &Context, how: Stop) -> Result<(), Failure> {
         if let Target::Kubernetes(release) = &context.target {
-            let (pods, said) = if self.all {
-                (release.pods(NodeKind::Broker)?, how.verb())
+            let pods = if self.all {
+                release.pods(NodeKind::Broker)?
             } else {
-                (vec![release.broker(self.broker.id(context).await?)?], how.past())
+                vec![release.broker(self.broker.id(context).await?)?]
             };
-            return replace_pods(context, release, how, &pods, said);
+            return replace_pods(context, release, how, &pods, how.word(self.all));
         }
         let names = if self.all {
             context.target.admin()?.names(NodeKind::Broker)
         } else {
             vec![self.broker.node(context).await?]
         };
-        again(context, how, &names, self.all, how.past())
+        restart_nodes(context, how, &names, how.word(self.all))
     }
 }
 
-fn gateways(context: &Context, how: How, all: bool) -> Result<(), Failure> {
+fn gateways(context: &Context, how: Stop, all: bool) -> Result<(), Failure> {
+    // zbchaos reports a single gateway as restarted, also after `terminate`.
+    let word = if all { how.word(all) } else { Stop::Restart.word(all) };
     if let Target::Kubernetes(release) = &context.target {
         let mut pods = release.gateway_pods()?;
         if !all {
             pods.truncate(1);
         }
-        let said = if all { how.verb() } else { How::Restart.past() };
-        return replace_pods(context, release, how, &pods, said);
+        return replace_pods(context, release, how, &pods, word);
     }
-    let admin = context.target.admin()?;
-    let mut names = admin.names(NodeKind::Gateway);
-    drop(admin);
+    let mut names = context.target.admin()?.names(NodeKind::Gateway);
     if names.is_empty() {
-        // Without standalone gateways the brokers have their own.
+        // Without standalone gateways, the brokers' embedded ones are meant.
         names = context.target.admin()?.names(NodeKind::Broker);
     }
     if !all {
         names.truncate(1);
     }
-    // The original says so of one gateway in both cases.
-    again(context, how, &names, all, How::Restart.past())
+    restart_nodes(context, how, &names, word)
 }
 
 /// Deletes the pods, and waits until their successors are running.
 fn replace_pods(
     context: &Context,
     release: &Release,
-    how: How,
+    how: Stop,
     pods: &[Pod],
-    said: &str,
+    word: &str,
 ) -> Result<(), Failure> {
     if pods.is_empty() {
-        let message = format!("{release} has no such pod to {}", how.verb());
+        let message = format!("{release} has no such pod to {}", how.word(true));
         return Err(Failure::guided(4, message, "See `kubectl get pods`."));
     }
-    release.replace(pods, how == How::Restart)?;
-    pods.iter().try_for_each(|pod| context.say.line(&format!("{said} {}", pod.name)))
+    release.replace(pods, how == Stop::Restart)?;
+    pods.iter().try_for_each(|pod| context.info(&format!("{word} {}", pod.name)))
 }
 
-/// Restarts the brokers one after the other, so that the cluster serves meanwhile.
-pub(super) async fn restart_one_by_one(context: &Context) -> Result<(), Failure> {
+/// Restarts the brokers one at a time, so that the cluster stays available.
+pub(super) async fn rolling_restart(context: &Context) -> Result<(), Failure> {
     let brokers = context.target.admin()?.names(NodeKind::Broker);
     for name in brokers {
         let mut admin = context.target.admin()?;
         admin.stop_nodes(std::slice::from_ref(&name), GRACE)?;
         admin.start_node(&name)?;
         drop(admin);
-        readiness::wait(context, readiness::PATIENCE).await?;
+        readiness::wait(context, readiness::TIMEOUT).await?;
     }
     Ok(())
 }
 
-/// Ends the nodes and starts them again.
-fn again(
+/// Stops the nodes and starts them again.
+fn restart_nodes(
     context: &Context,
-    how: How,
+    how: Stop,
     names: &[String],
-    all: bool,
-    past: &str,
+    word: &str,
 ) -> Result<(), Failure> {
     let mut admin = context.target.admin()?;
     let before: Vec<_> =
         names.iter().map(|name| admin.state.node(name).map(|n| n.process)).collect();
     let killed = admin.stop_nodes(names, how.grace())?;
-    if how == How::Restart && !killed.is_empty() {
-        context.say.verbose(&format!(
+    if how == Stop::Restart && !killed.is_empty() {
+        context.debug(&format!(
             "Killed after the graceful shutdown timed out: {}",
             killed.join(", ")
         ))?;
@@ -204,18 +201,10 @@ fn again(
             )));
         }
     }
-    for name in names {
-        let said = if all { how.verb() } else { past };
-        context.say.line(&format!("{said} {name}"))?;
-    }
-    Ok(())
+    names.iter().try_for_each(|name| context.info(&format!("{word} {name}")))
 }
 
-async fn workers(context: &Context, how: How, all: bool) -> Result<(), Failure> {
+async fn workers(context: &Context, how: Stop, all: bool) -> Result<(), Failure> {
     let names = job_worker::replace(context, how.grace(), all).await?;
-    for name in names {
-        let said = if all { how.verb() } else { how.past() };
-        context.say.line(&format!("{said} {name}"))?;
-    }
-    Ok(())
+    names.iter().try_for_each(|name| context.info(&format!("{} {name}", how.word(all))))
 }

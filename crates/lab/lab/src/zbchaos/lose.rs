@@ -1,6 +1,6 @@
-//! `zbchaos lose`: messages of one kind from one leader to another are lost or late, and nothing else.
+//! `zbchaos lose`: drops or delays only one kind of message from one leader to another.
 //!
-//! What a cut of the network cannot do: the request arrives and its acknowledgement does not.
+//! Unlike a network partition, this can deliver a request and lose its acknowledgement.
 
 use std::time::Duration;
 
@@ -13,12 +13,11 @@ use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::faults::Faults;
 use super::network::different;
-use super::select::{Role, Wanted};
-use crate::cluster::faults;
+use super::select::{BrokerSelector, Role};
+use crate::cluster::faults::{self, Which};
 
-/// What the fault is called, so that it can be ended.
+/// The fault's id, for clearing it.
 const ID: &str = "zbchaos-lose";
 
 #[derive(Debug, Args)]
@@ -67,19 +66,19 @@ fn message(text: &str) -> Result<MessageKind, String> {
 
 impl LoseArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let points = Faults::of(context)?;
+        let points = context.faults()?;
         if self.end {
-            let ended = points.clear(ID)?;
+            let ended = points.clear(&Which::Id(ID.to_owned()))?;
             if ended.is_empty() {
-                return context.say.line("No message fault was armed.");
+                return context.info("No message fault was armed.");
             }
             return ended.iter().try_for_each(|fault| {
                 let hits = fault.hits.unwrap_or(0);
-                context.say.line(&format!("Cleared: {} ({hits} messages)", fault.text))
+                context.info(&format!("Cleared: {} ({hits} messages)", fault.text))
             });
         }
-        let from = Wanted::Role(Role::Leader, self.from);
-        let to = Wanted::Role(Role::Leader, self.to);
+        let from = BrokerSelector::Role(Role::Leader, self.from);
+        let to = BrokerSelector::Role(Role::Leader, self.to);
         let (from, to) = different(context, from, to, self.separate).await?;
         let kind = if self.delay.is_some() { FaultKind::Delay } else { FaultKind::Drop };
         let spec = FaultSpec {
@@ -91,7 +90,7 @@ impl LoseArgs {
             delay_ms: self.delay.map(faults::millis),
             ..FaultSpec::new(kind, faults::millis(self.ttl))
         };
-        points.add(&spec)?.iter().try_for_each(|fault| context.say.line(&fault.text))
+        context.info(&points.add(None, &spec)?.text)
     }
 }
 

@@ -1,11 +1,11 @@
-//! `skep zbchaos`: the verbs of the chaos tool that operators of the field know, against a Skep cluster.
+//! `skep zbchaos`: the commands of Zeebe's chaos tool zbchaos, for a Skep cluster.
 //!
-//! Its arguments are here too, not in `cli`: scripts of the older tool are translated into its lines, and its workers and
-//! loads are processes that it starts with words of its own.
+//! The argument definitions are here rather than in `command`, because legacy scripts are translated into zbchaos
+//! command lines, and workers and loads are child processes with their own subcommands.
 //!
-//! Names, flags and output lines are those of the original. Three things are different on purpose: a
-//! verb answers when its effect was seen, not when it was asked for; what would have no effect is an
-//! error; and a check looks at the cluster, not at processes.
+//! Names, flags and output match zbchaos, with three deliberate differences: a command returns only once its effect has
+//! been observed; a command that would have no effect fails; and verifications check the cluster's state, not just its
+//! processes.
 
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
@@ -18,23 +18,20 @@ mod context;
 mod dataloss;
 mod deploy;
 mod exporting;
-mod faults;
 mod job_worker;
 mod lifecycle;
 mod lose;
-mod memory;
 mod models;
 mod network;
 mod publish;
 mod region;
 mod rollback;
 mod run;
-mod say;
 mod script;
 mod select;
+mod store;
 mod stress;
 mod support;
-mod target;
 mod topology;
 mod verify;
 mod view;
@@ -47,16 +44,16 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
-use crate::automation::ledger;
+use crate::automation::store as steps;
 use crate::kubernetes::KubernetesArgs;
+use crate::target::Target;
 use context::Context;
-use target::Target;
 
 pub(crate) use publish::partition_of;
 pub(crate) use run::RUN_VARIABLE;
-pub use script::NAMES as SCRIPTS;
+pub(crate) use script::SCRIPTS;
 pub(crate) use support::kubernetes_obstacle;
-pub(crate) use target::states_of;
+
 pub(crate) use worker::read as read_experiments;
 
 /// zbchaos-compatible commands.
@@ -144,9 +141,11 @@ struct Globals {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Print the names of the brokers
-    Brokers(topology::BrokersArgs),
+    #[command(after_help = "Example:\n  skep zbchaos brokers")]
+    Brokers,
     /// Print the role and health of every replica
-    Topology(topology::TopologyArgs),
+    #[command(after_help = "Example:\n  skep zbchaos topology")]
+    Topology,
     /// Inject a network partition between nodes
     #[command(subcommand)]
     Disconnect(network::DisconnectCommand),
@@ -185,13 +184,17 @@ enum Verb {
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
     /// Capture the cluster's status as a baseline for `verify unchanged` and `verify duplicates`
-    Capture(capture::CaptureArgs),
+    #[command(
+        after_help = "Examples:\n  skep zbchaos capture\n  skep zbchaos capture && skep zbchaos verify unchanged"
+    )]
+    Capture,
     /// Run a job worker for the chaos experiment processes
     Worker(worker::WorkerArgs),
     /// Run the equivalent of a legacy zeebe-chaos shell script
     Script(script::ScriptArgs),
     /// Print the version
-    Version(topology::VersionArgs),
+    #[command(after_help = "Example:\n  skep zbchaos version")]
+    Version,
     /// Complete jobs until stopped; started by `deploy worker`
     #[command(hide = true)]
     Work(job_worker::WorkArgs),
@@ -201,12 +204,12 @@ enum Verb {
 }
 
 impl ZbchaosArgs {
-    /// Does what the verb says.
+    /// Runs a zbchaos command.
     ///
     /// # Errors
-    /// When it cannot be done, or has no effect, or the cluster is not as it should be.
+    /// When it fails or has no effect, or a verification does not hold.
     pub async fn run(self, connection: &ConnectionArgs) -> Result<(), Failure> {
-        let target = Target::select(&self.globals, connection, &self.verb)?;
+        let target = context::select_target(&self.globals, connection, &self.verb)?;
         let context = Context::new(self.globals, connection.clone(), target);
         let mut ignored = match context.target {
             Target::Kubernetes(_) => Vec::new(),
@@ -214,30 +217,28 @@ impl ZbchaosArgs {
         };
         ignored.extend(context.globals.docker_image_tag.as_ref().map(|_| "--dockerImageTag"));
         if !ignored.is_empty() {
-            context.say.verbose(&format!("Ignored Kubernetes options: {}.", ignored.join(", ")))?;
+            context.debug(&format!("Ignored Kubernetes options: {}.", ignored.join(", ")))?;
         }
         if self.verb.needs_cluster() && context.has_folder() {
-            // Whatever waits for a cluster would wait in vain for one that is not there.
+            // Fail early instead of waiting for a cluster that does not exist.
             context.target.cluster()?;
         }
-        let mut outcome = Box::pin(self.verb.run(&context)).await;
-        if let Target::Kubernetes(release) = &context.target {
-            outcome = outcome.map_err(|failure| release.explain(failure));
-        }
-        ledger::tell(&outcome);
+        let outcome = Box::pin(self.verb.run(&context)).await;
+        let outcome = outcome.map_err(|failure| context.target.explain(failure));
+        steps::record_outcome(&outcome);
         outcome
     }
 }
 
 impl Verb {
     fn needs_cluster(&self) -> bool {
-        !matches!(self, Self::Version(_) | Self::Burn(_))
+        !matches!(self, Self::Version | Self::Burn(_))
     }
 
     async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Brokers(args) => args.run(context).await,
-            Self::Topology(args) => args.run(context).await,
+            Self::Brokers => topology::brokers(context).await,
+            Self::Topology => topology::topology(context).await,
             Self::Disconnect(command) => command.run(context).await,
             Self::Connect(command) => command.run(context),
             Self::Lose(args) => args.run(context).await,
@@ -251,10 +252,10 @@ impl Verb {
             Self::Publish(args) => args.run(context).await,
             Self::Backup(command) => command.run(context).await,
             Self::Cluster(command) => command.run(context).await,
-            Self::Capture(args) => args.run(context).await,
+            Self::Capture => capture::run(context).await,
             Self::Worker(args) => args.run(context).await,
             Self::Script(args) => args.run(context).await,
-            Self::Version(args) => args.run(context),
+            Self::Version => topology::version(context),
             Self::Work(args) => args.run(context).await,
             Self::Burn(args) => args.run(),
         }

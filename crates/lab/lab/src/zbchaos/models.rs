@@ -1,4 +1,4 @@
-//! The built-in models, by the names that the original gives them.
+//! The built-in models, under their zbchaos names.
 
 use skep_terminal::failure::Failure;
 use skep_terminal::variables;
@@ -29,7 +29,7 @@ models! {
     "bpmn/chaos/chaosToolkit.bpmn" => "experiments/models/chaosToolkit.bpmn",
 }
 
-/// The text of a built-in model, as it is in this run.
+/// The text of a built-in model, with this run's names.
 pub(super) fn built_in(context: &Context, name: &str) -> Result<Vec<u8>, Failure> {
     let found = MODELS.iter().find(|(known, _)| *known == name);
     let (_, text) = found.ok_or_else(|| {
@@ -39,7 +39,7 @@ pub(super) fn built_in(context: &Context, name: &str) -> Result<Vec<u8>, Failure
     Ok(context.run.model(text).into_bytes())
 }
 
-/// The model of a path: with `bpmn/` in it a built-in one, else a file.
+/// Reads a model: a built-in one if the path contains `bpmn/`, otherwise a file.
 pub(super) fn read(context: &Context, path: &str) -> Result<Vec<u8>, Failure> {
     match path.find("bpmn/") {
         Some(at) if MODELS.iter().any(|(name, _)| *name == &path[at..]) => {

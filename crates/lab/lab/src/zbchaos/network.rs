@@ -1,23 +1,22 @@
-//! `zbchaos disconnect` and `connect`: cuts between leaders, brokers and gateways, and their end.
+//! `zbchaos disconnect` and `connect`: creates and heals network partitions between leaders, brokers and gateways.
 //!
-//! A cut is there when the verb answers, and gone when `connect` answers; it also goes by itself after
-//! its time. Between a node and itself there is nothing to cut: that is an error.
+//! Both commands return once they have taken effect. A partition also expires after its TTL. Disconnecting a node from
+//! itself is an error.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use serde_json::Value;
 use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 
-use super::context::{Context, LOOK_PAUSE};
-use super::faults::Faults;
-use super::select::{BrokerChoice, Role, Wanted};
+use super::context::{Context, POLL_INTERVAL};
+use super::select::{BrokerChoice, BrokerSelector, Role};
 use super::verify;
-use super::view::{ConnectView, DisconnectView};
-use crate::cluster::faults::Backend;
+use super::view::{self, DisconnectView};
+use crate::cluster::faults::{Backend, ClusterFault};
+use crate::retry::{Attempt, retry};
 
-/// How long leadership may take to move away.
+/// Timeout for moving leadership to another broker.
 const SEPARATE_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Subcommand)]
@@ -33,11 +32,14 @@ pub(super) enum DisconnectCommand {
 #[derive(Debug, Subcommand)]
 pub(super) enum ConnectCommand {
     /// Reconnect all brokers
-    Brokers(ConnectBrokers),
+    #[command(after_help = "Example:\n  skep zbchaos connect brokers")]
+    Brokers,
     /// Reconnect all gateways and brokers
-    Gateway(ConnectGateway),
+    #[command(after_help = "Example:\n  skep zbchaos connect gateway")]
+    Gateway,
     /// Reconnect every view to the log
-    View(ConnectView),
+    #[command(after_help = "Example:\n  skep zbchaos connect view")]
+    View,
 }
 
 /// Options of a network partition.
@@ -103,18 +105,20 @@ pub(super) struct DisconnectBrokers {
 
 impl DisconnectBrokers {
     async fn run(self, context: &Context) -> Result<(), Failure> {
-        let first = Wanted::new(self.broker1_node, self.broker1_role, self.broker1_partition);
-        let second = Wanted::new(self.broker2_node, self.broker2_role, self.broker2_partition);
+        let first =
+            BrokerSelector::new(self.broker1_node, self.broker1_role, self.broker1_partition);
+        let second =
+            BrokerSelector::new(self.broker2_node, self.broker2_role, self.broker2_partition);
         let (one, other) = different(context, first, second, self.separate).await?;
         cut(context, &one, &other, &self.cut)
     }
 }
 
-/// The two nodes, which have to be two.
+/// The two nodes, which must differ.
 pub(super) async fn different(
     context: &Context,
-    first: Wanted,
-    second: Wanted,
+    first: BrokerSelector,
+    second: BrokerSelector,
     separate: bool,
 ) -> Result<(String, String), Failure> {
     let pair = (first.node(context).await?, second.node(context).await?);
@@ -132,32 +136,29 @@ pub(super) async fn different(
              cluster rebalance`.",
         ));
     }
-    context.say.verbose(&format!("{} leads both partitions: rebalancing first.", pair.0))?;
-    context.target.ask("POST", "/actuator/rebalance", None)?;
-    let began = Instant::now();
-    loop {
+    context.debug(&format!("{} leads both partitions: rebalancing first.", pair.0))?;
+    context.target.request("POST", "/actuator/rebalance", None)?;
+    retry(SEPARATE_MAX, POLL_INTERVAL, async || {
         let pair = (first.node(context).await?, second.node(context).await?);
         if pair.0 != pair.1 {
-            return Ok(pair);
+            return Ok(Attempt::Done(pair));
         }
-        if began.elapsed() > SEPARATE_MAX {
-            return Err(Failure::guided(
-                5,
-                format!("{} is on both sides, even after rebalancing", pair.0),
-                "Nothing was disconnected. Name other partitions, or nodes by --broker1NodeId and \
-                 --broker2NodeId.",
-            ));
-        }
-        tokio::time::sleep(LOOK_PAUSE).await;
-    }
+        Ok(Attempt::Retry(Failure::guided(
+            5,
+            format!("{} is on both sides, even after rebalancing", pair.0),
+            "Nothing was disconnected. Name other partitions, or nodes by --broker1NodeId and \
+             --broker2NodeId.",
+        )))
+    })
+    .await
 }
 
-/// Cuts, and says what was cut.
+/// Blocks the traffic and prints what was blocked.
 fn cut(context: &Context, from: &str, to: &str, how: &CutArgs) -> Result<(), Failure> {
-    let made = Faults::of(context)?.block(from, to, !how.one_direction, how.ttl)?;
-    for fault in &made {
-        let end = |side: &str| fault.details[side].as_str().unwrap_or("?").to_owned();
-        context.say.line(&format!("Disconnect {} from {}", end("from"), end("to")))?;
+    let (from, to) = ([from.to_owned()], [to.to_owned()]);
+    for fault in context.faults()?.block(&from, &to, !how.one_direction, how.ttl)? {
+        let [from, to] = fault.ends();
+        context.info(&format!("Disconnect {from} from {to}"))?;
     }
     Ok(())
 }
@@ -180,8 +181,8 @@ pub(super) struct DisconnectGateway {
 
 impl DisconnectGateway {
     async fn run(self, context: &Context) -> Result<(), Failure> {
-        verify::readiness::wait(context, verify::readiness::PATIENCE).await?;
-        let faults = Faults::of(context)?;
+        verify::readiness::wait(context, verify::readiness::TIMEOUT).await?;
+        let faults = context.faults()?;
         let gateway = faults.gateway()?;
         let brokers =
             if self.all { faults.brokers()? } else { vec![self.broker.node(context).await?] };
@@ -189,22 +190,14 @@ impl DisconnectGateway {
     }
 }
 
-/// Whether the network of this cluster can be cut.
+/// Checks that this cluster supports network faults.
 pub(super) fn check(context: &Context) -> Result<(), Failure> {
-    let how = match Faults::of(context)?.backend()? {
+    let how = match context.faults()?.backend()? {
         Backend::Network => "network namespaces",
         Backend::Node => "fault points of the nodes",
     };
-    context.say.line(&format!("Network partitions are injected with {how}."))
+    context.info(&format!("Network partitions are injected with {how}."))
 }
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos connect brokers")]
-pub(super) struct ConnectBrokers {}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos connect gateway")]
-pub(super) struct ConnectGateway {}
 
 impl DisconnectCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
@@ -219,17 +212,16 @@ impl DisconnectCommand {
 impl ConnectCommand {
     pub(super) fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::Brokers(_) => {
+            Self::Brokers => {
                 heal(context, true)?;
-                Faults::of(context)?.brokers()?.iter().try_for_each(|name| {
-                    context
-                        .say
-                        .line(&format!("Connected {name} again, removed unreachable routes."))
+                context.faults()?.brokers()?.iter().try_for_each(|name| {
+                    context.info(&format!("Connected {name} again, removed unreachable routes."))
                 })
             }
-            Self::View(args) => args.run(context),
-            Self::Gateway(_) => heal(context, false)?.iter().try_for_each(|(one, other)| {
-                context.say.line(&format!(
+            Self::View => view::connect(context),
+            Self::Gateway => heal(context, false)?.iter().try_for_each(|fault| {
+                let [one, other] = fault.ends();
+                context.info(&format!(
                     "Connected {one} again with {other}, removed unreachable routes."
                 ))
             }),
@@ -237,12 +229,11 @@ impl ConnectCommand {
     }
 }
 
-/// Heals the cuts between brokers, or those that have a gateway on a side; answers them.
-fn heal(context: &Context, between_brokers: bool) -> Result<Vec<(String, String)>, Failure> {
-    let ended = Faults::of(context)?.heal(between_brokers)?;
+/// Heals and returns the blocks between brokers, or those that involve a gateway.
+fn heal(context: &Context, between_brokers: bool) -> Result<Vec<ClusterFault>, Failure> {
+    let ended = context.faults()?.heal(between_brokers)?;
     for fault in &ended {
-        context.say.verbose(&format!("Cleared: {}", fault.text))?;
+        context.debug(&format!("Cleared: {}", fault.text))?;
     }
-    let end = |details: &Value, side: &str| details[side].as_str().unwrap_or("?").to_owned();
-    Ok(ended.iter().map(|one| (end(&one.details, "from"), end(&one.details, "to"))).collect())
+    Ok(ended)
 }

@@ -1,4 +1,4 @@
-//! `zbchaos publish`: a message that a given partition gets.
+//! `zbchaos publish`: publishes a message to a given partition.
 
 use std::time::Duration;
 
@@ -8,12 +8,12 @@ use skep_protocol::key;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::target::Target;
+use crate::target::Target;
 
-/// How long the message waits for whom it is for.
+/// The message's time to live.
 const TIME_TO_LIVE: Duration = Duration::from_secs(3_600);
 
-/// Correlation keys are one of these characters.
+/// Candidates for one-character correlation keys.
 const KEYS: std::ops::RangeInclusive<u8> = b'0'..=b'~';
 
 #[derive(Debug, Args)]
@@ -43,7 +43,7 @@ impl PublishArgs {
             .with_time_to_live(TIME_TO_LIVE);
         let key = client.publish_message(request).await?.key;
         let partition = partition_of(key);
-        context.say.line(&format!(
+        context.info(&format!(
             "Message was sent and returned key {key}, which corresponds to partition: {partition}"
         ))?;
         if partition != self.partition {
@@ -59,10 +59,10 @@ impl PublishArgs {
 /// How many partitions messages are spread over.
 async fn partitions(context: &Context) -> Result<u32, Failure> {
     let routed = match context.target {
-        Target::Folder(_) | Target::Kubernetes(_) => {
+        Target::Local(_) | Target::Kubernetes(_) => {
             context.target.status().ok().map(|it| it.routing.message_correlation.partition_count)
         }
-        Target::Addresses(..) => None,
+        Target::Remote(..) => None,
     };
     match routed.filter(|count| *count > 0) {
         Some(count) => Ok(count),
@@ -70,7 +70,7 @@ async fn partitions(context: &Context) -> Result<u32, Failure> {
     }
 }
 
-/// The first key of one character that leads to a partition.
+/// The first one-character key that routes to a partition.
 fn correlation_key(partition: u32, partitions: u32) -> Option<String> {
     if partitions == 0 {
         return None;
@@ -79,7 +79,7 @@ fn correlation_key(partition: u32, partitions: u32) -> Option<String> {
     texts.find(|text| key::partition_of_correlation_key(text, partitions) == partition)
 }
 
-/// The partition that made a key, as clients see keys.
+/// The partition encoded in a client-visible key.
 pub(crate) fn partition_of(key: i64) -> u32 {
     key::partition_of(u64::try_from(key).unwrap_or(key::NO_KEY))
 }

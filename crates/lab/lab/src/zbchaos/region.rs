@@ -29,49 +29,43 @@ impl OutageArgs {
         let names: Vec<_> = self.nodes.into_iter().map(broker_name).collect();
         let cluster = context.target.cluster()?;
         names.iter().try_for_each(|name| cluster.node(name).map(drop))?;
-        // A forced failover may lose what only the lost majority had. With idle clients and replicas that have
-        // caught up there is no such thing, so every loss is a finding.
+        // A forced failover may lose data that only the lost majority had. With idle clients and caught-up replicas
+        // there is no such data, so any loss is a violation.
         let _quiet = Quiet::of_environment()?;
-        readiness::wait(context, readiness::PATIENCE).await?;
+        readiness::wait(context, readiness::TIMEOUT).await?;
         context.target.admin()?.stop_nodes(&names, Duration::ZERO)?;
-        context.say.line(&format!("Killed {}", names.join(", ")))
+        context.info(&format!("Killed {}", names.join(", ")))
     }
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos dataloss failback")]
-pub(super) struct FailbackArgs {}
-
-impl FailbackArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let status = context.target.status()?;
-        let mut admin = context.target.admin()?;
-        let ids = admin.state.of_kind(NodeKind::Broker).map(|node| u32::from(node.id));
-        let removed = removed(ids, &status)?;
-        for name in removed.iter().copied().map(broker_name) {
-            admin.kill_node(&name)?;
-            admin.delete_data(&name)?;
-            admin.state.node_mut(&name)?.rejoins = true;
-        }
-        let names = admin.names(NodeKind::Broker);
-        names.iter().try_for_each(|name| admin.start_node(name).map(drop))?;
-        let (_, state) = admin.release();
-        if !removed.is_empty() {
-            cluster::await_responses(context, &state, &names).await?;
-            let add = Some(BrokerIds(removed.iter().copied().collect()));
-            let change = ClusterChange {
-                brokers: Some(BrokersChange { add, ..BrokersChange::default() }),
-                ..ClusterChange::scale(None, None, Some(state.replication_factor.into()))
-            };
-            let id = context.target.change(&change, false)?.change_id;
-            cluster::wait(context, id, FAILBACK_MAX).await?;
-        }
-        readiness::wait(context, FAILBACK_MAX).await?;
-        let mut admin = context.target.admin()?;
-        admin.state.nodes.iter_mut().for_each(|node| node.rejoins = false);
-        admin.save()?;
-        context.say.line(&format!("Added {} brokers again; the cluster is ready", removed.len()))
+pub(super) async fn failback(context: &Context) -> Result<(), Failure> {
+    let status = context.target.status()?;
+    let mut admin = context.target.admin()?;
+    let ids = admin.state.of_kind(NodeKind::Broker).map(|node| u32::from(node.id));
+    let removed = removed(ids, &status)?;
+    for name in removed.iter().copied().map(broker_name) {
+        admin.kill_node(&name)?;
+        admin.delete_data(&name)?;
+        admin.state.node_mut(&name)?.rejoins = true;
     }
+    let names = admin.names(NodeKind::Broker);
+    names.iter().try_for_each(|name| admin.start_node(name).map(drop))?;
+    let (_, state) = admin.release();
+    if !removed.is_empty() {
+        cluster::await_responses(context, &state, &names).await?;
+        let add = Some(BrokerIds(removed.iter().copied().collect()));
+        let change = ClusterChange {
+            brokers: Some(BrokersChange { add, ..BrokersChange::default() }),
+            ..ClusterChange::scale(None, None, Some(state.replication_factor.into()))
+        };
+        let id = context.target.change(&change, false)?.change_id;
+        cluster::wait(context, id, FAILBACK_MAX).await?;
+    }
+    readiness::wait(context, FAILBACK_MAX).await?;
+    let mut admin = context.target.admin()?;
+    admin.state.nodes.iter_mut().for_each(|node| node.rejoins = false);
+    admin.save()?;
+    context.info(&format!("Added {} brokers again; the cluster is ready", removed.len()))
 }
 
 /// Those of these brokers that a response of `GET /actuator/cluster` does not list.

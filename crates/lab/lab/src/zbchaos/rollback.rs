@@ -20,16 +20,7 @@ const SNAPSHOT: &str = "chaos-snapshot";
 const HEAD_START: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos dataloss snapshot --nodeId 1")]
-pub(super) struct SnapshotArgs {
-    /// Node id of the broker
-    #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
-    node: u32,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos dataloss rollback --nodeId 1")]
-pub(super) struct RollbackArgs {
+pub(super) struct NodeArgs {
     /// Node id of the broker
     #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
     node: u32,
@@ -40,8 +31,8 @@ fn data_folder(context: &Context, name: &str) -> Result<PathBuf, Failure> {
     folder.ok_or_else(|| Failure::Local(format!("{name} has no data folder")))
 }
 
-impl SnapshotArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+impl NodeArgs {
+    pub(super) async fn snapshot(self, context: &Context) -> Result<(), Failure> {
         let name = broker_name(self.node);
         let folder = data_folder(context, &name)?;
         context.target.admin()?.kill_node(&name)?;
@@ -51,13 +42,11 @@ impl SnapshotArgs {
         context.target.admin()?.start_node(&name)?;
         copied
             .map_err(|error| Failure::Local(format!("cannot copy the data of {name}: {error}")))?;
-        readiness::wait(context, readiness::PATIENCE).await?;
-        context.say.line(&format!("Copied the data of {name}"))
+        readiness::wait(context, readiness::TIMEOUT).await?;
+        context.info(&format!("Copied the data of {name}"))
     }
-}
 
-impl RollbackArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(super) async fn roll_back(self, context: &Context) -> Result<(), Failure> {
         let name = broker_name(self.node);
         let folder = data_folder(context, &name)?;
         if !folder.join(SNAPSHOT).is_dir() {
@@ -83,8 +72,8 @@ impl RollbackArgs {
         for node in current {
             context.target.admin()?.start_node(&node.name)?;
         }
-        readiness::wait(context, readiness::PATIENCE).await?;
-        context.say.line(&format!("Rolled back {name}; the cluster is ready"))
+        readiness::wait(context, readiness::TIMEOUT).await?;
+        context.info(&format!("Rolled back {name}; the cluster is ready"))
     }
 }
 

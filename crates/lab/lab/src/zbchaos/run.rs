@@ -1,14 +1,13 @@
-//! What keeps one run of an experiment apart from another on the same cluster.
+//! Isolates runs of experiments on the same cluster by giving their models unique names.
 
-/// The variable that names the run.
+/// The environment variable that names the run.
 pub(crate) const RUN_VARIABLE: &str = "SKEP_CHAOS_RUN";
 
 /// The run that this command is a part of.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Run(pub(super) String);
 
-/// Whatever the built-in models name that a cluster knows by its name: processes, decisions, graphs,
-/// job types, messages.
+/// The built-in models' cluster-wide names: processes, decisions, requirements graphs, job types and messages.
 const NAMES: [&str; 14] = [
     "benchmark",
     "benchmark-task",
@@ -32,12 +31,12 @@ impl Run {
         Self::named(&std::env::var(RUN_VARIABLE).unwrap_or_default())
     }
 
-    /// Only what may stand in an id of a model is kept of a name.
+    /// Keeps only the characters that are valid in a model id.
     pub(super) fn named(name: &str) -> Self {
         Self(name.chars().filter(|c| c.is_ascii_alphanumeric() || "-_".contains(*c)).collect())
     }
 
-    /// A name of a built-in model as it is in this run; others stay as they are.
+    /// This run's form of a built-in name; other names are unchanged.
     pub(super) fn name(&self, name: &str) -> String {
         if self.0.is_empty() || !NAMES.contains(&name) {
             return name.to_owned();
@@ -45,12 +44,12 @@ impl Run {
         format!("{name}-{}", self.0)
     }
 
-    /// The text of a built-in model as it is in this run.
+    /// The text of a built-in model, with this run's names.
     pub(super) fn model(&self, text: &str) -> String {
         if self.0.is_empty() {
             return text.to_owned();
         }
-        // They stand alone in their attributes.
+        // Each name is a whole attribute value.
         NAMES.iter().fold(text.to_owned(), |text, name| {
             text.replace(&format!("\"{name}\""), &format!("\"{}\"", self.name(name)))
         })

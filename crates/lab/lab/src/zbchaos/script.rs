@@ -1,4 +1,4 @@
-//! The scripts of the older tool, by their names: what they did, as verbs.
+//! Translates the legacy shell scripts that preceded zbchaos into zbchaos commands.
 
 use std::ffi::OsString;
 
@@ -9,34 +9,43 @@ use skep_terminal::failure::Failure;
 use super::ZbchaosArgs;
 use super::context::Context;
 
-/// Every script that is known, without its ending.
-pub const NAMES: [&str; 26] = [
-    "verify-readiness",
-    "verify-steady-state",
-    "start-instance-on-partition-with-version",
-    "terminate-partition",
-    "shutdown-gracefully-partition",
-    "disconnect-leaders",
-    "disconnect-leaders-one-way",
-    "connect-leaders",
-    "disconnect-standalone-gateway",
-    "connect-standalone-gateway",
-    "apply_net_admin",
-    "stress-cpu",
-    "deploy-different-versions",
-    "publish-message",
-    "await-message-correlation",
-    "await-processes-with-result",
-    "capture-and-compare-status",
-    "start-many-instances",
-    "complete-instance",
-    "terminate-workers",
-    "deploy-model",
-    "deploy-specific-model",
-    "restart-leader",
-    "terminate-leader",
-    "start-instance-on-partition",
-    "verify-instance-count",
+/// Each script, without its extension, and the command that replaces it.
+///
+/// `$1:x` is the script's first argument, or `x` without one. `$leaders` selects the leaders of two partitions.
+pub(crate) const SCRIPTS: [(&str, &str); 26] = [
+    ("verify-readiness", "verify readiness"),
+    ("verify-steady-state", "verify steady-state --partitionId $1:1"),
+    (
+        "start-instance-on-partition-with-version",
+        "verify instance-creation --bpmnProcessId multiVersion --partitionId $1:1 --version $2:latest-deployed",
+    ),
+    ("terminate-partition", "terminate broker --role $1:LEADER --partitionId $2:1"),
+    ("shutdown-gracefully-partition", "restart broker --role $1:LEADER --partitionId $2:1"),
+    ("disconnect-leaders", "disconnect brokers $leaders"),
+    ("disconnect-leaders-one-way", "disconnect brokers --one-direction $leaders"),
+    ("connect-leaders", "connect brokers"),
+    ("disconnect-standalone-gateway", "disconnect gateway --all"),
+    ("connect-standalone-gateway", "connect gateway"),
+    // No command: it only prints how network partitions are injected.
+    ("apply_net_admin", ""),
+    ("stress-cpu", "stress $1:broker --cpu"),
+    ("deploy-different-versions", "deploy multi-version"),
+    ("publish-message", "publish --partitionId 1"),
+    (
+        "await-message-correlation",
+        r#"verify instance-creation --awaitResult --bpmnProcessId oneReceiveMsgEvent --variables {"key":"0"}"#,
+    ),
+    ("await-processes-with-result", "verify instance-creation --awaitResult"),
+    ("capture-and-compare-status", "capture"),
+    ("start-many-instances", "verify instance-count --instanceCount $1:100 --timeoutInSec 300"),
+    ("complete-instance", "verify job-completion --jobType $1:benchmark-task"),
+    ("terminate-workers", "terminate worker --all"),
+    ("deploy-model", "deploy process"),
+    ("deploy-specific-model", "deploy process --processModelPath $1:"),
+    ("restart-leader", "restart broker --partitionId $1:1"),
+    ("terminate-leader", "terminate broker --partitionId $1:1"),
+    ("start-instance-on-partition", "verify instance-creation --partitionId $1:1"),
+    ("verify-instance-count", "verify instance-count --instanceCount $1:1"),
 ];
 
 #[derive(Debug, Args)]
@@ -57,11 +66,11 @@ pub(super) struct ScriptArgs {
     arguments: Vec<String>,
 }
 
-/// The name of a script in a path, when it is one that is known.
-fn known(path: &str) -> Option<&'static str> {
+/// The script's name, if the path names a known script.
+fn known(path: &str) -> Option<(&'static str, &'static str)> {
     let file = path.rsplit('/').next().unwrap_or(path);
     let stem = file.strip_suffix(".sh").unwrap_or(file);
-    NAMES.into_iter().find(|name| *name == stem)
+    SCRIPTS.into_iter().find(|(name, _)| *name == stem)
 }
 
 /// A command line of its own.
@@ -81,115 +90,62 @@ impl ScriptArgs {
         } else {
             0
         };
-        if known(&self.name) == Some("apply_net_admin") {
+        if let Some(("apply_net_admin", _)) = known(&self.name) {
             return super::network::check(context);
         }
-        for line in translate(&self.name, &self.arguments, partitions, context.has_capture()?)? {
-            let mut words: Vec<OsString> = context.own_globals();
-            words.extend(line.iter().map(OsString::from));
-            let line = Line::try_parse_from(words)
-                .map_err(|error| Failure::Usage(error.to_string().trim().to_owned()))?;
-            let connection = context.connection.with_flags_of(&line.connection);
-            Box::pin(line.args.run(&connection)).await?;
-        }
-        Ok(())
+        let captured = context.store()?.read().captured.is_some();
+        let line = translate(&self.name, &self.arguments, partitions, captured)?;
+        let words = context.own_globals().into_iter().chain(line.into_iter().map(OsString::from));
+        let line = Line::try_parse_from(words)
+            .map_err(|error| Failure::Usage(error.to_string().trim().to_owned()))?;
+        let connection = context.connection.with_flags_of(&line.connection);
+        Box::pin(line.args.run(&connection)).await
     }
 }
 
-/// The verbs that a script stands for, in order.
+/// The command line that replaces a script. Arguments after the script's own are appended.
 pub(super) fn translate(
     name: &str,
     arguments: &[String],
     partitions: u32,
     captured: bool,
-) -> Result<Vec<Vec<String>>, Failure> {
-    let script = known(name).ok_or_else(|| {
-        Failure::Usage(format!("unknown script {name}; there are {}", NAMES.join(", ")))
+) -> Result<Vec<String>, Failure> {
+    let (script, mut template) = known(name).ok_or_else(|| {
+        let names = SCRIPTS.map(|(name, _)| name).join(", ");
+        Failure::Usage(format!("unknown script {name}; there are {names}"))
     })?;
-    let at = |index: usize, otherwise: &'static str| {
-        let given = arguments.get(index).map(String::as_str).filter(|word| !word.is_empty());
-        given.unwrap_or(otherwise)
-    };
-    // Leader of 1 and of 3, or of 2 where there is no third: asked of the cluster, not assumed.
-    let other = partitions.clamp(2, 3).to_string();
-    let leaders =
-        ["--broker1PartitionId", "1", "--broker2PartitionId", other.as_str(), "--separate"];
-    let (own, lines): (usize, Vec<Vec<&str>>) = match script {
-        "verify-readiness" => (0, vec![vec!["verify", "readiness"]]),
-        "verify-steady-state" => {
-            (1, vec![vec!["verify", "steady-state", "--partitionId", at(0, "1")]])
-        }
-        "start-instance-on-partition-with-version" => {
-            let start = ["verify", "instance-creation", "--bpmnProcessId", "multiVersion"];
-            let which = ["--partitionId", at(0, "1"), "--version", at(1, "latest-deployed")];
-            (2, vec![[&start[..], &which[..]].concat()])
-        }
-        "terminate-partition" | "shutdown-gracefully-partition" => {
-            let verb = if script == "terminate-partition" { "terminate" } else { "restart" };
-            let broker = [verb, "broker", "--role", at(0, "LEADER"), "--partitionId", at(1, "1")];
-            (2, vec![broker.to_vec()])
-        }
-        "restart-leader" => (1, vec![vec!["restart", "broker", "--partitionId", at(0, "1")]]),
-        "terminate-leader" => (1, vec![vec!["terminate", "broker", "--partitionId", at(0, "1")]]),
-        "start-instance-on-partition" => {
-            (1, vec![vec!["verify", "instance-creation", "--partitionId", at(0, "1")]])
-        }
-        "verify-instance-count" => {
-            (1, vec![vec!["verify", "instance-count", "--instanceCount", at(0, "1")]])
-        }
-        "disconnect-leaders" => (0, vec![[&["disconnect", "brokers"][..], &leaders[..]].concat()]),
-        "disconnect-leaders-one-way" => {
-            let verb = ["disconnect", "brokers", "--one-direction"];
-            (0, vec![[&verb[..], &leaders[..]].concat()])
-        }
-        "connect-leaders" => (0, vec![vec!["connect", "brokers"]]),
-        "disconnect-standalone-gateway" => (0, vec![vec!["disconnect", "gateway", "--all"]]),
-        "connect-standalone-gateway" => (0, vec![vec!["connect", "gateway"]]),
-        "stress-cpu" => {
-            let what = if at(0, "broker") == "gateway" { "gateway" } else { "broker" };
-            (1, vec![vec!["stress", what, "--cpu"]])
-        }
+    // How many arguments are the script's own.
+    let mut own = 0;
+    match script {
+        "capture-and-compare-status" if captured => template = "verify unchanged",
         // Its arguments were a role and a partition, which it never used.
         "deploy-different-versions" => {
-            let unused = arguments.iter().take_while(|word| !word.starts_with('-')).count();
-            (unused, vec![vec!["deploy", "multi-version"]])
+            own = arguments.iter().take_while(|word| !word.starts_with('-')).count()
         }
-        "publish-message" => (0, vec![vec!["publish", "--partitionId", "1"]]),
-        "await-message-correlation" => {
-            let start = ["verify", "instance-creation", "--awaitResult", "--bpmnProcessId"];
-            (
-                0,
-                vec![
-                    [&start[..], &["oneReceiveMsgEvent", "--variables", r#"{"key": "0"}"#]]
-                        .concat(),
-                ],
-            )
+        "stress-cpu" if arguments.first().is_none_or(|it| it != "gateway") => {
+            (template, own) = ("stress broker --cpu", 1)
         }
-        "await-processes-with-result" => {
-            (0, vec![vec!["verify", "instance-creation", "--awaitResult"]])
-        }
-        "capture-and-compare-status" if captured => (0, vec![vec!["verify", "unchanged"]]),
-        "capture-and-compare-status" => (0, vec![vec!["capture"]]),
-        "start-many-instances" => {
-            let count = ["verify", "instance-count", "--instanceCount", at(0, "100")];
-            (1, vec![[&count[..], &["--timeoutInSec", "300"]].concat()])
-        }
-        "complete-instance" => {
-            let job = ["verify", "job-completion", "--jobType", at(0, "benchmark-task")];
-            (1, vec![job.to_vec()])
-        }
-        "terminate-workers" => (0, vec![vec!["terminate", "worker", "--all"]]),
-        "deploy-model" => (0, vec![vec!["deploy", "process"]]),
-        _ => (1, vec![vec!["deploy", "process", "--processModelPath", at(0, "")]]),
-    };
-    let more = arguments.get(own..).unwrap_or_default();
-    Ok(lines
-        .into_iter()
-        .map(|line| {
-            let words = line.into_iter().map(ToOwned::to_owned);
-            words.chain(more.iter().cloned()).collect()
-        })
-        .collect())
+        _ => {}
+    }
+    // Partitions 1 and 3, or 1 and 2 if there is no third.
+    let other = partitions.clamp(2, 3);
+    let leaders = format!("--broker1PartitionId 1 --broker2PartitionId {other} --separate");
+    let mut words = Vec::new();
+    for word in template.replace("$leaders", &leaders).split(' ') {
+        let (index, default) = match word.split_once(':') {
+            Some(("$1", default)) => (0, default),
+            Some(("$2", default)) => (1, default),
+            _ => {
+                words.push(word.to_owned());
+                continue;
+            }
+        };
+        own = index + 1;
+        let given = arguments.get(index).filter(|word| !word.is_empty());
+        words.push(given.map_or(default, String::as_str).to_owned());
+    }
+    words.extend(arguments.iter().skip(own).cloned());
+    Ok(words)
 }
 
 #[cfg(test)]
@@ -198,14 +154,13 @@ mod tests {
 
     fn lines(name: &str, arguments: &[&str]) -> Vec<String> {
         let arguments: Vec<String> = arguments.iter().map(|word| (*word).to_owned()).collect();
-        let lines = translate(name, &arguments, 3, false).unwrap();
-        lines.iter().map(|line| line.join(" ")).collect()
+        vec![translate(name, &arguments, 3, false).unwrap().join(" ")]
     }
 
     #[test]
     fn scripts_are_known_with_and_without_folder_and_ending() {
         for path in ["scripts/verify-readiness.sh", "verify-readiness.sh", "verify-readiness"] {
-            assert_eq!(known(path), Some("verify-readiness"));
+            assert_eq!(known(path).map(|(name, _)| name), Some("verify-readiness"));
         }
         assert!(translate("rm.sh", &[], 3, false).is_err());
     }
@@ -230,20 +185,19 @@ mod tests {
 
     #[test]
     fn every_script_is_a_line_that_parses() {
-        for name in NAMES.into_iter().filter(|name| *name != "apply_net_admin") {
-            for line in translate(name, &[], 3, true).unwrap() {
-                if let Err(error) = Line::try_parse_from(&line) {
-                    panic!("{name}: {line:?}: {error}");
-                }
+        for (name, _) in SCRIPTS.into_iter().filter(|(name, _)| *name != "apply_net_admin") {
+            let line = translate(name, &[], 3, true).unwrap();
+            if let Err(error) = Line::try_parse_from(&line) {
+                panic!("{name}: {line:?}: {error}");
             }
         }
     }
 
     #[test]
     fn leaders_are_those_that_there_are() {
-        let line = translate("disconnect-leaders.sh", &[], 2, false).unwrap().concat().join(" ");
+        let line = translate("disconnect-leaders.sh", &[], 2, false).unwrap().join(" ");
         assert!(line.contains("--broker2PartitionId 2"), "{line}");
-        let line = translate("disconnect-leaders.sh", &[], 12, false).unwrap().concat().join(" ");
+        let line = translate("disconnect-leaders.sh", &[], 12, false).unwrap().join(" ");
         assert!(line.contains("--broker2PartitionId 3"), "{line}");
     }
 }

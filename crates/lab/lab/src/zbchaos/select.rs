@@ -1,16 +1,17 @@
-//! Which node is meant: by its number, or by what it is to a partition.
+//! Selects a node by id, or by its role for a partition.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use skep_client::proto::TopologyResponse;
 use skep_terminal::failure::Failure;
 
-use super::context::{Context, LOOK_PAUSE};
-use super::target::Target;
+use super::context::{Context, POLL_INTERVAL};
+use crate::retry::{Attempt, retry};
+use crate::target::Target;
 
-/// How long a partition may be without a node in the wanted role: an election takes less.
+/// Timeout for a node to take the requested role: longer than an election.
 const ROLE_MAX: Duration = Duration::from_secs(30);
 
 /// The role of a broker in a partition.
@@ -32,19 +33,19 @@ impl Role {
     }
 }
 
-/// A replica, as others see it.
+/// A replica, as the topology reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Replica {
     pub(super) role: Role,
     pub(super) health: &'static str,
 }
 
-/// Who holds what in which role.
+/// Replicas and their roles, by broker.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Topology {
     pub(super) partitions: u32,
     pub(super) replication_factor: u32,
-    /// Broker, and what it holds.
+    /// The replicas of each broker.
     pub(super) brokers: BTreeMap<u32, BTreeMap<u32, Replica>>,
 }
 
@@ -76,7 +77,7 @@ impl Topology {
         }
     }
 
-    /// A partition that is there, or an error.
+    /// Fails unless the partition exists.
     pub(super) fn known(&self, partition: u32) -> Result<u32, Failure> {
         if partition > self.partitions {
             return Err(Failure::Usage(format!(
@@ -99,15 +100,14 @@ impl Topology {
         self.brokers.iter().rfind(|(_, held)| has(held)).map(|(id, _)| *id)
     }
 
-    /// Partition and who leads it.
+    /// The leader of each partition.
     pub(super) fn leaders(&self) -> BTreeMap<u32, u32> {
         let led = (1..=self.partitions)
             .filter_map(|partition| Some((partition, self.broker(Role::Leader, partition)?)));
         led.collect()
     }
 
-    /// What is wrong: a partition without a healthy leader, or with replicas that are not there or
-    /// not well.
+    /// The problems: partitions without a healthy leader, or with missing or unhealthy replicas.
     pub(super) fn wrong(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for partition in 1..=self.partitions {
@@ -163,73 +163,62 @@ pub(super) struct BrokerChoice {
 impl BrokerChoice {
     /// Its node id.
     pub(super) async fn id(&self, context: &Context) -> Result<u32, Failure> {
-        Wanted::new(self.node, self.role, self.partition).find(context).await
+        BrokerSelector::new(self.node, self.role, self.partition).find(context).await
     }
 
-    /// The name of its node in the folder of the cluster.
+    /// Its node name in a local cluster.
     pub(super) async fn node(&self, context: &Context) -> Result<String, Failure> {
-        Wanted::new(self.node, self.role, self.partition).node(context).await
+        BrokerSelector::new(self.node, self.role, self.partition).node(context).await
     }
 }
 
-/// A broker, as it was asked for.
+/// A broker, as selected on the command line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum BrokerSelector {
     Node(u32),
     Role(Role, u32),
 }
 
-impl Wanted {
-    /// A number below 0 stands for none, as in the original.
+impl BrokerSelector {
+    /// A negative id means none, as in zbchaos.
     pub(super) fn new(node: i64, role: Role, partition: u32) -> Self {
         u32::try_from(node).map_or(Self::Role(role, partition), Self::Node)
     }
 
-    /// Its id, found out now; waits for an election that is under way.
+    /// Resolves the broker's id, waiting for an election in progress.
     pub(super) async fn find(self, context: &Context) -> Result<u32, Failure> {
         let (role, partition) = match self {
             Self::Node(id) => return Ok(id),
             Self::Role(role, partition) => (role, partition),
         };
-        let began = Instant::now();
-        loop {
-            match context.topology().await {
-                Ok(topology) => {
-                    if let Some(id) = topology.broker(role, topology.known(partition)?) {
-                        return Ok(id);
-                    }
-                }
-                Err(error) if error.is_access_error() || began.elapsed() > ROLE_MAX => {
-                    return Err(error);
-                }
-                Err(_) => {}
-            }
-            if began.elapsed() > ROLE_MAX {
-                return Err(Failure::guided(
-                    4,
-                    format!("no broker is {} of partition {partition}", role.name()),
-                    "See `skep zbchaos topology`.",
-                ));
-            }
-            tokio::time::sleep(LOOK_PAUSE).await;
-        }
+        retry(ROLE_MAX, POLL_INTERVAL, async || {
+            let topology = match context.topology().await {
+                Ok(topology) => topology,
+                Err(failure) => return Attempt::unless_denied(Err(failure)),
+            };
+            let found = topology.broker(role, topology.known(partition)?);
+            let message = format!("no broker is {} of partition {partition}", role.name());
+            let missing = Failure::guided(4, message, "See `skep zbchaos topology`.");
+            Ok(found.map_or(Attempt::Retry(missing), Attempt::Done))
+        })
+        .await
     }
 
-    /// The name of its node in the folder of the cluster.
+    /// Its node name in a local cluster.
     pub(super) async fn node(self, context: &Context) -> Result<String, Failure> {
         let id = self.find(context).await?;
         let name = broker_name(id);
         match &context.target {
-            Target::Folder(_) => _ = context.target.cluster()?.node(&name)?,
+            Target::Local(_) => _ = context.target.cluster()?.node(&name)?,
             Target::Kubernetes(release) => _ = release.broker(id)?,
-            // The node itself says whether there is one.
-            Target::Addresses(..) => {}
+            // Only the node itself can tell whether it exists.
+            Target::Remote(..) => {}
         }
         Ok(name)
     }
 }
 
-/// What the node of a broker is called.
+/// A broker's node name.
 pub(super) fn broker_name(id: u32) -> String {
     format!("broker-{id}")
 }

@@ -1,4 +1,4 @@
-//! `zbchaos stress`: load on the machine of a node, for a while. It ends by itself.
+//! `zbchaos stress`: generates load on a node's machine for a limited time.
 
 use std::time::Duration;
 
@@ -15,16 +15,16 @@ use crate::cluster::routes::wait_until;
 /// Longest stress, seconds.
 const SECONDS_MAX: u64 = 3_600;
 
-/// Threads that use memory, as in the original.
+/// Threads that use memory, the same as in zbchaos.
 const MEMORY_THREADS: u32 = 2;
 
 /// Threads that write.
 const IO_THREADS: u32 = 8;
 
-/// Threads for each processor.
+/// Threads per CPU.
 const THREADS_PER_PROCESSOR: usize = 4;
 
-/// What the process prints, in the folder of the cluster.
+/// The process's log, in the cluster's folder.
 const LOG: &str = "stress.log";
 
 /// The resources to stress.
@@ -101,7 +101,7 @@ impl StressCommand {
     }
 }
 
-/// Starts the load, and sees that it is there.
+/// Starts the load and verifies that it is running.
 fn put(context: &Context, node: &str, kind: &KindArgs, seconds: u64) -> Result<(), Failure> {
     let cluster = context.target.cluster()?;
     let folder = context.target.folder()?;
@@ -137,10 +137,10 @@ fn put(context: &Context, node: &str, kind: &KindArgs, seconds: u64) -> Result<(
         let tasks = std::fs::read_dir(format!("/proc/{}/task", process.pid));
         Ok(tasks.is_ok_and(|tasks| tasks.count() > threads))
     })?;
-    context.say.verbose(&format!(
+    context.debug(&format!(
         "{threads} threads for {:?}, process {}",
         Duration::from_secs(seconds),
         process.pid
     ))?;
-    context.say.line(&format!("Put stress on {node}"))
+    context.info(&format!("Put stress on {node}"))
 }

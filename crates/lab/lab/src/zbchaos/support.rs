@@ -12,6 +12,7 @@ use super::exporting::ExportingCommand;
 use super::lifecycle::{RestartCommand, TerminateCommand};
 use super::script::{Line, translate};
 use super::verify::VerifyCommand;
+use crate::experiments;
 
 /// The error of a command that cannot work on Kubernetes.
 pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
@@ -33,7 +34,7 @@ pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
             "verify fenced",
             ("it starts stopped brokers", "Read the logs of the removed brokers' pods."),
         ),
-        Verb::Backup(BackupCommand::Setup(_)) => (
+        Verb::Backup(BackupCommand::Setup) => (
             "backup setup",
             ("Helm owns the brokers' settings", "Configure backups in the chart's values."),
         ),
@@ -41,7 +42,7 @@ pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
             "backup restore",
             ("it has no access to the volumes", "Restore with the chart's restore.backupId."),
         ),
-        Verb::Exporting(ExportingCommand::Setup(_) | ExportingCommand::Remove(_)) => (
+        Verb::Exporting(ExportingCommand::Setup | ExportingCommand::Remove) => (
             "exporting setup|remove",
             ("Helm owns the brokers' settings", "Configure exporters in the chart's values."),
         ),
@@ -67,29 +68,23 @@ pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
 
 /// Why an experiment cannot run on Kubernetes. A step that cannot be parsed here fails when it runs.
 pub(crate) fn kubernetes_obstacle(experiment: &Value) -> Option<String> {
-    let steps = |place| experiment.pointer(place).and_then(Value::as_array).into_iter().flatten();
-    let places = ["/steady-state-hypothesis/probes", "/method", "/rollbacks"];
-    places.into_iter().flat_map(steps).find_map(|step| {
+    skep_chaos::activities(experiment).find_map(|(_, step)| {
         let path = step["provider"]["path"].as_str()?;
-        let arguments = step["provider"]["arguments"].as_array().into_iter().flatten();
-        let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let words: Vec<String> = arguments.map(word).collect();
-        let lines = match (path.rsplit('/').next(), words.as_slice()) {
+        let words = experiments::arguments(&step["provider"]);
+        let line = match (path.rsplit('/').next(), words.as_slice()) {
             (Some("zbchaos"), [verb, script, rest @ ..]) if verb == "script" => {
                 translate(script, rest, 0, false).ok()?
             }
-            (Some("zbchaos"), _) => vec![words],
+            (Some("zbchaos"), _) => words,
             _ => translate(path, &words, 0, false).ok()?,
         };
-        let refused = |words| refusal(&Line::try_parse_from(words).ok()?.args.verb);
-        lines.into_iter().find_map(refused).map(|failure| failure.text())
+        Some(refusal(&Line::try_parse_from(line).ok()?.args.verb)?.text())
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::experiments;
 
     #[test]
     fn experiments_are_skipped_for_their_commands_and_scripts() {

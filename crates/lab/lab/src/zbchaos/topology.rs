@@ -1,47 +1,31 @@
 //! `zbchaos brokers`, `topology`, `version`.
 
-use clap::Args;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
 use super::select::{Topology, broker_name};
-use super::target::Target;
 use crate::cluster::layout::NodeKind;
+use crate::target::Target;
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos brokers")]
-pub(super) struct BrokersArgs {}
-
-impl BrokersArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let names: Vec<String> = match &context.target {
-            Target::Folder(_) => {
-                let cluster = context.target.cluster()?;
-                cluster.of_kind(NodeKind::Broker).map(|node| node.name.clone()).collect()
-            }
-            Target::Kubernetes(release) => {
-                release.pods(NodeKind::Broker)?.into_iter().map(|pod| pod.name).collect()
-            }
-            Target::Addresses(..) => {
-                context.topology().await?.brokers.keys().map(|id| broker_name(*id)).collect()
-            }
-        };
-        names.iter().try_for_each(|name| context.say.line(name))
-    }
+pub(super) async fn brokers(context: &Context) -> Result<(), Failure> {
+    let names: Vec<String> = match &context.target {
+        Target::Local(_) => context.target.cluster()?.names(NodeKind::Broker),
+        Target::Kubernetes(release) => {
+            release.pods(NodeKind::Broker)?.into_iter().map(|pod| pod.name).collect()
+        }
+        Target::Remote(..) => {
+            context.topology().await?.brokers.keys().map(|id| broker_name(*id)).collect()
+        }
+    };
+    names.iter().try_for_each(|name| context.info(name))
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos topology")]
-pub(super) struct TopologyArgs {}
-
-impl TopologyArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let topology = context.topology().await?;
-        table(&topology).iter().try_for_each(|line| context.say.line(line))
-    }
+pub(super) async fn topology(context: &Context) -> Result<(), Failure> {
+    let topology = context.topology().await?;
+    table(&topology).iter().try_for_each(|line| context.info(line))
 }
 
-/// Least width of a column.
+/// Minimum column width.
 const COLUMN_MIN: usize = 10;
 
 /// The table: a row for each broker, a column for each partition.
@@ -70,14 +54,8 @@ pub(super) fn table(topology: &Topology) -> Vec<String> {
         .collect()
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos version")]
-pub(super) struct VersionArgs {}
-
-impl VersionArgs {
-    pub(super) fn run(self, context: &Context) -> Result<(), Failure> {
-        let commit = option_env!("SKEP_COMMIT").unwrap_or("unknown");
-        let commit: String = commit.chars().take(8).collect();
-        context.say.line(&format!("zbchaos {} (commit: {commit})", env!("CARGO_PKG_VERSION")))
-    }
+pub(super) fn version(context: &Context) -> Result<(), Failure> {
+    let commit = option_env!("SKEP_COMMIT").unwrap_or("unknown");
+    let commit: String = commit.chars().take(8).collect();
+    context.info(&format!("zbchaos {} (commit: {commit})", env!("CARGO_PKG_VERSION")))
 }

@@ -1,5 +1,4 @@
-//! `zbchaos disconnect view` and `connect view`: the view of a broker gets nothing from the log for a while, and the
-//! broker goes on.
+//! `zbchaos disconnect view` and `connect view`: cuts a broker's view off from the log while the broker keeps running.
 
 use std::time::Duration;
 
@@ -9,11 +8,10 @@ use skep_terminal::duration;
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
-use super::faults::Faults;
 use super::select::BrokerChoice;
-use crate::cluster::faults::millis;
+use crate::cluster::faults::{Which, millis};
 
-/// What the fault is called, so that it can be ended.
+/// The fault's id, for clearing it.
 const ID: &str = "zbchaos-view";
 
 #[derive(Debug, Args)]
@@ -36,23 +34,17 @@ impl DisconnectView {
             id: Some(ID.to_owned()),
             ..FaultSpec::new(FaultKind::ViewOutage, millis(self.ttl))
         };
-        Faults::of(context)?.add_at(&broker, &spec)?;
-        context.say.line(&format!("Disconnect the view of {broker} from its log"))
+        context.faults()?.add(Some(&broker), &spec)?;
+        context.info(&format!("Disconnect the view of {broker} from its log"))
     }
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos connect view")]
-pub(super) struct ConnectView {}
-
-impl ConnectView {
-    pub(super) fn run(&self, context: &Context) -> Result<(), Failure> {
-        let ended = Faults::of(context)?.clear(ID)?;
-        if ended.is_empty() {
-            return context.say.line("Every view was connected already.");
-        }
-        ended.iter().try_for_each(|fault| {
-            context.say.line(&format!("Connected the view of {} again.", fault.node))
-        })
+pub(super) fn connect(context: &Context) -> Result<(), Failure> {
+    let ended = context.faults()?.clear(&Which::Id(ID.to_owned()))?;
+    if ended.is_empty() {
+        return context.info("Every view was connected already.");
     }
+    ended
+        .iter()
+        .try_for_each(|fault| context.info(&format!("Connected the view of {} again.", fault.node)))
 }

@@ -1,15 +1,14 @@
-//! Activities: probes and actions.
+//! Validation of activities: probes and actions.
 
 use serde_json::Value;
 
 use super::Check;
-use crate::options::Judging;
 use crate::provider::process;
 use crate::python;
 use crate::template::only_placeholder;
 use crate::tolerance::check::check as check_tolerance;
 
-/// Modules that are known well enough to say what they are for.
+/// Well-known Python extension modules and their purpose.
 const KNOWN_MODULES: [(&str, &str); 6] = [
     ("chaosk8s", "Kubernetes"),
     ("chaosaws", "AWS"),
@@ -20,7 +19,7 @@ const KNOWN_MODULES: [(&str, &str); 6] = [
 ];
 
 impl Check<'_> {
-    /// Checks an activity, or a reference to one. Stops at what makes the rest meaningless.
+    /// Validates an activity or a reference to one. Stops at the first error that makes further checks meaningless.
     pub(super) fn activity(&mut self, activity: &Value, path: &str) {
         let Some(map) = activity.as_object().filter(|map| !map.is_empty()) else {
             return self.error(path, "empty activity is no activity");
@@ -32,16 +31,12 @@ impl Check<'_> {
             return;
         }
         self.kind(activity, path);
-        let text = |key: &str| map.get(key).filter(|value| python::truth(value));
-        if text("name").is_none() {
+        if !python::truth(&activity["name"]) {
             self.error(path, "an activity must have a name");
         }
-        if map
-            .get("timeout")
-            .is_some_and(|value| !(value.is_number() || value.is_boolean() || value.is_null()))
-        {
+        if !matches!(activity["timeout"], Value::Number(_) | Value::Bool(_) | Value::Null) {
             self.error(&format!("{path}/timeout"), "activity timeout must be a number");
-        } else if self.judging == Judging::Strict && map.contains_key("timeout") {
+        } else if self.strict() && map.contains_key("timeout") {
             let message = "an activity's timeout is ignored; set it in the provider";
             self.warning(&format!("{path}/timeout"), message);
         }
@@ -65,10 +60,7 @@ impl Check<'_> {
 
     fn pauses(&mut self, activity: &Value, path: &str) {
         for when in ["before", "after"] {
-            let Some(pause) = activity.get("pauses").and_then(|pauses| pauses.get(when)) else {
-                continue;
-            };
-            let fits = match pause {
+            let fits = match &activity["pauses"][when] {
                 Value::String(text) => text.starts_with("${") && text.ends_with('}'),
                 Value::Number(number) => {
                     !self.strict() || number.as_f64().is_some_and(|pause| pause >= 0.0)
@@ -91,36 +83,35 @@ impl Check<'_> {
             return self.error(path, "an activity requires a provider");
         };
         let path = format!("{path}/provider");
-        match provider.get("type").filter(|value| python::truth(value)) {
-            None => self.error(&path, "a provider must have a type"),
-            Some(kind) => match kind.as_str() {
-                Some("process") => self.process(activity, provider, &path),
-                Some("http") => self.http(provider, &path),
-                Some("python") => self.python(activity, provider, &path),
-                _ => {
-                    let message = format!("unknown provider type '{}'", python::text(kind));
-                    self.error(&format!("{path}/type"), message);
-                }
-            },
+        let kind = &provider["type"];
+        match kind.as_str() {
+            Some("process") => self.process(activity, provider, &path),
+            Some("http") => self.http(provider, &path),
+            Some("python") => self.python(activity, provider, &path),
+            _ if !python::truth(kind) => self.error(&path, "a provider must have a type"),
+            _ => {
+                let message = format!("unknown provider type '{}'", python::text(kind));
+                self.error(&format!("{path}/type"), message);
+            }
         }
     }
 
     fn process(&mut self, activity: &Value, provider: &Value, at: &str) {
-        let path = provider.get("path").and_then(Value::as_str).unwrap_or("");
+        let path = provider["path"].as_str().unwrap_or("");
         if path.is_empty() {
             return self.error(at, "a process activity must have a path");
         }
-        // The original looks for `~/file` when it runs it, but not here.
+        // The Chaos Toolkit expands `~/file` when running, but not when validating.
         let found = self.programs.resolve(path).is_some()
             || process::which(path).is_some()
             || (self.strict() && process::which(&process::expand_user(path)).is_some());
         if !found {
-            let name = python::text(activity.get("name").unwrap_or(&Value::Null));
+            let name = python::text(&activity["name"]);
             let message = format!("path '{path}' cannot be found, in activity '{name}'");
             self.error(&format!("{at}/path"), message);
         }
         if self.strict() {
-            let timeout = provider.get("timeout").unwrap_or(&Value::Null);
+            let timeout = &provider["timeout"];
             if !timeout.is_null() && process::seconds(timeout).is_none() {
                 let message = "the timeout of a process must be a number of seconds";
                 self.error(&format!("{at}/timeout"), message);
@@ -129,7 +120,7 @@ impl Check<'_> {
     }
 
     fn http(&mut self, provider: &Value, at: &str) {
-        if !provider.get("url").is_some_and(python::truth) {
+        if !python::truth(&provider["url"]) {
             self.error(at, "a HTTP activity must have a URL");
         }
         if provider.get("headers").is_some_and(|value| python::truth(value) && !value.is_object()) {
@@ -138,11 +129,11 @@ impl Check<'_> {
         }
     }
 
-    /// There is no Python here.
+    /// Python providers are not supported.
     fn python(&mut self, activity: &Value, provider: &Value, at: &str) {
-        let text = |key: &str| provider.get(key).and_then(Value::as_str).unwrap_or("?");
+        let text = |key: &str| provider[key].as_str().unwrap_or("?");
         let (module, function) = (text("module"), text("func"));
-        let name = python::text(activity.get("name").unwrap_or(&Value::Null));
+        let name = python::text(&activity["name"]);
         let package = module.split('.').next().unwrap_or(module);
         let known = KNOWN_MODULES
             .iter()
@@ -163,28 +154,24 @@ impl Check<'_> {
         if let Some((below, message)) = check_tolerance(tolerance) {
             return self.error(&format!("{at}{below}"), message);
         }
-        let kind = tolerance.get("type").and_then(Value::as_str);
+        let kind = tolerance["type"].as_str();
         if kind == Some("probe") {
             self.activity(tolerance, &at);
-            let arguments = tolerance.get("provider").and_then(|p| p.get("arguments"));
-            if self.strict() && !arguments.is_some_and(Value::is_object) {
+            if self.strict() && !tolerance["provider"]["arguments"].is_object() {
                 let message = "the probe of a tolerance gets the result as an argument called \
                                `value`: its provider needs `arguments`, a map which may be empty";
                 self.error(&format!("{at}/provider"), message);
             }
             return;
         }
-        if self.strict() && gives_a_map(probe) {
+        if self.strict() && matches!(probe["provider"]["type"].as_str(), Some("process" | "http")) {
             self.never_met(tolerance, kind, &at);
         }
     }
 
-    /// What a result of a process or an HTTP call, a map, is never compared with.
+    /// Reports a tolerance that can never match the map that a process or an HTTP call returns.
     fn never_met(&mut self, tolerance: &Value, kind: Option<&str>, at: &str) {
-        let targeted = tolerance
-            .get("target")
-            .and_then(Value::as_str)
-            .is_some_and(|target| !target.is_empty());
+        let targeted = tolerance["target"].as_str().is_some_and(|target| !target.is_empty());
         let parts = "`status`, `stdout`, `stderr` of a process, `status`, `headers`, `body` of an \
                      HTTP call";
         match (tolerance, kind) {
@@ -206,9 +193,4 @@ impl Check<'_> {
             _ => {}
         }
     }
-}
-
-fn gives_a_map(probe: &Value) -> bool {
-    let kind = probe.get("provider").and_then(|p| p.get("type")).and_then(Value::as_str);
-    matches!(kind, Some("process" | "http"))
 }

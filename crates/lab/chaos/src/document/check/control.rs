@@ -1,8 +1,9 @@
-//! Controls: hooks in Python around every part of a run. There is no Python here.
+//! Validation of controls, the Chaos Toolkit's Python hooks, which are not supported.
 
 use serde_json::Value;
 
 use super::Check;
+use crate::document::{activities, items};
 use crate::python;
 
 impl Check<'_> {
@@ -12,12 +13,12 @@ impl Check<'_> {
         let named: Vec<&str> = controls
             .iter()
             .filter(|(_, control)| control.get("ref").is_none())
-            .filter_map(|(_, control)| control.get("name").and_then(Value::as_str))
+            .filter_map(|(_, control)| control["name"].as_str())
             .collect();
         for (path, control) in &controls {
-            let reference = control.get("ref").and_then(Value::as_str);
+            let reference = control["ref"].as_str();
             if reference.is_some_and(|reference| !named.contains(&reference)) {
-                // The braces are the original's.
+                // The Chaos Toolkit prints these braces too.
                 self.error(path, "Control reference '{}' declaration cannot be found");
             }
             let Some(name) = control.get("name") else {
@@ -35,14 +36,14 @@ impl Check<'_> {
                     format!("Control '{name}' scope property must be 'before' or 'after' only");
                 self.error(&format!("{path}/scope"), message);
             }
-            if provider.get("type").and_then(Value::as_str) == Some("python") {
+            if provider["type"].as_str() == Some("python") {
                 self.python_control(&name, provider, path);
             }
         }
     }
 
     fn python_control(&mut self, name: &str, provider: &Value, path: &str) {
-        let module = provider.get("module").and_then(Value::as_str).unwrap_or("");
+        let module = provider["module"].as_str().unwrap_or("");
         if module.is_empty() {
             return self.error(path, format!("Control '{name}' must have a module path"));
         }
@@ -61,19 +62,14 @@ impl Check<'_> {
     }
 }
 
-/// Every control with the path to it.
-fn all_controls(experiment: &Value) -> Vec<(String, Value)> {
+/// Every control with its path in the document.
+fn all_controls(experiment: &Value) -> Vec<(String, &Value)> {
+    let hypothesis = &experiment["steady-state-hypothesis"];
+    let owners = [(String::new(), experiment), ("/steady-state-hypothesis".to_owned(), hypothesis)];
     let mut all = Vec::new();
-    let mut add = |path: &str, of: Option<&Value>| {
-        let controls = of.and_then(|of| of.get("controls")).and_then(Value::as_array);
-        for (index, control) in controls.into_iter().flatten().enumerate() {
-            all.push((format!("{path}/controls/{index}"), control.clone()));
-        }
-    };
-    add("", Some(experiment));
-    add("/steady-state-hypothesis", experiment.get("steady-state-hypothesis"));
-    for (path, activity) in super::super::activities(experiment) {
-        add(&path, Some(activity));
+    for (path, owner) in owners.into_iter().chain(activities(experiment)) {
+        let controls = items(&owner["controls"]).iter().enumerate();
+        all.extend(controls.map(|(index, control)| (format!("{path}/controls/{index}"), control)));
     }
     all
 }

@@ -1,5 +1,5 @@
-//! Whether an experiment is one: what the Chaos Toolkit finds, in its words and its order, and strictly also
-//! what it overlooks. All of it is found, not only the first.
+//! Experiment validation, with the Chaos Toolkit's messages in its order. Strict mode adds checks that it lacks. All
+//! findings are reported, not only the first.
 
 mod activity;
 mod control;
@@ -8,31 +8,31 @@ use serde_json::Value;
 
 use super::{Document, Finding};
 use crate::configuration;
-use crate::options::{Judging, Variables};
+use crate::options::{HypothesisStrategy, Mode, RollbackStrategy, Variables};
 use crate::program::Programs;
 
-/// What a check needs to know.
+/// The state of one validation.
 pub(crate) struct Check<'a> {
     pub(crate) document: &'a Document,
-    pub(crate) judging: Judging,
+    pub(crate) mode: Mode,
     pub(crate) programs: &'a dyn Programs,
     pub(crate) findings: Vec<Finding>,
 }
 
-/// Everything that is wrong with an experiment. With [`Judging::Compat`] only what the Chaos Toolkit looks at.
+/// Everything that is wrong with an experiment. With [`Mode::Compat`] only what the Chaos Toolkit looks at.
 pub(crate) fn check(
     document: &Document,
-    judging: Judging,
+    mode: Mode,
     programs: &dyn Programs,
     variables: &Variables,
 ) -> Vec<Finding> {
-    let mut check = Check { document, judging, programs, findings: Vec::new() };
+    let mut check = Check { document, mode, programs, findings: Vec::new() };
     if document.value.as_object().is_none_or(serde_json::Map::is_empty) {
         check.error("", "an empty experiment is not an experiment");
         return check.findings;
     }
     check.head();
-    check.findings.extend(configuration::check(document, judging, variables));
+    check.findings.extend(configuration::check(document, mode, variables));
     if check.strict() {
         check.dynamic_configuration();
     }
@@ -45,9 +45,9 @@ pub(crate) fn check(
     check.findings
 }
 
-impl Check<'_> {
+impl<'a> Check<'a> {
     pub(crate) fn strict(&self) -> bool {
-        self.judging == Judging::Strict
+        self.mode == Mode::Strict
     }
 
     pub(crate) fn error(&mut self, path: &str, message: impl Into<String>) {
@@ -59,16 +59,13 @@ impl Check<'_> {
         self.findings.push(finding);
     }
 
-    /// The items of a list at the top of the document.
-    fn list(&mut self, name: &str) -> Vec<Value> {
-        match self.document.value.get(name) {
-            Some(Value::Array(items)) => items.clone(),
-            None | Some(Value::Null) => Vec::new(),
-            Some(_) => {
-                self.error(&format!("/{name}"), format!("`{name}` must be a list"));
-                Vec::new()
-            }
+    /// The items of a top-level list.
+    fn list(&mut self, name: &str) -> &'a [Value] {
+        let list = &self.document.value[name];
+        if !list.is_array() && !list.is_null() {
+            self.error(&format!("/{name}"), format!("`{name}` must be a list"));
         }
+        super::items(list)
     }
 
     fn head(&mut self) {
@@ -88,7 +85,7 @@ impl Check<'_> {
             }
         }
         for (index, extension) in self.list("extensions").iter().enumerate() {
-            let name = extension.get("name").and_then(Value::as_str);
+            let name = extension["name"].as_str();
             if name.is_none_or(|name| name.trim().is_empty()) {
                 let path = format!("/extensions/{index}");
                 self.error(&path, "All extensions require a non-empty name");
@@ -102,11 +99,10 @@ impl Check<'_> {
     }
 
     fn dynamic_configuration(&mut self) {
-        let Some(map) = self.document.value.get("configuration").and_then(Value::as_object) else {
-            return;
-        };
-        for (key, probe) in configuration::dynamic(map) {
-            self.activity(&probe, &format!("/configuration/{key}"));
+        for (key, value) in self.document.value["configuration"].as_object().into_iter().flatten() {
+            if value["type"] == "probe" {
+                self.activity(value, &format!("/configuration/{key}"));
+            }
         }
     }
 
@@ -114,7 +110,7 @@ impl Check<'_> {
         let at = "/steady-state-hypothesis";
         let hypothesis = match self.document.value.get("steady-state-hypothesis") {
             None | Some(Value::Null) => return,
-            Some(Value::Object(map)) => map.clone(),
+            Some(Value::Object(map)) => map,
             Some(_) => return self.error(at, "the steady state hypothesis must be a map"),
         };
         if hypothesis.get("title").and_then(Value::as_str).is_none_or(str::is_empty) {
@@ -122,7 +118,7 @@ impl Check<'_> {
         }
         let probes = match hypothesis.get("probes") {
             None | Some(Value::Null) => return,
-            Some(Value::Array(probes)) => probes.clone(),
+            Some(Value::Array(probes)) => probes,
             Some(_) => return self.error(&format!("{at}/probes"), "`probes` must be a list"),
         };
         for (index, probe) in probes.iter().enumerate() {
@@ -135,7 +131,7 @@ impl Check<'_> {
                 None => self.error(&path, "hypothesis probe must have a tolerance entry"),
                 Some(tolerance) => self.tolerance(probe, tolerance, &path),
             }
-            if self.strict() && probe.get("type").and_then(Value::as_str) == Some("action") {
+            if self.strict() && probe["type"].as_str() == Some("action") {
                 self.error(&path, "the steady state hypothesis is made of probes, not actions");
             }
             self.reference(probe, &path);
@@ -144,7 +140,7 @@ impl Check<'_> {
 
     fn method(&mut self) {
         if self.document.value.get("method").is_none_or(Value::is_null) {
-            // The space at the end is the original's.
+            // The Chaos Toolkit prints the trailing space too.
             return self.error(
                 "",
                 "an experiment requires a method, which can be empty for only checking steady \
@@ -154,12 +150,8 @@ impl Check<'_> {
         for (index, activity) in self.list("method").iter().enumerate() {
             let path = format!("/method/{index}");
             self.activity(activity, &path);
-            if let Some(name) = activity.get("ref").and_then(Value::as_str)
-                && !name.is_empty()
-                && self.referenced(name).is_none()
-            {
-                let message = missing_reference(name);
-                self.error(&format!("{path}/ref"), message);
+            if activity["ref"] != "" {
+                self.resolve(activity, &path);
             }
             self.judged_tolerance(activity, &path);
         }
@@ -174,47 +166,40 @@ impl Check<'_> {
         }
     }
 
-    /// Tolerances outside of the hypothesis only count when judging strictly.
+    /// Tolerances outside the hypothesis count only in strict mode.
     fn judged_tolerance(&mut self, activity: &Value, path: &str) {
         if let Some(tolerance) = activity.get("tolerance").filter(|_| self.strict()) {
             self.tolerance(activity, tolerance, path);
         }
     }
 
-    /// References that the original does not look at.
+    /// Checks a reference outside the method, which the Chaos Toolkit does not.
     fn reference(&mut self, activity: &Value, path: &str) {
-        if let Some(name) = activity.get("ref").and_then(Value::as_str)
-            && self.strict()
-            && self.referenced(name).is_none()
+        if self.strict() {
+            self.resolve(activity, path);
+        }
+    }
+
+    fn resolve(&mut self, activity: &Value, path: &str) {
+        if let Some(name) = activity["ref"].as_str()
+            && super::referenced(&self.document.value, name).is_none()
         {
-            let message = missing_reference(name);
+            let message =
+                format!("referenced activity '{name}' could not be found in the experiment");
             self.error(&format!("{path}/ref"), message);
         }
     }
 
-    /// The activity that has a name: of the method, or of the hypothesis, which wins.
-    fn referenced(&self, name: &str) -> Option<&Value> {
-        super::referenced(&self.document.value, name)
-    }
-
-    /// Strategies in the file, which the original ends with a stack trace for.
+    /// Validates the strategies in the file. The Chaos Toolkit crashes on invalid ones.
     fn runtime(&mut self) {
         if !self.strict() {
             return;
         }
-        let strategy = |part: &str| {
-            let strategy = self.document.value.get("runtime")?.get(part)?.get("strategy")?;
-            Some(strategy.as_str().unwrap_or("").to_owned())
-        };
-        let (hypothesis, rollbacks) = (strategy("hypothesis"), strategy("rollbacks"));
-        if let Some(Err(message)) =
-            hypothesis.map(|text| text.parse::<crate::options::HypothesisStrategy>())
-        {
+        let experiment = &self.document.value;
+        if let Err(message) = super::strategy::<HypothesisStrategy>(experiment, "hypothesis") {
             self.error("/runtime/hypothesis/strategy", message);
         }
-        if let Some(Err(message)) =
-            rollbacks.map(|text| text.parse::<crate::options::RollbackStrategy>())
-        {
+        if let Err(message) = super::strategy::<RollbackStrategy>(experiment, "rollbacks") {
             self.error("/runtime/rollbacks/strategy", message);
         }
     }
@@ -235,10 +220,6 @@ impl Check<'_> {
             );
         }
     }
-}
-
-fn missing_reference(name: &str) -> String {
-    format!("referenced activity '{name}' could not be found in the experiment")
 }
 
 #[cfg(test)]

@@ -6,9 +6,9 @@ use super::*;
 use crate::document::{Language, read};
 use crate::program::NoPrograms;
 
-fn found(text: &str, judging: Judging) -> Vec<String> {
+fn found(text: &str, mode: Mode) -> Vec<String> {
     let document = read("x.json", text, Language::Json).expect("JSON");
-    check(&document, judging, &NoPrograms, &Variables::default())
+    check(&document, mode, &NoPrograms, &Variables::default())
         .iter()
         .map(ToString::to_string)
         .collect()
@@ -27,16 +27,16 @@ fn with_tolerance(tolerance: Value) -> String {
         .to_string()
 }
 
-fn has(text: &str, judging: Judging, part: &str) {
-    let found = found(text, judging);
+fn has(text: &str, mode: Mode, part: &str) {
+    let found = found(text, mode);
     assert!(found.iter().any(|finding| finding.contains(part)), "{part} is not in {found:?}");
 }
 
 #[test]
 fn a_good_experiment_has_no_findings() {
     let text = with_tolerance(json!(0));
-    assert_eq!(found(&text, Judging::Strict), [""; 0]);
-    assert_eq!(found(&text, Judging::Compat), [""; 0]);
+    assert_eq!(found(&text, Mode::Strict), [""; 0]);
+    assert_eq!(found(&text, Mode::Compat), [""; 0]);
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn everything_is_found_with_its_place() {
     let text = "{\n  \"title\": \"\",\n  \"method\": [\n    {\"type\": \"what\", \"name\": \"a\",\n     \
                 \"provider\": {\"type\": \"process\", \"path\": \"no-such\"}},\n    {\"ref\": \"b\"}\n  ]\n}";
     assert_eq!(
-        found(text, Judging::Strict),
+        found(text, Mode::Strict),
         [
             "x.json:2:12: experiment requires a title",
             "x.json:1:1: experiment requires a description",
@@ -70,12 +70,12 @@ fn the_head_is_checked() {
         (json!({"title": "t", "steady-state-hypothesis": {}}), "hypothesis requires a title"),
         (json!({"title": "t", "steady-state-hypothesis": 1}), "hypothesis must be a map"),
     ] {
-        has(&text.to_string(), Judging::Compat, part);
+        has(&text.to_string(), Mode::Compat, part);
     }
     let runtime = json!({"title": "t", "runtime": {"rollbacks": {"strategy": "x"},
         "hypothesis": {"strategy": "y"}}});
-    has(&runtime.to_string(), Judging::Strict, "unknown rollback strategy: 'x'");
-    has(&runtime.to_string(), Judging::Strict, "unknown hypothesis strategy: 'y'");
+    has(&runtime.to_string(), Mode::Strict, "unknown rollback strategy: 'x'");
+    has(&runtime.to_string(), Mode::Strict, "unknown hypothesis strategy: 'y'");
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn activities_are_checked() {
             "calls chaosk8s.pod.f (the Chaos Toolkit's extension for Kubernetes)",
         ),
     ] {
-        has(&with_activity(activity), Judging::Compat, part);
+        has(&with_activity(activity), Mode::Compat, part);
     }
 }
 
@@ -133,13 +133,13 @@ fn strictly_more_is_found() {
         ),
     ] {
         let text = with_tolerance(tolerance);
-        has(&text, Judging::Strict, part);
-        assert_eq!(found(&text, Judging::Compat), [""; 0], "{text}");
+        has(&text, Mode::Strict, part);
+        assert_eq!(found(&text, Mode::Compat), [""; 0], "{text}");
     }
     let rollback =
         json!({"title": "t", "description": "d", "method": [], "rollbacks": [{"ref": "x"}]});
-    has(&rollback.to_string(), Judging::Strict, "referenced activity 'x'");
-    assert_eq!(found(&rollback.to_string(), Judging::Compat), [""; 0]);
+    has(&rollback.to_string(), Mode::Strict, "referenced activity 'x'");
+    assert_eq!(found(&rollback.to_string(), Mode::Compat), [""; 0]);
 }
 
 #[test]
@@ -148,8 +148,8 @@ fn controls_are_checked() {
         json!({"title": "t", "description": "d", "method": [], "controls": [control]}).to_string()
     };
     let python = json!({"name": "c", "provider": {"type": "python", "module": "m"}});
-    has(&with(python.clone()), Judging::Strict, "python controls are not supported");
-    has(&with(python), Judging::Compat, "Could not find Python module 'm' in control 'c'");
+    has(&with(python.clone()), Mode::Strict, "python controls are not supported");
+    has(&with(python), Mode::Compat, "Could not find Python module 'm' in control 'c'");
     for (control, part) in [
         (json!({}), "A control must have a `name`"),
         (json!({"name": "c"}), "Control 'c' must have a `provider`"),
@@ -157,7 +157,7 @@ fn controls_are_checked() {
         (json!({"name": "c", "scope": "x", "provider": {}}), "scope property must be"),
         (json!({"name": "c", "ref": "x", "provider": {}}), "declaration cannot be found"),
     ] {
-        has(&with(control), Judging::Compat, part);
+        has(&with(control), Mode::Compat, part);
     }
 }
 
@@ -167,7 +167,7 @@ fn arguments_as_a_map_are_warned_of_once() {
         "provider": {"type": "process", "path": "true", "arguments": {"-a": 1}}});
     let text = json!({"title": "t", "description": "d", "method": [activity, activity]});
     let document = read("x.json", &text.to_string(), Language::Json).expect("JSON");
-    let findings = check(&document, Judging::Compat, &NoPrograms, &Variables::default());
+    let findings = check(&document, Mode::Compat, &NoPrograms, &Variables::default());
     assert_eq!(findings.len(), 1);
     assert!(findings[0].warning && findings[0].message.contains("are deprecated"));
 }

@@ -10,7 +10,7 @@ use skep_http::{
 };
 
 use super::process::seconds;
-use super::{Answer, Failure, Surroundings};
+use super::{Context, Failure, Output};
 use crate::document::{Document, Language, LoadError, read};
 use crate::limits::{OUTPUT_BYTES_MAX, TIMEOUT_SECONDS_MAX, TRANSFER_TIMEOUT_SECONDS};
 use crate::python;
@@ -27,21 +27,21 @@ const TRANSFER_TIMEOUTS: Timeouts = [Some(Duration::from_secs(TRANSFER_TIMEOUT_S
 pub(crate) async fn run(
     provider: &Value,
     has_tolerance: bool,
-    surroundings: Surroundings<'_>,
-) -> Result<Answer, Failure> {
-    let names = surroundings.names;
-    let part = |name: &str| names.substitute(provider.get(name).unwrap_or(&Value::Null));
+    context: Context<'_>,
+) -> Result<Output, Failure> {
+    let scope = context.scope;
+    let part = |name: &str| scope.substitute(&provider[name]);
     let url = python::text(&part("url"));
-    let method = provider.get("method").and_then(Value::as_str).unwrap_or("GET");
+    let method = provider["method"].as_str().unwrap_or("GET");
     let mut arguments = provider.get("arguments").cloned().unwrap_or(Value::Null);
-    if python::truth(&arguments) && !names.is_empty() {
-        arguments = names.substitute(&arguments);
+    if python::truth(&arguments) && !scope.is_empty() {
+        arguments = scope.substitute(&arguments);
     }
     let request = request(method, &url, &part("headers"), &arguments).map_err(Failure::Crash)?;
-    let verify = provider.get("verify_tls").map_or(surroundings.options.verify_tls, python::truth);
+    let verify = provider.get("verify_tls").map_or(context.options.verify_tls, python::truth);
     let client =
         client(timeouts(&part("timeout"))?, verify, Redirects::All).map_err(Failure::Crash)?;
-    let mut retries = provider.get("max_retries").and_then(Value::as_u64).unwrap_or(0);
+    let mut retries = provider["max_retries"].as_u64().unwrap_or(0);
     let response = loop {
         let error = match client.send(request.clone()).await {
             Ok(response) => break response,
@@ -57,7 +57,7 @@ pub(crate) async fn run(
         }));
     };
     let warning = (response.status.as_u16() > 399 && !has_tolerance).then_some(WARNING);
-    Ok(Answer { output: output(&response)?, warning })
+    Ok(Output { output: output(&response)?, warning })
 }
 
 fn client(

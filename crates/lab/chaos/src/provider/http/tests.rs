@@ -8,15 +8,15 @@ use serde_json::json;
 use super::*;
 use crate::options::RunOptions;
 use crate::program::NoPrograms;
-use crate::template::Names;
+use crate::template::Scope;
 use crate::tolerance::{Judgement, judge};
 
-/// Answers each connection with the next answer; gives what was asked.
+/// Sends the next response on each connection, and returns the requests.
 fn serve(answers: Vec<String>) -> (String, std::thread::JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("bound");
     let body = move || {
-        let mut asked = Vec::new();
+        let mut requests = Vec::new();
         for answer in answers {
             let (mut stream, _) = listener.accept().expect("a call");
             let mut text = Vec::new();
@@ -31,14 +31,14 @@ fn serve(answers: Vec<String>) -> (String, std::thread::JoinHandle<Vec<String>>)
                         .find_map(|line| line.strip_prefix("Content-Length: "))
                         .map_or(0, |length| length.parse().expect("a number"));
                     if rest.len() >= wanted {
-                        asked.push(shown);
+                        requests.push(shown);
                         break;
                     }
                 }
             }
             stream.write_all(answer.as_bytes()).expect("sent");
         }
-        asked
+        requests
     };
     let thread = skep_env::task::spawn_thread("server", body).expect("a thread");
     (format!("http://{address}"), thread)
@@ -48,14 +48,13 @@ fn answer(head: &str, body: &str) -> String {
     format!("HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len())
 }
 
-async fn called(provider: Value) -> Result<Answer, Failure> {
-    let names = Names {
+async fn called(provider: Value) -> Result<Output, Failure> {
+    let scope = Scope {
         configuration: json!({"word": "a b"}).as_object().cloned().expect("a map"),
-        ..Names::default()
+        ..Scope::default()
     };
     let options = RunOptions::default();
-    run(&provider, false, Surroundings { names: &names, options: &options, programs: &NoPrograms })
-        .await
+    run(&provider, false, Context { scope: &scope, options: &options, programs: &NoPrograms }).await
 }
 
 #[tokio::test]
@@ -75,11 +74,11 @@ async fn a_call_gives_status_headers_and_body() {
     assert_eq!(answer.warning, None);
     for path in ["$.headers['X-A']", "$.headers[\"x-a\"]"] {
         let tolerance = json!({"type": "jsonpath", "path": path, "expect": "1, 2"});
-        assert_eq!(judge(&tolerance, &answer.output, &Names::default()), Judgement::Met(true));
+        assert_eq!(judge(&tolerance, &answer.output, &Scope::default()), Judgement::Met(true));
     }
-    let asked = server.join().expect("no panic").remove(0);
-    assert!(asked.starts_with("GET /x?q=a+b&l=1&l=2 HTTP/1.1\r\n"), "{asked}");
-    assert!(asked.contains("X-Mine: a b\r\n"), "{asked}");
+    let request = server.join().expect("no panic").remove(0);
+    assert!(request.starts_with("GET /x?q=a+b&l=1&l=2 HTTP/1.1\r\n"), "{request}");
+    assert!(request.contains("X-Mine: a b\r\n"), "{request}");
 }
 
 #[tokio::test]
@@ -92,11 +91,11 @@ async fn bodies_are_forms_or_json() {
     let json_header = json!({"Content-Type": "application/json"});
     called(provider(json_header, json!({"a": 1}))).await.expect("an answer");
     called(provider(json!({}), json!("raw"))).await.expect("an answer");
-    let asked = server.join().expect("no panic");
-    assert!(asked[0].contains("Content-Type: application/x-www-form-urlencoded\r\n"));
-    assert!(asked[0].ends_with("\r\n\r\na=1"), "{}", asked[0]);
-    assert!(asked[1].ends_with("\r\n\r\n{\"a\":1}"), "{}", asked[1]);
-    assert!(asked[2].ends_with("\r\n\r\nraw"), "{}", asked[2]);
+    let requests = server.join().expect("no panic");
+    assert!(requests[0].contains("Content-Type: application/x-www-form-urlencoded\r\n"));
+    assert!(requests[0].ends_with("\r\n\r\na=1"), "{}", requests[0]);
+    assert!(requests[1].ends_with("\r\n\r\n{\"a\":1}"), "{}", requests[1]);
+    assert!(requests[2].ends_with("\r\n\r\nraw"), "{}", requests[2]);
 }
 
 #[tokio::test]
@@ -109,8 +108,8 @@ async fn chunks_and_redirections_are_followed() {
         .await
         .expect("an answer");
     assert_eq!(answer.output["body"], json!("abcde"));
-    let asked = server.join().expect("no panic");
-    assert!(asked[1].starts_with("GET /there HTTP/1.1\r\n"), "{}", asked[1]);
+    let requests = server.join().expect("no panic");
+    assert!(requests[1].starts_with("GET /there HTTP/1.1\r\n"), "{}", requests[1]);
 }
 
 #[tokio::test]
@@ -171,7 +170,7 @@ async fn experiments_are_fetched() {
     assert_eq!(server.join().expect("no panic").len(), 4);
 }
 
-/// A server whose certificate nobody has signed but itself; answers whoever believes it.
+/// A server with a self-signed certificate.
 async fn serve_tls() -> (String, tokio::task::JoinHandle<()>) {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio_rustls::TlsAcceptor;
@@ -180,7 +179,7 @@ async fn serve_tls() -> (String, tokio::task::JoinHandle<()>) {
     use tokio_rustls::rustls::pki_types::pem::PemObject;
     use tokio_rustls::rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
-    // Made for this test, with a life of a hundred years.
+    // Generated for this test, and valid for a hundred years.
     let certificate = include_bytes!("../../../tests/tls/certificate.pem");
     let certificate = CertificateDer::from_pem_slice(certificate).expect("a certificate");
     let key = include_bytes!("../../../tests/tls/key.pem");
@@ -199,9 +198,9 @@ async fn serve_tls() -> (String, tokio::task::JoinHandle<()>) {
             let (stream, _) = listener.accept().await.expect("a call");
             // Who does not believe it ends the handshake.
             let Ok(mut stream) = acceptor.accept(stream).await else { continue };
-            let mut asked = Vec::new();
-            while !asked.ends_with(b"\r\n\r\n") {
-                asked.push(stream.read_u8().await.expect("a request"));
+            let mut request = Vec::new();
+            while !request.ends_with(b"\r\n\r\n") {
+                request.push(stream.read_u8().await.expect("a request"));
             }
             stream.write_all(answer("200 OK", "safe").as_bytes()).await.expect("sent");
             stream.shutdown().await.expect("ended");

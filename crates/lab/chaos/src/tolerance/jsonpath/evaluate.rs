@@ -1,11 +1,13 @@
-//! Follows JSON paths.
+//! JSONPath evaluation.
 
-use serde_json::Value;
+use std::slice::from_ref;
+
+use serde_json::{Value, json};
 
 use super::{Comparison, Condition, Function, Node, Operand, Step, Subscript};
 use crate::python;
 
-/// The values that a path leads to.
+/// The values that a path selects.
 pub(super) fn node(path: &Node, root: &Value, current: &Value) -> Vec<Value> {
     let mut values = vec![if path.from_root { root.clone() } else { current.clone() }];
     for step in &path.steps {
@@ -35,19 +37,12 @@ fn children(value: &Value) -> Vec<&Value> {
 
 fn select(subscript: &Subscript, root: &Value, current: &Value) -> Vec<Value> {
     match subscript {
-        Subscript::Name(name) => {
-            current.as_object().and_then(|map| map.get(name)).cloned().into_iter().collect()
-        }
+        Subscript::Name(name) => current.get(name).cloned().into_iter().collect(),
         Subscript::Index(index) => at(current, *index).into_iter().collect(),
         Subscript::Slice(start, end, step) => slice(current, *start, *end, *step),
         Subscript::Wildcard => children(current).into_iter().cloned().collect(),
-        Subscript::Filter(condition) => {
-            if holds(condition, root, current) {
-                vec![current.clone()]
-            } else {
-                Vec::new()
-            }
-        }
+        Subscript::Filter(condition) if holds(condition, root, current) => vec![current.clone()],
+        Subscript::Filter(_) => Vec::new(),
         Subscript::Path(path) => node(path, root, current)
             .into_iter()
             .flat_map(|found| match &found {
@@ -70,7 +65,7 @@ fn at(value: &Value, index: i64) -> Option<Value> {
     items.get(usize::try_from(index).ok()?).cloned()
 }
 
-/// A range as the original makes it, bounded by the list.
+/// A slice with jsonpath2's semantics, clamped to the list.
 fn slice(value: &Value, start: Option<i64>, end: Option<i64>, step: Option<i64>) -> Vec<Value> {
     let Some(items) = value.as_array() else { return Vec::new() };
     let length = i64::try_from(items.len()).unwrap_or(i64::MAX);
@@ -134,19 +129,13 @@ fn compare(left: &Value, comparison: Comparison, right: &Value) -> bool {
 }
 
 fn call(function: Function, arguments: &[Operand], root: &Value, current: &Value) -> Vec<Value> {
-    // Every combination of what the arguments lead to.
+    // The Cartesian product of the arguments' values.
     let mut combinations: Vec<Vec<Value>> = vec![Vec::new()];
     for argument in arguments {
         let values = operand(argument, root, current);
         combinations = combinations
             .iter()
-            .flat_map(|before| {
-                values.iter().map(|value| {
-                    let mut all = before.clone();
-                    all.push(value.clone());
-                    all
-                })
-            })
+            .flat_map(|before| values.iter().map(|value| [&before[..], from_ref(value)].concat()))
             .collect();
     }
     combinations.iter().filter_map(|arguments| apply(function, arguments, current)).collect()
@@ -164,16 +153,10 @@ fn apply(function: Function, arguments: &[Value], current: &Value) -> Option<Val
         (Function::Values, [], Value::Object(map)) => Some(map.values().cloned().collect()),
         (Function::Values, [], Value::Array(_)) => Some(current.clone()),
         (Function::Entries, [], Value::Object(map)) => {
-            let entry = |(name, value): (&String, &Value)| {
-                Value::Array(vec![Value::String(name.clone()), value.clone()])
-            };
-            Some(map.iter().map(entry).collect())
+            Some(map.iter().map(|(name, value)| json!([name, value])).collect())
         }
         (Function::Entries, [], Value::Array(items)) => {
-            let entry = |(index, value): (usize, &Value)| {
-                Value::Array(vec![Value::from(index), value.clone()])
-            };
-            Some(items.iter().enumerate().map(entry).collect())
+            Some(items.iter().enumerate().map(|(index, value)| json!([index, value])).collect())
         }
         (Function::CharAt, [index], Value::String(text)) => {
             let characters: Vec<Value> =

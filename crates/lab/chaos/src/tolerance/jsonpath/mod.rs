@@ -11,26 +11,25 @@ mod parse;
 
 use serde_json::Value;
 
-/// A path that was read.
+/// A parsed path.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Path(Node);
 
 impl Path {
-    /// Reads a path.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         parse::path(text).map(Self)
     }
 
-    /// The values that the path leads to, in order.
+    /// The selected values, in order.
     pub(crate) fn values(&self, root: &Value) -> Vec<Value> {
         evaluate::node(&self.0, root, root)
     }
 }
 
-/// Where a path begins, and its steps.
+/// A path's starting point and steps.
 #[derive(Debug, Clone, PartialEq)]
 struct Node {
-    /// At the root, or where the filter stands.
+    /// Starts at the root (`$`) rather than at the current value (`@`).
     from_root: bool,
     steps: Vec<Step>,
 }
@@ -38,12 +37,12 @@ struct Node {
 /// One step of a path.
 #[derive(Debug, Clone, PartialEq)]
 struct Step {
-    /// Whether it is taken from every value below as well.
+    /// Recursive descent (`..`).
     descend: bool,
     subscripts: Vec<Subscript>,
 }
 
-/// What a step selects.
+/// The selector of a step.
 #[derive(Debug, Clone, PartialEq)]
 enum Subscript {
     Name(String),
@@ -51,7 +50,7 @@ enum Subscript {
     Slice(Option<i64>, Option<i64>, Option<i64>),
     Wildcard,
     Filter(Condition),
-    /// Names and indexes that another path leads to.
+    /// Names and indexes selected by another path.
     Path(Node),
     Call(Function, Vec<Operand>),
 }

@@ -1,11 +1,12 @@
-//! Reads JSON paths.
+//! The JSONPath parser.
 
-use serde_json::{Map, Number, Value};
+use serde_json::{Number, Value};
 
 use super::{Comparison, Condition, Function, Node, Operand, Step, Subscript};
 use crate::limits::DEPTH_MAX;
+use crate::template::identifier_length;
 
-/// Reads a path that begins at the root, and nothing after it.
+/// Parses exactly one path that starts at the root.
 pub(super) fn path(text: &str) -> Result<Node, String> {
     let mut reader = Reader { text, rest: text, depth: 0 };
     if !reader.take("$") {
@@ -41,16 +42,10 @@ impl<'a> Reader<'a> {
         self.rest.chars().next()
     }
 
-    /// Takes a symbol, if it comes next.
+    /// Consumes `symbol` if it comes next.
     fn take(&mut self, symbol: &str) -> bool {
         self.space();
-        match self.rest.strip_prefix(symbol) {
-            Some(rest) => {
-                self.rest = rest;
-                true
-            }
-            None => false,
-        }
+        self.rest.strip_prefix(symbol).inspect(|rest| self.rest = rest).is_some()
     }
 
     fn expect(&mut self, symbol: &str) -> Result<(), String> {
@@ -70,16 +65,35 @@ impl<'a> Reader<'a> {
         outcome
     }
 
+    /// Reads one or more comma-separated items up to `close`.
+    fn separated<T>(
+        &mut self,
+        close: &str,
+        item: impl Fn(&mut Self) -> Result<T, String>,
+    ) -> Result<Vec<T>, String> {
+        let mut items = vec![item(self)?];
+        while !self.take(close) {
+            self.expect(",")?;
+            items.push(item(self)?);
+        }
+        Ok(items)
+    }
+
+    /// Reads a list in brackets, which may be empty.
+    fn list<T>(
+        &mut self,
+        [open, close]: [&str; 2],
+        item: impl Fn(&mut Self) -> Result<T, String>,
+    ) -> Result<Vec<T>, String> {
+        self.expect(open)?;
+        if self.take(close) { Ok(Vec::new()) } else { self.separated(close, item) }
+    }
+
     fn steps(&mut self) -> Result<Vec<Step>, String> {
         let mut steps = Vec::new();
         loop {
-            let (descend, dotted) = if self.take("..") {
-                (true, true)
-            } else if self.take(".") {
-                (false, true)
-            } else {
-                (false, false)
-            };
+            let descend = self.take("..");
+            let dotted = descend || self.take(".");
             let bracket = self.peek() == Some('[');
             if bracket && (descend || !dotted) {
                 steps.push(Step { descend, subscripts: self.bracket()? });
@@ -105,12 +119,7 @@ impl<'a> Reader<'a> {
 
     fn identifier(&mut self) -> Option<&'a str> {
         self.space();
-        let is_name = |(index, c): (usize, char)| {
-            c == '_' || c.is_ascii_alphabetic() || (index > 0 && c.is_ascii_digit())
-        };
-        let length =
-            self.rest.char_indices().find(|at| !is_name(*at)).map_or(self.rest.len(), |(at, _)| at);
-        let (name, rest) = self.rest.split_at(length);
+        let (name, rest) = self.rest.split_at(identifier_length(self.rest));
         if name.is_empty() {
             return None;
         }
@@ -128,30 +137,13 @@ impl<'a> Reader<'a> {
             "values" => Function::Values,
             _ => return Err(format!("callable subscript '{name}' not found")),
         };
-        self.expect("(")?;
-        let mut arguments = Vec::new();
-        if !self.take(")") {
-            loop {
-                arguments.push(self.nested(Self::operand)?);
-                if self.take(")") {
-                    break;
-                }
-                self.expect(",")?;
-            }
-        }
+        let arguments = self.list(["(", ")"], |reader| reader.nested(Self::operand))?;
         Ok(Subscript::Call(function, arguments))
     }
 
     fn bracket(&mut self) -> Result<Vec<Subscript>, String> {
         self.expect("[")?;
-        let mut subscripts = Vec::new();
-        loop {
-            subscripts.push(self.nested(Self::subscript)?);
-            if self.take("]") {
-                return Ok(subscripts);
-            }
-            self.expect(",")?;
-        }
+        self.separated("]", |reader| reader.nested(Self::subscript))
     }
 
     fn subscript(&mut self) -> Result<Subscript, String> {
@@ -178,19 +170,19 @@ impl<'a> Reader<'a> {
     }
 
     fn index_or_slice(&mut self) -> Result<Subscript, String> {
-        let start = self.whole()?;
+        let start = self.integer()?;
         if !self.take(":") {
             return start.map(Subscript::Index).ok_or_else(|| self.failure("expected a number"));
         }
-        let end = self.whole()?;
-        let step = if self.take(":") { self.whole()? } else { None };
+        let end = self.integer()?;
+        let step = if self.take(":") { self.integer()? } else { None };
         if step == Some(0) {
             return Err(self.failure("a slice takes steps"));
         }
         Ok(Subscript::Slice(start, end, step))
     }
 
-    fn whole(&mut self) -> Result<Option<i64>, String> {
+    fn integer(&mut self) -> Result<Option<i64>, String> {
         if !matches!(self.peek(), Some('-' | '0'..='9')) {
             return Ok(None);
         }
@@ -209,7 +201,7 @@ impl<'a> Reader<'a> {
         Ok(number)
     }
 
-    /// The text between quotes as it stands there: escapes are not looked at.
+    /// The raw text between quotes; escapes are not interpreted.
     fn string(&mut self) -> Result<String, String> {
         let quote = self.peek().unwrap_or('"');
         let inner = &self.rest[quote.len_utf8()..];
@@ -238,13 +230,7 @@ impl<'a> Reader<'a> {
     fn word(&mut self, word: &str) -> bool {
         self.space();
         let ends = |rest: &str| !rest.starts_with(|c: char| c == '_' || c.is_ascii_alphanumeric());
-        match self.rest.strip_prefix(word).filter(|rest| ends(rest)) {
-            Some(rest) => {
-                self.rest = rest;
-                true
-            }
-            None => false,
-        }
+        self.rest.strip_prefix(word).is_some_and(ends) && self.take(word)
     }
 
     fn any(&mut self) -> Result<Condition, String> {
@@ -301,8 +287,8 @@ impl<'a> Reader<'a> {
         match self.peek() {
             Some('"' | '\'') => self.string().map(Value::String),
             Some('-' | '0'..='9') => self.number().map(Value::Number),
-            Some('[') => self.list(),
-            Some('{') => self.map(),
+            Some('[') => self.list(["[", "]"], |it| it.nested(Self::value)).map(Value::Array),
+            Some('{') => self.list(["{", "}"], Self::member).map(Value::from_iter),
             _ if self.word("true") => Ok(Value::Bool(true)),
             _ if self.word("false") => Ok(Value::Bool(false)),
             _ if self.word("null") => Ok(Value::Null),
@@ -310,39 +296,12 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn list(&mut self) -> Result<Value, String> {
-        self.expect("[")?;
-        let mut items = Vec::new();
-        if self.take("]") {
-            return Ok(Value::Array(items));
+    fn member(&mut self) -> Result<(String, Value), String> {
+        if !matches!(self.peek(), Some('"' | '\'')) {
+            return Err(self.failure("expected a name in quotes"));
         }
-        loop {
-            items.push(self.nested(Self::value)?);
-            if self.take("]") {
-                return Ok(Value::Array(items));
-            }
-            self.expect(",")?;
-        }
-    }
-
-    fn map(&mut self) -> Result<Value, String> {
-        self.expect("{")?;
-        let mut map = Map::new();
-        if self.take("}") {
-            return Ok(Value::Object(map));
-        }
-        loop {
-            if !matches!(self.peek(), Some('"' | '\'')) {
-                return Err(self.failure("expected a name in quotes"));
-            }
-            let name = self.string()?;
-            self.expect(":")?;
-            let value = self.nested(Self::value)?;
-            map.insert(name, value);
-            if self.take("}") {
-                return Ok(Value::Object(map));
-            }
-            self.expect(",")?;
-        }
+        let name = self.string()?;
+        self.expect(":")?;
+        Ok((name, self.nested(Self::value)?))
     }
 }

@@ -1,9 +1,8 @@
-//! Faults of a cluster, whichever way they are made.
+//! The fault driver: one interface to both fault back-ends.
 //!
-//! There are two back-ends. Network namespaces (`network`) stop or hold real packets between two nodes,
-//! and need a cluster that was started with `--netns`. Fault points (`node`) are asked for on the
-//! management port of a node that was started with `--chaos`, and know what a message is for. Here
-//! both are one list: a fault has an id, ends by itself, and is in force when the call that made it
+//! Network namespaces (`network`) block or delay real packets between two nodes, and need a cluster started with
+//! `--netns`. Fault points (`node`) are armed through the management port of a node started with `--chaos`, and can
+//! select messages by kind. With either, a fault has an id and a TTL, and is in effect when the call that injects it
 //! returns.
 
 mod network;
@@ -11,191 +10,287 @@ pub mod node;
 pub mod remote;
 pub mod token;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde::Serialize;
+use serde_json::Value;
 use skep_env::fault::{FaultKind, FaultSpec, NODE_ANY, TTL_MS_MAX};
 use skep_terminal::failure::Failure;
 
-use super::admin::{self, Admin};
+use super::admin;
 use super::layout::NodeKind;
 use super::state::{ClusterState, Node, NodeState};
 use node::NodePort;
+use remote::Remote;
 
-/// How long a fault lasts when nobody says, as it is typed: long enough for an experiment, short
-/// enough to be forgotten.
+/// Default TTL, in command-line syntax: long enough for an experiment, short enough that a forgotten fault does no
+/// harm.
 pub const TTL_DEFAULT: &str = "5m";
 
-/// What makes a fault.
+/// The name of every gateway in a fault: gateways do not know their own.
+const GATEWAY: &str = "gateway";
+
+/// The mechanism behind a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Backend {
-    /// Routes and wires of network namespaces.
+    /// Routes and relays in network namespaces.
     Network,
     /// Fault points of a node.
     Node,
 }
 
-/// A fault that is in force, or was until now.
+/// An active fault, or one that has just been cleared.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterFault {
-    /// How it is called when it is to be ended.
+    /// The id to clear it by.
     pub id: String,
-    /// What makes it.
+    /// Its mechanism.
     pub backend: Backend,
-    /// The node that it was made at.
+    /// The node where it was injected.
     pub node: String,
     /// `block`, `drop`, `crash` and so on.
     pub fault: String,
-    /// What it is, for people.
+    /// A human-readable description.
     pub text: String,
-    /// Milliseconds until it ends by itself; none for one of a release that had no such end.
+    /// Milliseconds until it expires; `None` for a fault injected by a Skep version without TTLs.
     pub remaining_ms: Option<u64>,
-    /// How often it has acted; packets are not counted.
+    /// How often it has triggered; packets are not counted.
     pub hits: Option<u64>,
-    /// Everything else, as the back-end has it.
-    pub details: serde_json::Value,
+    /// Back-end-specific fields.
+    pub details: Value,
 }
 
-/// Which faults are meant.
+impl ClusterFault {
+    /// The sender and the receiver of a message or network fault.
+    pub fn ends(&self) -> [&str; 2] {
+        ["from", "to"].map(|side| self.details[side].as_str().unwrap_or("?"))
+    }
+}
+
+/// Selects faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Which {
     /// All of them.
     All,
-    /// One, or several nodes' of the same id.
+    /// By id, which several nodes may share.
     Id(String),
-    /// Those of the network between two groups of nodes, in either direction.
+    /// Network faults between two groups of nodes, in either direction.
     Between(Vec<String>, Vec<String>),
 }
 
-/// What `block` takes for this cluster: namespaces where there are some, else fault points.
-///
-/// # Errors
-/// When the cluster has neither; the error names both.
-pub fn backend(cluster: &ClusterState) -> Result<Backend, Failure> {
-    if cluster.network.is_some() {
-        return Ok(Backend::Network);
+impl Which {
+    fn matches(&self, fault: &ClusterFault) -> bool {
+        let (ones, others) = match self {
+            Self::All => return true,
+            Self::Id(id) => return fault.id == *id,
+            Self::Between(ones, others) => (ones, others),
+        };
+        let has = |names: &[String], end: &str| {
+            names.iter().any(|name| name == end || (end == GATEWAY && name.starts_with("gateway-")))
+        };
+        let [from, to] = fault.ends();
+        (fault.backend == Backend::Network || fault.fault == "drop")
+            && ((has(ones, from) && has(others, to)) || (has(others, from) && has(ones, to)))
     }
-    if cluster.chaos_token.is_some() {
-        return Ok(Backend::Node);
-    }
-    Err(Failure::guided(
-        5,
-        "cannot inject faults into this cluster: its nodes share the host network and have no \
-         fault points"
-            .to_owned(),
-        "Start it with --netns (network namespaces; needs root) or with --chaos (fault points of the nodes).",
-    ))
 }
 
-/// Lets nothing that `from` sends reach `to`; with `both` nothing in the other direction either.
-/// Returns when no packet passes any more.
-///
-/// # Errors
-/// When a node is on both sides or is not there, or the cluster has no back-end. Then what was made
-/// until then is undone.
-pub fn block(
-    folder: &Path,
-    from: &[String],
-    to: &[String],
-    both: bool,
-    ttl: Duration,
-) -> Result<Vec<ClusterFault>, Failure> {
-    check_ttl(ttl)?;
-    let cluster = admin::existing(&admin::full_path(folder)?)?;
-    let pairs = pairs(&cluster, from, to, both)?;
-    match backend(&cluster)? {
-        Backend::Network => network::block(folder, &pairs, ttl),
-        Backend::Node => {
-            let mut made = Vec::new();
-            for (from, to) in &pairs {
-                let spec = cut(from, to, ttl);
-                let added = add_to(&cluster, None, &spec).inspect_err(|_| undo(&cluster, &made))?;
-                made.extend(added);
+/// The fault driver of a cluster. A fault is active when the call that injects it returns, and inactive when the call that
+/// clears it returns.
+#[derive(Debug)]
+pub enum Faults {
+    /// The cluster in this folder, with either backend.
+    Local(PathBuf),
+    /// The fault points behind management ports.
+    Remote(Remote),
+}
+
+impl Faults {
+    /// The backend of [`Faults::block`]: network namespaces if there are any, else fault points.
+    pub fn backend(&self) -> Result<Backend, Failure> {
+        let Self::Local(folder) = self else { return Ok(Backend::Node) };
+        match load(folder)? {
+            ClusterState { network: Some(_), .. } => Ok(Backend::Network),
+            ClusterState { chaos_token: Some(_), .. } => Ok(Backend::Node),
+            _ => Err(Failure::guided(
+                5,
+                "cannot inject faults into this cluster: its nodes share the host network and have \
+                 no fault points"
+                    .to_owned(),
+                "Start it with --netns (network namespaces; needs root) or with --chaos (fault points of the nodes).",
+            )),
+        }
+    }
+
+    /// The names of all known brokers.
+    pub fn brokers(&self) -> Result<Vec<String>, Failure> {
+        Ok(match self {
+            Self::Local(folder) => load(folder)?.names(NodeKind::Broker),
+            Self::Remote(remote) => {
+                let names = remote.nodes.iter().map(|node| node.name.clone());
+                names.filter(|name| name != GATEWAY).collect()
             }
-            Ok(made)
+        })
+    }
+
+    /// The name of the first running standalone gateway.
+    pub fn gateway(&self) -> Result<String, Failure> {
+        let cluster = match self {
+            Self::Local(folder) => load(folder)?,
+            Self::Remote(remote) => return Ok(remote.port(GATEWAY)?.name),
+        };
+        let found = cluster.of_kind(NodeKind::Gateway).find(|it| it.state() == NodeState::Running);
+        found.map(|node| node.name.clone()).ok_or_else(|| {
+            Failure::guided(
+                4,
+                "no standalone gateway of this cluster is running".to_owned(),
+                "Use a plan that has gateways, or `skep cluster add gateway`.",
+            )
+        })
+    }
+
+    /// Drops everything that `from` sends to `to`, and with `both` also the reverse. An error undoes all of it.
+    pub fn block(
+        &self,
+        from: &[String],
+        to: &[String],
+        both: bool,
+        ttl: Duration,
+    ) -> Result<Vec<ClusterFault>, Failure> {
+        if let Self::Remote(_) = self
+            && (from.len(), to.len()) != (1, 1)
+        {
+            let message = "on Kubernetes, block takes one node in --from and one in --to";
+            return Err(Failure::Usage(message.to_owned()));
         }
+        check_ttl(ttl)?;
+        let pairs = match self {
+            Self::Remote(_) => directions(&from[0], &to[0], both).collect(),
+            Self::Local(folder) => {
+                let pairs = pairs(&load(folder)?, from, to, both)?;
+                if self.backend()? == Backend::Network {
+                    return network::block(folder, &pairs, ttl);
+                }
+                pairs
+            }
+        };
+        let mut armed: Vec<(ClusterFault, NodePort)> = Vec::new();
+        for (from, to) in pairs {
+            let spec = FaultSpec {
+                from: Some(from),
+                to: Some(to),
+                ..FaultSpec::new(FaultKind::Drop, millis(ttl))
+            };
+            let added = self.arm(None, &spec).inspect_err(|_| {
+                // Only the first error is reported.
+                armed.iter().for_each(|(fault, port)| drop(node::clear(port, &fault.id)));
+            })?;
+            armed.push(added);
+        }
+        Ok(armed.into_iter().map(|(fault, _)| fault).collect())
+    }
+
+    /// Arms a fault point on `node`. A message fault needs none: it goes to its sender, or to a receiving gateway.
+    pub fn add(&self, node: Option<&str>, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
+        Ok(self.arm(node, spec)?.0)
+    }
+
+    fn arm(
+        &self,
+        node: Option<&str>,
+        spec: &FaultSpec,
+    ) -> Result<(ClusterFault, NodePort), Failure> {
+        let (port, spec) = match self {
+            Self::Remote(remote) => (remote.locate(node, spec)?, spec.clone()),
+            Self::Local(folder) => {
+                let cluster = load(folder)?;
+                let (node, spec) = locate(&cluster, node, spec)?;
+                let Some(path) = &cluster.chaos_token else {
+                    return Err(Failure::guided(
+                        5,
+                        "the nodes of this cluster have no fault points".to_owned(),
+                        "Enable them with `skep cluster stop` and then `skep cluster start --chaos`; \
+                         the data stays.",
+                    ));
+                };
+                let token = token::read(path)?;
+                (port(cluster.node(&node)?, &token), spec)
+            }
+        };
+        Ok((node::add(&port, &spec)?, port))
+    }
+
+    /// The active faults of both backends.
+    pub fn list(&self) -> Result<Vec<ClusterFault>, Failure> {
+        let Self::Local(folder) = self else { return at_each(&self.ports()?, node::list) };
+        let mut faults = network::list(&load(folder)?);
+        for port in self.ports()? {
+            match node::list(&port) {
+                // The node is starting or stopping, so nothing is armed there.
+                Err(Failure::Unreachable(_)) => {}
+                found => faults.extend(found?),
+            }
+        }
+        Ok(faults)
+    }
+
+    /// Clears faults of both backends, and returns them.
+    pub fn clear(&self, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
+        let mut cleared = match self {
+            Self::Local(folder) => network::clear(folder, &load(folder)?, which)?,
+            Self::Remote(_) => Vec::new(),
+        };
+        cleared.extend(self.disarm(|fault| which.matches(fault))?);
+        Ok(cleared)
+    }
+
+    /// Heals the network partitions between brokers, or else those between a gateway and a broker.
+    pub fn heal(&self, between_brokers: bool) -> Result<Vec<ClusterFault>, Failure> {
+        let Self::Local(folder) = self else {
+            // One end may be a broker whose port is unknown.
+            return self.disarm(|it| {
+                it.fault == "drop" && it.ends().contains(&GATEWAY) != between_brokers
+            });
+        };
+        let kind = if between_brokers { NodeKind::Broker } else { NodeKind::Gateway };
+        self.clear(&Which::Between(load(folder)?.names(kind), self.brokers()?))
+    }
+
+    fn disarm(
+        &self,
+        is_selected: impl Fn(&ClusterFault) -> bool,
+    ) -> Result<Vec<ClusterFault>, Failure> {
+        at_each(&self.ports()?, |port| {
+            node::clear_all(port, node::list_when_up(port)?.into_iter().filter(&is_selected))
+        })
+    }
+
+    /// The management ports of the running nodes that have fault points.
+    pub fn ports(&self) -> Result<Vec<NodePort>, Failure> {
+        let cluster = match self {
+            Self::Local(folder) => load(folder)?,
+            Self::Remote(remote) => return Ok(remote.nodes.clone()),
+        };
+        let Some(path) = &cluster.chaos_token else { return Ok(Vec::new()) };
+        let token = token::read(path)?;
+        let running = cluster.nodes.iter().filter(|node| node.state() == NodeState::Running);
+        Ok(running.map(|node| port(node, &token)).collect())
     }
 }
 
-/// Arms a fault point. Faults of messages go to the node that sends them, or to the gateway that
-/// receives them; everything else to `node`. Returns when it is armed.
-///
-/// # Errors
-/// When it could not hit anything, or the cluster was not started with `--chaos`.
-pub fn add(
-    folder: &Path,
-    node: Option<&str>,
-    spec: &FaultSpec,
-) -> Result<Vec<ClusterFault>, Failure> {
-    let cluster = admin::existing(&admin::full_path(folder)?)?;
-    add_to(&cluster, node, spec)
+fn load(folder: &Path) -> Result<ClusterState, Failure> {
+    admin::existing(&admin::full_path(folder)?)
 }
 
-/// The faults that are in force, of both back-ends.
-///
-/// # Errors
-/// When the cluster cannot be read. A node that does not answer has no faults.
-pub fn list(folder: &Path) -> Result<Vec<ClusterFault>, Failure> {
-    let cluster = admin::existing(&admin::full_path(folder)?)?;
-    let mut faults = network::list(&cluster);
-    for port in ports(&cluster)? {
-        match node::list(&port) {
-            Ok(found) => faults.extend(found),
-            // It is starting or ending: nothing is armed there.
-            Err(Failure::Unreachable(_)) => {}
-            Err(failure) => return Err(failure),
-        }
-    }
-    Ok(faults)
-}
-
-/// Ends faults of both back-ends. Returns when they are over, with those that were.
-///
-/// # Errors
-/// When one of them cannot be undone.
-pub fn clear(folder: &Path, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
-    let cluster = admin::existing(&admin::full_path(folder)?)?;
-    let mut ended = network::clear(folder, &cluster, which)?;
-    ended.extend(at_each(&ports(&cluster)?, |port| clear_at(port, which))?);
-    Ok(ended)
-}
-
-/// Ends faults at each of these nodes: what one of them does not do is no reason to leave the faults of the
-/// others.
+/// Calls every node even if one fails, so that no fault stays behind. Returns the first error.
 fn at_each(
     ports: &[NodePort],
-    clear: impl Fn(&NodePort) -> Result<Vec<ClusterFault>, Failure>,
+    call: impl Fn(&NodePort) -> Result<Vec<ClusterFault>, Failure>,
 ) -> Result<Vec<ClusterFault>, Failure> {
-    let (mut ended, mut silent) = (Vec::new(), Ok(()));
-    for port in ports {
-        match clear(port) {
-            Ok(cleared) => ended.extend(cleared),
-            Err(failure) => silent = silent.and(Err(failure)),
-        }
-    }
-    silent.map(|()| ended)
-}
-
-fn clear_at(port: &NodePort, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
-    let mut ended = Vec::new();
-    for fault in node::list_when_it_answers(port)?.iter().filter(|fault| is_meant(fault, which)) {
-        ended.extend(node::clear(port, &fault.id)?);
-    }
-    Ok(ended)
-}
-
-/// The management ports of the nodes that have fault points and run.
-///
-/// # Errors
-/// When the token cannot be read.
-pub fn ports(cluster: &ClusterState) -> Result<Vec<NodePort>, Failure> {
-    let Some(path) = &cluster.chaos_token else { return Ok(Vec::new()) };
-    let token = token::read(path)?;
-    let running = cluster.nodes.iter().filter(|node| node.state() == NodeState::Running);
-    Ok(running.map(|node| port(node, &token)).collect())
+    let results: Vec<_> = ports.iter().map(call).collect();
+    Ok(results.into_iter().collect::<Result<Vec<_>, _>>()?.concat())
 }
 
 fn port(node: &Node, token: &str) -> NodePort {
@@ -207,27 +302,8 @@ fn port(node: &Node, token: &str) -> NodePort {
     }
 }
 
-fn add_to(
-    cluster: &ClusterState,
-    node: Option<&str>,
-    spec: &FaultSpec,
-) -> Result<Vec<ClusterFault>, Failure> {
-    let (node, spec) = place(cluster, node, spec)?;
-    let Some(path) = &cluster.chaos_token else {
-        return Err(Failure::guided(
-            5,
-            "the nodes of this cluster have no fault points".to_owned(),
-            "Enable them with `skep cluster stop` and then `skep cluster start --chaos`; the data \
-             stays.",
-        ));
-    };
-    let token = token::read(path)?;
-    Ok(vec![node::add(&port(cluster.node(&node)?, &token), &spec)?])
-}
-
-/// The node that a fault is armed at, and the fault as that node understands it: gateways do not know
-/// their names.
-fn place(
+/// The node to arm a fault at, and the fault in that node's terms: gateways do not know their own names.
+fn locate(
     cluster: &ClusterState,
     node: Option<&str>,
     spec: &FaultSpec,
@@ -268,7 +344,7 @@ fn place(
         (None, _) => from.clone(),
     };
     let as_known = |name: String| {
-        if kind(&name) == Some(NodeKind::Gateway) { "gateway".to_owned() } else { name }
+        if kind(&name) == Some(NodeKind::Gateway) { GATEWAY.to_owned() } else { name }
     };
     (spec.from, spec.to) = (Some(as_known(from)), Some(as_known(to)));
     Ok((at, spec))
@@ -303,20 +379,11 @@ fn pairs(
     Ok(pairs)
 }
 
-/// From one to the other, and back when both are meant.
+/// The directed pairs of nodes, including the reverse ones for a bidirectional fault.
 fn directions(from: &str, to: &str, both: bool) -> impl Iterator<Item = (String, String)> {
     let (from, to) = (from.to_owned(), to.to_owned());
     let pairs = [(from.clone(), to.clone()), (to, from)];
     pairs.into_iter().take(if both { 2 } else { 1 })
-}
-
-/// Nothing that one sends reaches the other.
-fn cut(from: &str, to: &str, ttl: Duration) -> FaultSpec {
-    FaultSpec {
-        from: Some(from.to_owned()),
-        to: Some(to.to_owned()),
-        ..FaultSpec::new(FaultKind::Drop, millis(ttl))
-    }
 }
 
 fn same_node(name: &str) -> Failure {
@@ -328,36 +395,7 @@ fn same_node(name: &str) -> Failure {
     )
 }
 
-fn is_meant(fault: &ClusterFault, which: &Which) -> bool {
-    match which {
-        Which::All => true,
-        Which::Id(id) => fault.id == *id,
-        Which::Between(ones, others) => {
-            let end = |side: &str| fault.details[side].as_str().unwrap_or_default().to_owned();
-            let (from, to) = (end("from"), end("to"));
-            let has = |names: &[String], end: &str| names.iter().any(|name| is_called(name, end));
-            fault.fault == "drop"
-                && ((has(ones, &from) && has(others, &to))
-                    || (has(others, &from) && has(ones, &to)))
-        }
-    }
-}
-
-/// Whether a node is what an end of a fault names.
-fn is_called(name: &str, end: &str) -> bool {
-    name == end || (end == "gateway" && name.starts_with("gateway-"))
-}
-
-fn undo(cluster: &ClusterState, made: &[ClusterFault]) {
-    // The first error is the one to tell.
-    for port in ports(cluster).unwrap_or_default() {
-        for fault in made.iter().filter(|fault| fault.node == port.name) {
-            let _ = node::clear(&port, &fault.id);
-        }
-    }
-}
-
-/// Refuses what lasts for ever.
+/// Rejects a TTL that is out of range.
 pub fn check_ttl(ttl: Duration) -> Result<(), Failure> {
     if ttl.is_zero() || millis(ttl) > TTL_MS_MAX {
         return Err(Failure::Usage(
@@ -367,7 +405,7 @@ pub fn check_ttl(ttl: Duration) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Nodes separated by commas.
+/// Splits a comma-separated list of nodes.
 pub fn names(text: &str) -> Vec<String> {
     let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
     names.map(str::to_owned).collect()
@@ -376,9 +414,4 @@ pub fn names(text: &str) -> Vec<String> {
 /// As whole milliseconds.
 pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
-}
-
-/// Takes the cluster into hand.
-fn open(folder: &Path) -> Result<Admin, Failure> {
-    Admin::open(folder)
 }

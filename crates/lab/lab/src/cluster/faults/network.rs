@@ -1,11 +1,12 @@
-//! Faults of network namespaces, as part of the list of all faults.
+//! The network-namespace back-end of the fault driver.
 
 use std::path::Path;
 use std::time::Duration;
 
 use skep_terminal::failure::Failure;
 
-use super::{Backend, ClusterFault, Which, is_meant, open};
+use super::{Backend, ClusterFault, Which};
+use crate::cluster::admin::Admin;
 use crate::cluster::routes::{self, Fault, FaultKind};
 use crate::cluster::state::ClusterState;
 
@@ -14,14 +15,14 @@ pub(super) fn block(
     pairs: &[(String, String)],
     ttl: Duration,
 ) -> Result<Vec<ClusterFault>, Failure> {
-    let mut admin = open(folder)?;
+    let mut admin = Admin::open(folder)?;
     let mut made = Vec::new();
     for (from, to) in pairs {
         let fault = routes::make(&admin.folder, &mut admin.state, from, to, FaultKind::Block, ttl);
         match fault {
             Ok(fault) => made.push(of(&fault)),
             Err(failure) => {
-                // The first error is the one to tell.
+                // Report the first error.
                 for (from, to) in pairs {
                     let _ = routes::undo(&admin.folder, &mut admin.state, from, to);
                 }
@@ -41,25 +42,14 @@ pub(super) fn clear(
     cluster: &ClusterState,
     which: &Which,
 ) -> Result<Vec<ClusterFault>, Failure> {
-    if !cluster.faults.iter().any(|fault| is_meant_here(fault, which)) {
+    if !cluster.faults.iter().any(|fault| which.matches(&of(fault))) {
         return Ok(Vec::new());
     }
-    let mut admin = open(folder)?;
+    let mut admin = Admin::open(folder)?;
     let meant: Vec<Fault> =
-        admin.state.faults.iter().filter(|fault| is_meant_here(fault, which)).cloned().collect();
+        admin.state.faults.iter().filter(|fault| which.matches(&of(fault))).cloned().collect();
     let ended = routes::undo_all(&admin.folder, &mut admin.state, &meant)?;
     Ok(ended.iter().map(of).collect())
-}
-
-fn is_meant_here(fault: &Fault, which: &Which) -> bool {
-    match which {
-        Which::Between(ones, others) => {
-            let has = |names: &[String], name: &String| names.contains(name);
-            (has(ones, &fault.from) && has(others, &fault.to))
-                || (has(others, &fault.from) && has(ones, &fault.to))
-        }
-        other => is_meant(&of(fault), other),
-    }
 }
 
 fn of(fault: &Fault) -> ClusterFault {

@@ -1,4 +1,4 @@
-//! Fault points of one node, over its management port.
+//! The fault-point back-end: a client for one node's management port.
 
 use std::time::{Duration, Instant};
 
@@ -17,40 +17,39 @@ use crate::cluster::routes::wait_until;
 use crate::cluster::state::Process;
 use crate::response::typed;
 
-/// How long a node may take: it answers from memory.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// Request timeout: a node responds from memory.
+const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a node may take from its start until its ports answer.
+/// How long a starting node may take to open its ports.
 const START_MAX: Duration = Duration::from_secs(10);
 
-/// Where faults are asked for.
+/// The fault endpoint.
 const PATH: &str = "/actuator/chaos/faults";
 
 /// A node that was started with `--chaos`.
 #[derive(Debug, Clone)]
 pub struct NodePort {
-    /// Its name, for people.
+    /// Its display name.
     pub name: String,
     /// Its management port.
     pub address: Server,
-    /// What says that one may ask.
+    /// The token for its fault endpoint.
     pub token: String,
-    /// Its process, when it is on this machine: what it does can be seen then.
+    /// Its process, if local. Used to confirm that a fault has taken effect.
     pub process: Option<Process>,
 }
 
-/// Arms a fault. Returns when it acts.
+/// Arms a fault and returns once it is in effect.
 pub fn add(port: &NodePort, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
     if port.process.is_some() {
-        list_when_it_answers(port)?;
+        list_when_up(port)?;
     }
     let body = json!(spec).to_string();
-    let answer = ask(port, ("POST", PATH), Some(&body))?;
+    let answer = request(port, ("POST", PATH), Some(&body))?;
     let fault = read(port, answer)?;
     if let (FaultKind::Pause, Some(process)) = (spec.fault, port.process) {
-        // The answer leaves before the process stops.
-        // A short one may be over before anybody has looked.
-        let over = Instant::now() + Duration::from_millis(spec.ttl_ms) + PATIENCE;
+        // The node responds before it stops. A short pause may be over before it is observed.
+        let over = Instant::now() + Duration::from_millis(spec.ttl_ms) + TIMEOUT;
         wait_until(&format!("{} does not pause", port.name), || {
             Ok(process.identity().state() != ProcessState::Running || Instant::now() > over)
         })?;
@@ -58,24 +57,23 @@ pub fn add(port: &NodePort, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
     Ok(fault)
 }
 
-/// What faults call this node.
+/// The node's name in fault specifications.
 pub fn own_name(port: &NodePort) -> Result<String, Failure> {
     let Faults { node, .. } = armed(port)?;
     node.ok_or_else(|| Failure::Local(format!("{} does not report its node name", port.name)))
 }
 
-/// What is armed there.
+/// The armed faults.
 pub fn list(port: &NodePort) -> Result<Vec<ClusterFault>, Failure> {
     armed(port)?.faults.into_iter().map(|fault| read(port, fault)).collect()
 }
 
 fn armed(port: &NodePort) -> Result<Faults, Failure> {
-    typed(&ask(port, ("GET", PATH), None)?)
+    typed(&request(port, ("GET", PATH), None)?)
 }
 
-/// What is armed there, as soon as it answers: a node that has just been started opens its ports first.
-/// One that has ended has no faults.
-pub fn list_when_it_answers(port: &NodePort) -> Result<Vec<ClusterFault>, Failure> {
+/// Like `list`, but waits for a starting node to open its ports. A node that has exited has no faults.
+pub fn list_when_up(port: &NodePort) -> Result<Vec<ClusterFault>, Failure> {
     let began = Instant::now();
     loop {
         match list(port) {
@@ -90,23 +88,31 @@ pub fn list_when_it_answers(port: &NodePort) -> Result<Vec<ClusterFault>, Failur
     }
 }
 
-/// Ends one fault; none when it has ended already.
+/// Clears one fault; `None` if it has already ended.
 pub fn clear(port: &NodePort, id: &str) -> Result<Option<ClusterFault>, Failure> {
-    match ask(port, ("DELETE", &format!("{PATH}/{id}")), None) {
+    match request(port, ("DELETE", &format!("{PATH}/{id}")), None) {
         Ok(answer) => read(port, answer).map(Some),
         Err(Failure::Guided { code: 4, .. }) => Ok(None),
         Err(failure) => Err(failure),
     }
 }
 
-/// Where a crash can be armed, and which commands can be named.
-pub fn points(port: &NodePort) -> Result<Value, Failure> {
-    ask(port, ("GET", "/actuator/chaos/points"), None)
+/// Clears these faults, and returns those that were still armed.
+pub fn clear_all(
+    port: &NodePort,
+    faults: impl Iterator<Item = ClusterFault>,
+) -> Result<Vec<ClusterFault>, Failure> {
+    faults.filter_map(|fault| clear(port, &fault.id).transpose()).collect()
 }
 
-fn ask(port: &NodePort, what: (&str, &str), body: Option<&str>) -> Result<Value, Failure> {
+/// The available crash points and command names.
+pub fn points(port: &NodePort) -> Result<Value, Failure> {
+    request(port, ("GET", "/actuator/chaos/points"), None)
+}
+
+fn request(port: &NodePort, what: (&str, &str), body: Option<&str>) -> Result<Value, Failure> {
     let server = port.address.clone().with_credentials(Credentials::bearer(&port.token)?);
-    let answer = server.request(what, body, PATIENCE)?;
+    let answer = server.request(what, body, TIMEOUT)?;
     let Some((status, text)) = answer else {
         let (name, address) = (&port.name, &port.address);
         return Err(Failure::Unreachable(format!("{name} does not respond on {address}")));
@@ -171,6 +177,6 @@ mod tests {
             process: Some(process),
         };
         assert!(matches!(list(&port), Err(Failure::Unreachable(_))));
-        assert_eq!(list_when_it_answers(&port).unwrap().len(), 0);
+        assert_eq!(list_when_up(&port).unwrap().len(), 0);
     }
 }

@@ -1,30 +1,25 @@
-//! Fault points of a cluster that is known by the management ports of its nodes only.
-
-use std::time::Duration;
+//! Fault points of a remote cluster, reached through its nodes' management ports.
 
 use skep_env::fault::{FaultSpec, NODE_ANY};
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
+use super::GATEWAY;
 use super::node::{self, NodePort};
-use super::{ClusterFault, Which, at_each, check_ttl, clear_at, cut, directions, is_meant};
 
-/// How faults call every gateway.
-const GATEWAY: &str = "gateway";
-
-/// The nodes behind these ports, by the names that they have for faults; all gateways have the same.
+/// The nodes behind the ports, by their names in fault specifications. All gateways share one name.
 #[derive(Debug)]
 pub struct Remote {
-    nodes: Vec<NodePort>,
+    pub(super) nodes: Vec<NodePort>,
     /// Whether the ports are those of all running pods of a release, instead of given by the user.
     is_discovered: bool,
 }
 
 impl Remote {
-    /// Asks each node what it is called.
+    /// Queries each node's name.
     ///
     /// # Errors
-    /// One of them does not answer, has no fault points, or does not take the token.
+    /// When a node does not respond, has no fault points, or rejects the token.
     pub fn find(addresses: &[Server], token: &str) -> Result<Self, Failure> {
         let named = addresses.iter().map(|address| {
             let (name, token) = (address.to_string(), token.to_owned());
@@ -41,111 +36,21 @@ impl Remote {
         Self { is_discovered: true, ..self }
     }
 
-    /// The brokers that are known.
-    pub fn brokers(&self) -> Vec<String> {
-        let names = self.nodes.iter().map(|node| node.name.clone());
-        names.filter(|name| name != GATEWAY).collect()
-    }
-
-    /// What the first gateway is called.
-    ///
-    /// # Errors
-    /// None of the ports is that of a gateway of its own.
-    pub fn gateway(&self) -> Result<String, Failure> {
-        self.port(GATEWAY).map(|port| port.name.clone())
-    }
-
-    /// Lets nothing that one sends reach the other; with `both` nothing in the other direction either.
-    ///
-    /// # Errors
-    /// A node that has to be asked is not known. Then what was made until then is undone.
-    pub fn block(
-        &self,
-        from: &str,
-        to: &str,
-        both: bool,
-        ttl: Duration,
-    ) -> Result<Vec<ClusterFault>, Failure> {
-        check_ttl(ttl)?;
-        let mut made: Vec<ClusterFault> = Vec::new();
-        for (from, to) in directions(from, to, both) {
-            let added = self.add(&cut(&from, &to, ttl)).inspect_err(|_| {
-                for fault in &made {
-                    // The first error is the one to tell.
-                    let _ = self.port(&fault.node).and_then(|port| node::clear(port, &fault.id));
-                }
-            })?;
-            made.push(added);
-        }
-        Ok(made)
-    }
-
-    /// Arms a fault of messages at the node that sends them, or at the gateway on either side.
-    ///
-    /// # Errors
-    /// That node is not known, or refuses.
-    pub fn add(&self, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
-        let is_gateway = spec.to.as_deref() == Some(GATEWAY);
-        let at = if is_gateway || spec.from.as_deref() == Some(NODE_ANY) {
-            &spec.to
-        } else {
-            &spec.from
-        };
-        self.add_at(at.as_deref().unwrap_or_default(), spec)
-    }
-
-    /// Arms a fault at this node.
-    ///
-    /// # Errors
-    /// The node is not known, or refuses.
-    pub fn add_at(&self, node: &str, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
-        node::add(self.port(node)?, spec)
-    }
-
-    /// The active faults of all nodes.
-    ///
-    /// # Errors
-    /// A node does not respond.
-    pub fn list(&self) -> Result<Vec<ClusterFault>, Failure> {
-        at_each(&self.nodes, node::list)
-    }
-
-    /// The first node.
-    pub fn first(&self) -> Option<&NodePort> {
-        self.nodes.first()
-    }
-
-    /// Ends faults; answers those that were.
-    ///
-    /// # Errors
-    /// A node does not answer; what the others have is ended all the same.
-    pub fn clear(&self, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
-        at_each(&self.nodes, |port| clear_at(port, which))
-    }
-
-    /// Ends the cuts between brokers, or those that have a gateway on a side.
-    ///
-    /// # Errors
-    /// As [`clear`](Self::clear).
-    pub fn heal(&self, between_brokers: bool) -> Result<Vec<ClusterFault>, Failure> {
-        at_each(&self.nodes, |port| {
-            let mut ended = Vec::new();
-            for fault in node::list_when_it_answers(port)? {
-                let end = |side: &str| fault.details[side].as_str().unwrap_or_default().to_owned();
-                let ends = [end("from"), end("to")];
-                // The other end may be a broker whose port nobody has named.
-                let which = Which::Between(vec![ends[0].clone()], vec![ends[1].clone()]);
-                let has_gateway = ends.iter().any(|end| end == GATEWAY);
-                if has_gateway != between_brokers && is_meant(&fault, &which) {
-                    ended.extend(node::clear(port, &fault.id)?);
-                }
+    /// The port of `node`, or for a message fault that of the sender, or of a receiving gateway.
+    pub(super) fn locate(&self, node: Option<&str>, spec: &FaultSpec) -> Result<NodePort, Failure> {
+        let (from, to) = (spec.from.as_deref().unwrap_or(""), spec.to.as_deref().unwrap_or(""));
+        match node {
+            Some(node) => self.port(node),
+            None if !spec.fault.is_of_messages() => {
+                Err(Failure::Usage(format!("{} requires --node", spec.fault.name())))
             }
-            Ok(ended)
-        })
+            None if to == GATEWAY || from == NODE_ANY => self.port(to),
+            None => self.port(from),
+        }
     }
 
-    fn port(&self, name: &str) -> Result<&NodePort, Failure> {
-        let found = self.nodes.iter().find(|node| node.name == name);
+    pub(super) fn port(&self, name: &str) -> Result<NodePort, Failure> {
+        let found = self.nodes.iter().find(|node| node.name == name).cloned();
         found.ok_or_else(|| {
             let known: Vec<&str> = self.nodes.iter().map(|node| node.name.as_str()).collect();
             if self.is_discovered {
@@ -174,10 +79,12 @@ mod tests {
     use std::io::{BufRead, BufReader, Read, Write};
     use std::net::TcpListener;
     use std::sync::mpsc;
+    use std::time::Duration;
 
     use serde_json::{Value, json};
 
     use super::*;
+    use crate::cluster::faults::{Faults, Which};
 
     /// A node of this name that takes every fault; it tells of what was armed there.
     fn node(name: &'static str) -> (Server, mpsc::Receiver<Value>) {
@@ -240,15 +147,19 @@ mod tests {
     fn a_cut_is_made_at_who_sends_and_healed_by_kind() {
         let ((one, first), (two, second), (three, third)) =
             (node("broker-0"), node("broker-1"), node("gateway"));
-        let remote = Remote::find(&[one, two, three], "token").unwrap();
-        assert_eq!(remote.brokers(), ["broker-0", "broker-1"]);
+        let remote = Faults::Remote(Remote::find(&[one, two, three], "token").unwrap());
+        assert_eq!(remote.brokers().unwrap(), ["broker-0", "broker-1"]);
         let minute = Duration::from_secs(60);
-        let made = remote.block("broker-0", "broker-1", true, minute).unwrap();
+        let made =
+            remote.block(&["broker-0".to_owned()], &["broker-1".to_owned()], true, minute).unwrap();
         assert_eq!(made.len(), 2);
         assert_eq!(first.recv().unwrap()["to"], "broker-1");
         assert_eq!(second.recv().unwrap()["to"], "broker-0");
         let gateway = remote.gateway().unwrap();
-        assert_eq!(remote.block(&gateway, "broker-1", true, minute).unwrap().len(), 2);
+        assert_eq!(
+            remote.block(&[gateway], &["broker-1".to_owned()], true, minute).unwrap().len(),
+            2
+        );
         assert_eq!(third.recv().unwrap()["from"], "gateway");
         assert_eq!(third.recv().unwrap()["from"], "broker-1");
         assert_eq!(remote.heal(true).unwrap().len(), 2);
@@ -259,11 +170,19 @@ mod tests {
     #[test]
     fn a_node_that_nobody_named_is_an_error_and_leaves_nothing() {
         let (one, _first) = node("broker-0");
-        let remote = Remote::find(&[one], "token").unwrap();
+        let remote = Faults::Remote(Remote::find(&[one], "token").unwrap());
         let minute = Duration::from_secs(60);
-        let failure = remote.block("broker-0", "broker-1", true, minute).unwrap_err();
+        let failure = remote
+            .block(&["broker-0".to_owned()], &["broker-1".to_owned()], true, minute)
+            .unwrap_err();
         assert!(failure.text().contains("must be armed on broker-1"), "{}", failure.text());
         assert_eq!(remote.clear(&Which::All).unwrap().len(), 0, "it was undone");
-        assert_eq!(remote.block("broker-0", "broker-1", false, minute).unwrap().len(), 1);
+        assert_eq!(
+            remote
+                .block(&["broker-0".to_owned()], &["broker-1".to_owned()], false, minute)
+                .unwrap()
+                .len(),
+            1
+        );
     }
 }

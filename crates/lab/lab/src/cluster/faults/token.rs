@@ -1,4 +1,4 @@
-//! The token of a cluster's fault points: a file in its folder that only its owner reads.
+//! The token for a cluster's fault points, stored in its folder and readable only by the owner.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -9,13 +9,12 @@ use skep_env::{OsRandom, Random};
 use skep_terminal::failure::Failure;
 use skep_terminal::variables;
 
-/// The name of the file.
 const FILE: &str = "chaos.token";
 
-/// Random bytes of a token: nobody guesses them.
+/// Random bytes in a token: enough to make it unguessable.
 const BYTES: usize = 24;
 
-/// Makes a token, in place of an earlier one.
+/// Generates a token, replacing any earlier one.
 pub fn make(folder: &Path) -> Result<PathBuf, Failure> {
     let path = folder.join(FILE);
     let failed = |error| Failure::file("write", &path, error);
@@ -29,13 +28,13 @@ pub fn make(folder: &Path) -> Result<PathBuf, Failure> {
     Ok(path)
 }
 
-/// The token of a file.
+/// Reads a token file.
 pub fn read(path: &Path) -> Result<String, Failure> {
     let token = variables::read_text(path)?;
     Ok(token.trim().to_owned())
 }
 
-/// Takes the file away. None there is fine.
+/// Removes the token file, if there is one.
 pub fn remove(folder: &Path) {
     let _ = fs::remove_file(folder.join(FILE));
 }

@@ -1,9 +1,8 @@
-//! Whoever sees to it that faults of the network end in time.
+//! The guard process, which heals network faults when they expire.
 //!
-//! A fault is made by a command that may be killed at any moment, so its end cannot be that command's
-//! business. A guard is one process for a cluster, `skep cluster guard`: it is started before the first
-//! fault is made, undoes each when its time is over, and ends when there is none. Should the guard
-//! itself be killed, the next command at the cluster undoes what is overdue.
+//! The command that injects a fault may be killed at any time, so it cannot be responsible for healing it. Each cluster
+//! has at most one `skep cluster guard`: it starts before the first fault, heals each on expiry, and exits when none is
+//! left. If the guard is killed, the next command on the cluster heals overdue faults.
 
 use std::fs;
 use std::path::Path;
@@ -13,30 +12,30 @@ use skep_env::process::{ProcessIdentity, ProcessState};
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 
-use super::{Fault, pair, undo_all};
+use super::{Fault, end_process, undo_all};
 use crate::cluster::admin::Admin;
 use crate::cluster::launch;
 use crate::cluster::state::ClusterState;
 
-/// What the guard prints, in the folder of the cluster.
+/// The guard's log, in the cluster's folder.
 pub const GUARD_LOG: &str = "guard.log";
 
-/// Pause between two looks at the folder: how late a fault may end.
-const LOOK_PAUSE: Duration = Duration::from_millis(200);
+/// Interval between reads of the folder, and so the most by which a fault outlasts its TTL.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How late a fault is when nobody guards it, milliseconds: a guard on a busy machine is not late yet.
+/// Milliseconds past its TTL after which a fault counts as unguarded; allows for a guard on a busy machine.
 const OVERDUE_MS: u64 = 5_000;
 
-/// Milliseconds since the machine was started, sleep included: no clock that somebody sets.
+/// Milliseconds since boot, including suspend. Unlike the wall clock, it cannot be set.
 pub fn up_ms() -> u64 {
     let text = fs::read_to_string("/proc/uptime").unwrap_or_default();
     let seconds = text.split(' ').next().and_then(|first| first.parse::<f64>().ok());
     seconds.map_or(0, |seconds| (seconds * 1_000.0) as u64)
 }
 
-/// Starts the guard, unless it is there. The cluster is locked by the caller.
-pub(super) fn wake(folder: &Path, cluster: &mut ClusterState) -> Result<(), Failure> {
-    if is_there(cluster) {
+/// Starts the guard unless it is running. The caller holds the cluster's lock.
+pub(super) fn start(folder: &Path, cluster: &mut ClusterState) -> Result<(), Failure> {
+    if is_running(cluster) {
         return Ok(());
     }
     let dir = format!("--dir={}", folder.display());
@@ -46,23 +45,20 @@ pub(super) fn wake(folder: &Path, cluster: &mut ClusterState) -> Result<(), Fail
     Ok(())
 }
 
-fn is_there(cluster: &ClusterState) -> bool {
+fn is_running(cluster: &ClusterState) -> bool {
     cluster.guard.is_some_and(|guard| guard.identity().state() != ProcessState::Ended)
 }
 
-/// Ends the guard, when everything is ended that it guards.
+/// Stops the guard, once all faults are gone.
 pub fn end(cluster: &mut ClusterState) -> Result<(), Failure> {
-    match cluster.guard.take() {
-        Some(guard) => pair::end(guard),
-        None => Ok(()),
-    }
+    cluster.guard.take().map_or(Ok(()), end_process)
 }
 
-/// Undoes what is overdue because nobody guards it any more, as far as that is possible.
+/// Heals overdue faults that have lost their guard, on a best-effort basis.
 pub fn catch_up(folder: &Path, cluster: &mut ClusterState) {
     let overdue = overdue(cluster, OVERDUE_MS);
     if let Err(failure) = undo_all(folder, cluster, &overdue) {
-        // The command that found it, a stop above all, goes on all the same.
+        // The current command continues regardless, which matters most for `stop`.
         note!("an expired fault cannot be undone: {failure:?}");
     }
 }
@@ -74,35 +70,26 @@ fn overdue(cluster: &ClusterState, by_ms: u64) -> Vec<Fault> {
     cluster.faults.iter().filter(is_overdue).cloned().collect()
 }
 
-/// The guard: undoes faults when their time is over, until there is none.
+/// The guard's main loop: heals faults as they expire, until none is left.
 pub fn run(folder: &Path) -> Result<(), Failure> {
     loop {
         let Some(cluster) = ClusterState::load(folder)? else { return Ok(()) };
         let is_due = !overdue(&cluster, 0).is_empty();
-        if (is_due || !has_ends(&cluster)) && see_to(folder)? == Watch::Over {
+        if (is_due || !has_expiring_faults(&cluster)) && !expire(folder)? {
             return Ok(());
         }
-        std::thread::sleep(LOOK_PAUSE);
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
-fn has_ends(cluster: &ClusterState) -> bool {
+fn has_expiring_faults(cluster: &ClusterState) -> bool {
     cluster.faults.iter().any(|fault| fault.expires_up_ms.is_some())
 }
 
-#[derive(PartialEq, Eq)]
-enum Watch {
-    GoesOn,
-    Over,
-}
-
-/// Undoes what is due; over when nothing is left, or another guards.
-fn see_to(folder: &Path) -> Result<Watch, Failure> {
-    let mut admin = match Admin::open(folder) {
-        Ok(admin) => admin,
-        // Another command is at work for long, or the cluster is gone: the next look tells.
-        Err(_) => return Ok(Watch::GoesOn),
-    };
+/// Clears the expired faults. Returns whether this guard is still needed: faults remain, and no other guard runs.
+fn expire(folder: &Path) -> Result<bool, Failure> {
+    // Another command holds the lock, or the cluster is gone: the next poll will show which.
+    let Ok(mut admin) = Admin::open(folder) else { return Ok(true) };
     for fault in overdue(&admin.state, 0) {
         match undo_all(&admin.folder, &mut admin.state, std::slice::from_ref(&fault)) {
             Ok(_) => note!("fault expired: {}", fault.text()),
@@ -111,14 +98,14 @@ fn see_to(folder: &Path) -> Result<Watch, Failure> {
     }
     let own = ProcessIdentity::of(std::process::id());
     let is_own = admin.state.guard.map(|guard| guard.identity()) == own;
-    if has_ends(&admin.state) && (is_own || !is_there(&admin.state)) {
+    if has_expiring_faults(&admin.state) && (is_own || !is_running(&admin.state)) {
         admin.state.guard = own.map(Into::into);
         admin.save()?;
-        return Ok(Watch::GoesOn);
+        return Ok(true);
     }
     if is_own {
         admin.state.guard = None;
         admin.save()?;
     }
-    Ok(Watch::Over)
+    Ok(false)
 }

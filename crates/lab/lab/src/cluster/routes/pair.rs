@@ -1,24 +1,22 @@
-//! One direction between two nodes: how packets go there, and what becomes of one that is sent.
+//! One direction between two nodes: its route, and probes that verify it.
 
 use std::net::SocketAddrV4;
 use std::path::Path;
 use std::time::Duration;
 
-use skep_env::process::{ProcessState, Signal};
+use skep_env::process::ProcessState;
 use skep_terminal::failure::Failure;
 
-use super::probe::{self, Echo, Probe};
-use super::{FaultKind, WIRE_LOG, wait_until};
+use super::probe::{self, Outcome, Probe};
+use super::{FaultKind, WIRE_LOG, end_process, wait_until};
 use crate::cluster::launch;
 use crate::cluster::network::{ip, ip_json};
 use crate::cluster::state::{ClusterState, Process};
 use crate::cluster::wire::WireSettings;
 
-/// How long a packet may be under way that nothing delays: loopback takes microseconds, a busy machine
-/// its time.
-const PROBE_PATIENCE: Duration = Duration::from_millis(1_500);
+/// Probe timeout without an injected delay: loopback takes microseconds, but the machine may be busy.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// One direction between two nodes.
 pub(super) struct Pair {
     from_namespace: String,
     from_address: String,
@@ -58,8 +56,8 @@ impl Pair {
         })
     }
 
-    /// Starts the wire, and leads the packets over it.
-    pub(super) fn lay_wire(
+    /// Starts the relay and routes the packets through it.
+    pub(super) fn start_relay(
         &self,
         folder: &Path,
         cluster: &ClusterState,
@@ -91,36 +89,27 @@ impl Pair {
         };
         wait_until("the delay relay does not come up", is_up)
             .and_then(|()| {
-                let (namespace, to) = (&self.from_namespace, &self.to_address);
-                ip(&[
-                    "-n",
-                    namespace,
-                    "route",
-                    "replace",
-                    to,
-                    "dev",
-                    device,
-                    "src",
-                    &self.from_address,
-                ])
+                let Self { from_namespace: namespace, from_address: from, to_address: to, .. } =
+                    self;
+                ip(&["-n", namespace, "route", "replace", to, "dev", device, "src", from])
             })
             .inspect_err(|_| {
-                // The first error is the one to tell.
-                let _ = end(process);
+                // Report the original error.
+                let _ = end_process(process);
             })?;
         Ok(process)
     }
 
-    /// Leads the packets nowhere.
+    /// Adds an `unreachable` route.
     pub(super) fn block(&self) -> Result<(), Failure> {
         let (namespace, to) = (&self.from_namespace, &self.to_address);
         ip(&["-n", namespace, "route", "replace", "unreachable", to]).map(|_| ())
     }
 
-    /// Where the kernel would send a packet of this direction: none when it would refuse it.
+    /// The device through which the kernel routes this direction; `None` if there is no route.
     pub(super) fn device(&self) -> Result<Option<String>, Failure> {
-        let asked = ip_json(&["-n", &self.from_namespace, "route", "get", &self.to_address]);
-        match asked {
+        let route = ip_json(&["-n", &self.from_namespace, "route", "get", &self.to_address]);
+        match route {
             Ok(route) => Ok(route[0]["dev"].as_str().map(ToOwned::to_owned)),
             Err(failure) if failure.is_about("unreachable") => Ok(None),
             Err(failure) if failure.is_about("No route to host") => Ok(None),
@@ -128,7 +117,7 @@ impl Pair {
         }
     }
 
-    /// Whether packets of this direction meet the fault: as the kernel decides it.
+    /// Whether the routing table sends this direction into the fault.
     pub(super) fn is_routed_into(&self, kind: &FaultKind) -> Result<bool, Failure> {
         let way = self.device()?;
         Ok(match kind {
@@ -137,40 +126,34 @@ impl Pair {
         })
     }
 
-    /// Whether a packet that is really sent meets the fault.
-    pub(super) fn is_felt(
+    /// Whether a real probe is affected by the fault.
+    pub(super) fn is_effective(
         &self,
         cluster: &ClusterState,
         kind: &FaultKind,
     ) -> Result<bool, Failure> {
-        let limit = match kind {
-            FaultKind::Block => PROBE_PATIENCE,
-            FaultKind::Delay { delay_ms, .. } => Duration::from_millis(*delay_ms) + PROBE_PATIENCE,
+        let FaultKind::Delay { delay_ms, .. } = kind else {
+            return Ok(self.probe(cluster, PROBE_TIMEOUT)?.outcome == Outcome::Unreachable);
         };
-        let seen = self.probe(cluster, limit)?;
-        Ok(match kind {
-            FaultKind::Block => seen.outcome == Echo::Unreachable,
-            FaultKind::Delay { delay_ms, .. } => {
-                seen.outcome == Echo::Silence || seen.took >= Duration::from_millis(*delay_ms)
-            }
-        })
+        let seen = self.probe(cluster, Duration::from_millis(*delay_ms) + PROBE_TIMEOUT)?;
+        Ok(seen.outcome == Outcome::Silence || seen.took_us / 1_000 >= *delay_ms)
     }
 
-    /// Whether a packet that is really sent arrives, and is answered when the way back is free.
+    /// Whether a real probe arrives, and gets a response if the reverse direction has no fault.
     pub(super) fn is_free(
         &self,
         cluster: &ClusterState,
         way_back_is_free: bool,
     ) -> Result<bool, Failure> {
-        let seen = self.probe(cluster, PROBE_PATIENCE)?;
+        let seen = self.probe(cluster, PROBE_TIMEOUT)?;
         Ok(match seen.outcome {
-            Echo::Answered => true,
-            Echo::Silence => !way_back_is_free,
-            Echo::Unreachable => false,
+            Outcome::Answered => true,
+            Outcome::Silence => !way_back_is_free,
+            Outcome::Unreachable => false,
         })
     }
 
-    /// Connects from the one node to the other, in its namespace.
+    /// Connects from one node's namespace to the other node.
     fn probe(&self, cluster: &ClusterState, limit: Duration) -> Result<Probe, Failure> {
         let arguments = [
             "cluster".to_owned(),
@@ -181,14 +164,14 @@ impl Pair {
         probe::ask(launch::in_namespace(Some(&self.from_namespace), &cluster.binary, &arguments))
     }
 
-    /// Takes the fault away.
+    /// Removes the fault.
     pub(super) fn heal(&self, kind: &FaultKind) -> Result<(), Failure> {
         if self.is_routed_into(kind)? {
-            // Without it the packets take the way over the cable again.
+            // Without this route, packets use the veth pair again.
             ip(&["-n", &self.from_namespace, "route", "del", &self.to_address])?;
         }
         match kind {
-            FaultKind::Delay { process: Some(process), .. } => end(*process),
+            FaultKind::Delay { process: Some(process), .. } => end_process(*process),
             _ => Ok(()),
         }
     }
@@ -198,14 +181,4 @@ fn device_is_up(namespace: &str, device: &str) -> bool {
     let Ok(links) = ip_json(&["-n", namespace, "link", "show", device]) else { return false };
     let flags = links[0]["flags"].as_array();
     flags.is_some_and(|flags| flags.iter().any(|flag| flag == "UP"))
-}
-
-pub(super) fn end(process: Process) -> Result<(), Failure> {
-    let identity = process.identity();
-    identity
-        .signal(Signal::Kill)
-        .map_err(|error| Failure::Local(format!("cannot kill process {}: {error}", process.pid)))?;
-    wait_until(&format!("process {} does not exit", process.pid), || {
-        Ok(identity.state() == ProcessState::Ended)
-    })
 }

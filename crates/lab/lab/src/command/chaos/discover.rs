@@ -9,6 +9,7 @@ use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 
 use crate::command::LabCommand;
+use crate::files;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -29,7 +30,7 @@ Examples:
   skep chaos discover
   skep chaos discover --discovery-path actions.json";
 
-/// Verbs that only look.
+/// Read-only commands.
 const PROBES: [&str; 6] = ["verify", "topology", "status", "wait", "list", "brokers-with-role"];
 
 impl DiscoverArgs {
@@ -37,8 +38,7 @@ impl DiscoverArgs {
         let discovery = discovery(!self.no_system_info);
         let count = discovery["activities"].as_array().map_or(0, Vec::len);
         let path = &self.discovery_path;
-        std::fs::write(path, format!("{discovery:#}\n"))
-            .map_err(|error| Failure::file("write", path, error))?;
+        files::write(path, format!("{discovery:#}\n"))?;
         let shown = path.display().to_string();
         format.done(
             &format!("{count} actions and probes are listed in {shown}"),
@@ -79,7 +79,7 @@ fn new_id() -> String {
     uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid().to_string()
 }
 
-/// The verbs of `skep zbchaos`, and what any experiment can do.
+/// The `skep zbchaos` commands and the generic providers.
 fn activities() -> Vec<Value> {
     let mut activities = vec![
         json!({"type": "action", "name": "process", "mod": "process", "doc": "Run a program", "arguments": [
@@ -105,7 +105,7 @@ fn add(verb: &clap::Command, before: &str, activities: &mut Vec<Value>) {
     if !inner.is_empty() {
         return inner.into_iter().for_each(|inner| add(inner, &name, activities));
     }
-    let looks = name.split(' ').any(|word| PROBES.contains(&word));
+    let is_probe = name.split(' ').any(|word| PROBES.contains(&word));
     let doc = verb.get_about().map(ToString::to_string).unwrap_or_default();
     let arguments: Vec<Value> = verb
         .get_arguments()
@@ -113,7 +113,7 @@ fn add(verb: &clap::Command, before: &str, activities: &mut Vec<Value>) {
         .map(argument)
         .collect();
     activities.push(json!({
-        "type": if looks { "probe" } else { "action" },
+        "type": if is_probe { "probe" } else { "action" },
         "name": name,
         "mod": "zbchaos",
         "doc": doc,

@@ -13,12 +13,11 @@ use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use spec::SpecArgs;
 
-use crate::cluster::admin;
 use crate::cluster::faults::node::NodePort;
-use crate::cluster::faults::remote::Remote;
-use crate::cluster::faults::{self, ClusterFault, Which, node};
+use crate::cluster::faults::{self, ClusterFault, Faults, Which, node};
 use crate::command::release::ReleaseArgs;
 use crate::response::typed;
+use crate::target::Target;
 
 /// What can be done with faults.
 #[derive(Debug, Subcommand)]
@@ -46,7 +45,7 @@ impl FaultsCommand {
 
 /// Where the faults are: a cluster on this machine, a release on Kubernetes, or one node anywhere.
 #[derive(Debug, Args)]
-struct WhereArgs {
+struct TargetArgs {
     /// Folder of the local cluster
     #[arg(
         long,
@@ -78,20 +77,22 @@ struct WhereArgs {
     release: ReleaseArgs,
 }
 
-impl WhereArgs {
-    /// Calls `act` with the fault points of the release, if one is named.
-    fn on_release<T>(
+impl TargetArgs {
+    /// Calls `act` with the fault driver of the release, if one is named, or else of the local cluster.
+    fn with_faults<T>(
         &self,
-        act: impl FnOnce(&Remote) -> Result<T, Failure>,
-    ) -> Result<Option<T>, Failure> {
-        let Some(release) = self.release.find(&self.connection)? else { return Ok(None) };
-        let points = release.fault_points(self.chaos_token.as_deref())?;
-        act(&points).map(Some).map_err(|failure| release.explain(failure))
+        act: impl FnOnce(&Faults) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let release = self.release.find(&self.connection)?.map(Box::new);
+        let target = release.map_or_else(|| Target::Local(self.dir.clone()), Target::Kubernetes);
+        act(&target.faults(self.chaos_token.as_deref())?).map_err(|failure| target.explain(failure))
     }
 
-    /// The one node that is meant, unless it is a folder.
+    /// The single node to address, unless the target is a local cluster.
     fn port(&self) -> Result<Option<NodePort>, Failure> {
-        let Some(text) = &self.management else { return Ok(None) };
+        let (Some(text), false) = (&self.management, self.release.is_given()) else {
+            return Ok(None);
+        };
         let address = self.connection.management(text)?.into_iter().next().ok_or_else(|| {
             Failure::Usage(format!("{text:?} is not an address like 127.0.0.1:9600"))
         })?;
@@ -110,15 +111,14 @@ impl WhereArgs {
 )]
 pub(crate) struct ListArgs {
     #[command(flatten)]
-    place: WhereArgs,
+    target: TargetArgs,
 }
 
 impl ListArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let faults = match (self.place.on_release(Remote::list)?, self.place.port()?) {
-            (Some(faults), _) => faults,
-            (None, Some(port)) => node::list(&port)?,
-            (None, None) => faults::list(&self.place.dir)?,
+        let faults = match self.target.port()? {
+            Some(port) => node::list(&port)?,
+            None => self.target.with_faults(Faults::list)?,
         };
         if faults.is_empty() && format == Format::Table {
             return format.done("No fault is active.", &Value::Null);
@@ -139,7 +139,7 @@ pub(crate) struct AddArgs {
     spec: SpecArgs,
 
     #[command(flatten)]
-    place: WhereArgs,
+    target: TargetArgs,
 }
 
 const ADD_HELP: &str = "\
@@ -161,48 +161,31 @@ Examples:
   skep chaos faults add crash --node broker-0 --point journal.appended --skip 10";
 
 impl AddArgs {
-    fn add_to_release(&self, points: &Remote) -> Result<Vec<ClusterFault>, Failure> {
-        if self.spec.is_block() {
-            let (from, to) = self.spec.ends()?;
-            let ([from], [to]) = (from.as_slice(), to.as_slice()) else {
-                let message = "on Kubernetes, block takes one node in --from and one in --to";
-                return Err(Failure::Usage(message.to_owned()));
-            };
-            return points.block(from, to, self.spec.both, self.spec.ttl);
-        }
-        let spec = self.spec.read()?;
-        match &self.spec.node {
-            Some(node) => Ok(vec![points.add_at(node, &spec)?]),
-            None if spec.fault.is_of_messages() => Ok(vec![points.add(&spec)?]),
-            None => Err(Failure::Usage(format!("{} requires --node", spec.fault.name()))),
-        }
-    }
-
     fn run(self, format: Format) -> Result<(), Failure> {
-        if self.place.release.is_given() && !self.spec.is_block() {
-            refuse_signal(self.spec.read()?.fault)?;
-        }
-        if let Some(made) = self.place.on_release(|points| self.add_to_release(points))? {
-            return show(format, &made);
-        }
-        let port = self.place.port()?;
-        if self.spec.is_block() {
+        let Self { spec: args, target } = self;
+        let port = target.port()?;
+        if args.is_block() {
             if port.is_some() {
                 return Err(Failure::Usage(
                     "block requires a local cluster (--dir); for a single node, use the drop fault"
                         .to_owned(),
                 ));
             }
-            let (from, to) = self.spec.ends()?;
-            let made = faults::block(&self.place.dir, &from, &to, self.spec.both, self.spec.ttl)?;
-            return show(format, &made);
+            let blocked = target.with_faults(|faults| {
+                let (from, to) = args.ends()?;
+                faults.block(&from, &to, args.both, args.ttl)
+            })?;
+            return show(format, &blocked);
         }
-        let spec = self.spec.read()?;
-        let made = match port {
-            Some(port) => vec![node::add(&port, &spec)?],
-            None => faults::add(&self.place.dir, self.spec.node.as_deref(), &spec)?,
+        let spec = args.read()?;
+        if target.release.is_given() {
+            refuse_signal(spec.fault)?;
+        }
+        let added = match port {
+            Some(port) => node::add(&port, &spec)?,
+            None => target.with_faults(|faults| faults.add(args.node.as_deref(), &spec))?,
         };
-        show(format, &made)
+        show(format, &[added])
     }
 }
 
@@ -243,7 +226,7 @@ pub(crate) struct ClearArgs {
     to: Option<String>,
 
     #[command(flatten)]
-    place: WhereArgs,
+    target: TargetArgs,
 }
 
 impl ClearArgs {
@@ -253,49 +236,38 @@ impl ClearArgs {
             (None, Some(from), Some(to)) => Which::Between(faults::names(from), faults::names(to)),
             _ => Which::All,
         };
-        let ended = match (self.place.on_release(|it| it.clear(&which))?, self.place.port()?) {
-            (Some(ended), _) => ended,
-            (None, Some(port)) => clear_at(&port, &which)?,
-            (None, None) => faults::clear(&self.place.dir, &which)?,
+        let ended = match self.target.port()? {
+            Some(port) => {
+                let is_selected =
+                    |it: &ClusterFault| which == Which::All || which == Which::Id(it.id.clone());
+                node::clear_all(&port, node::list(&port)?.into_iter().filter(is_selected))?
+            }
+            None => self.target.with_faults(|faults| faults.clear(&which))?,
         };
-        let json: Vec<Value> = ended.iter().map(|fault| json!(fault)).collect();
         let lines = ended.iter().map(|fault| match fault.hits {
             Some(hits) => format!("Cleared: {} ({}, {hits} hits)", fault.text, fault.node),
             None => format!("Cleared: {}", fault.text),
         });
         let text = lines.collect::<Vec<_>>().join("\n");
         let text = if text.is_empty() { "No matching fault is active.".to_owned() } else { text };
-        format.done(&text, &json!({"ended": json}))
+        format.done(&text, &json!({"ended": ended}))
     }
-}
-
-fn clear_at(port: &NodePort, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
-    let mut ended = Vec::new();
-    for fault in node::list(port)? {
-        if *which == Which::All || *which == Which::Id(fault.id.clone()) {
-            ended.extend(node::clear(port, &fault.id)?);
-        }
-    }
-    Ok(ended)
 }
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep chaos faults points")]
 pub(crate) struct PointsArgs {
     #[command(flatten)]
-    place: WhereArgs,
+    target: TargetArgs,
 }
 
 impl PointsArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let of_release = self.place.on_release(|it| it.first().map(node::points).transpose())?;
-        let all = match (of_release, self.place.port()?) {
-            (Some(all), _) => all,
-            (None, Some(port)) => Some(node::points(&port)?),
-            (None, None) => {
-                let cluster = admin::existing(&admin::full_path(&self.place.dir)?)?;
-                // Brokers have all of them.
-                faults::ports(&cluster)?.first().map(node::points).transpose()?
+        let all = match self.target.port()? {
+            Some(port) => Some(node::points(&port)?),
+            // The first node is a broker, which has all fault points.
+            None => {
+                self.target.with_faults(|it| it.ports()?.first().map(node::points).transpose())?
             }
         };
         let Some(all) = all else {

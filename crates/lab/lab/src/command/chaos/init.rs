@@ -9,6 +9,8 @@ use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use skep_terminal::print::note;
 
+use crate::files;
+
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct InitArgs {
@@ -22,7 +24,7 @@ pub(crate) struct InitArgs {
 
     /// Fault to inject
     #[arg(long, value_name = "WHAT", value_enum)]
-    trouble: Option<Trouble>,
+    trouble: Option<Fault>,
 
     /// Target partition
     #[arg(long, value_name = "NUMBER")]
@@ -47,7 +49,7 @@ Examples:
 
 /// What a first experiment can break.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Trouble {
+enum Fault {
     /// Kill the leader of the partition
     TerminateLeader,
     /// Restart the leader of the partition gracefully
@@ -67,8 +69,7 @@ impl InitArgs {
             ));
         }
         let experiment = self.experiment()?;
-        std::fs::write(&path, format!("{experiment:#}\n"))
-            .map_err(|error| Failure::file("write", &path, error))?;
+        files::write(&path, format!("{experiment:#}\n"))?;
         let shown = path.display().to_string();
         format.done(
             &format!(
@@ -80,25 +81,25 @@ impl InitArgs {
     }
 
     fn experiment(self) -> Result<Value, Failure> {
-        let asking = !self.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
+        let is_interactive = !self.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
         let partition = match self.partition {
             Some(partition) => partition,
-            None => asked(asking, "Target partition", "1", |text| {
+            None => prompt(is_interactive, "Target partition", "1", |text| {
                 text.parse().map_err(|_| "expected a number".to_owned())
             })?,
         };
         let trouble = match self.trouble {
             Some(trouble) => trouble,
-            None => asked(
-                asking,
+            None => prompt(
+                is_interactive,
                 "Fault to inject (terminate-leader, restart-leader, disconnect)",
                 "terminate-leader",
-                |text| Trouble::from_str(text, true),
+                |text| Fault::from_str(text, true),
             )?,
         };
         let title = match self.title {
             Some(title) => title,
-            None => asked(asking, "Title", &default_title(trouble, partition), |text| {
+            None => prompt(is_interactive, "Title", &default_title(trouble, partition), |text| {
                 Ok(text.to_owned())
             })?,
         };
@@ -106,16 +107,16 @@ impl InitArgs {
     }
 }
 
-/// Asks on the terminal until the answer is good; without one the default is the answer.
-fn asked<T>(
-    asking: bool,
+/// Prompts until the input is valid; without a terminal, returns the default.
+fn prompt<T>(
+    is_interactive: bool,
     question: &str,
     default: &str,
     parse: impl Fn(&str) -> Result<T, String>,
 ) -> Result<T, Failure> {
     loop {
         let mut answer = String::new();
-        if asking {
+        if is_interactive {
             eprint!("{question} [{default}]: ");
             let _ = io::stderr().flush();
             io::stdin()
@@ -126,22 +127,23 @@ fn asked<T>(
         let given = if answer.trim().is_empty() { default } else { answer.trim() };
         match parse(given) {
             Ok(value) => return Ok(value),
-            Err(message) if asking => note!("{message}"),
+            Err(message) if is_interactive => note!("{message}"),
             Err(message) => return Err(Failure::Usage(message)),
         }
     }
 }
 
-fn default_title(trouble: Trouble, partition: u32) -> String {
-    let what = match trouble {
-        Trouble::TerminateLeader => "loses its leader",
-        Trouble::RestartLeader => "has its leader restarted",
-        Trouble::Disconnect => "has its leader disconnected from a follower",
+fn default_title(fault: Fault, partition: u32) -> String {
+    let what = match fault {
+        Fault::TerminateLeader => "loses its leader",
+        Fault::RestartLeader => "has its leader restarted",
+        Fault::Disconnect => "has its leader disconnected from a follower",
     };
     format!("Partition {partition} {what}")
 }
 
-fn zbchaos(kind: &str, name: &str, arguments: &[&str]) -> Value {
+fn zbchaos(kind: &str, name: &str, command: &str) -> Value {
+    let arguments: Vec<&str> = command.split(' ').collect();
     json!({
         "type": kind,
         "name": name,
@@ -149,41 +151,25 @@ fn zbchaos(kind: &str, name: &str, arguments: &[&str]) -> Value {
     })
 }
 
-fn good(mut activity: Value) -> Value {
+fn with_tolerance(mut activity: Value) -> Value {
     activity["tolerance"] = json!(0);
     activity
 }
 
-fn starter(title: &str, trouble: Trouble, partition: u32) -> Value {
-    let partition = partition.to_string();
-    let of_partition = ["--partitionId", &partition];
-    let role = ["--role", "LEADER"];
-    let verb = |words: &[&'static str]| -> Vec<String> {
-        words.iter().chain(&role).chain(&of_partition).map(ToString::to_string).collect()
-    };
-    let (name, arguments) = match trouble {
-        Trouble::TerminateLeader => ("Terminate the leader", verb(&["terminate", "broker"])),
-        Trouble::RestartLeader => ("Restart the leader", verb(&["restart", "broker"])),
-        Trouble::Disconnect => (
+fn starter(title: &str, fault: Fault, partition: u32) -> Value {
+    let leader = format!("broker --role LEADER --partitionId {partition}");
+    let (name, arguments) = match fault {
+        Fault::TerminateLeader => ("Terminate the leader", format!("terminate {leader}")),
+        Fault::RestartLeader => ("Restart the leader", format!("restart {leader}")),
+        Fault::Disconnect => (
             "Disconnect the leader",
-            [
-                "disconnect",
-                "brokers",
-                "--broker1PartitionId",
-                &partition,
-                "--broker1Role",
-                "LEADER",
-                "--broker2PartitionId",
-                &partition,
-                "--broker2Role",
-                "FOLLOWER",
-            ]
-            .map(str::to_owned)
-            .to_vec(),
+            format!(
+                "disconnect brokers --broker1PartitionId {partition} --broker1Role LEADER \
+                 --broker2PartitionId {partition} --broker2Role FOLLOWER"
+            ),
         ),
     };
-    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    let instances = ["verify", "instance-creation", "--partitionId", &partition];
+    let instances = format!("verify instance-creation --partitionId {partition}");
     let mut experiment = json!({
         "version": "0.1.0",
         "title": title,
@@ -191,18 +177,18 @@ fn starter(title: &str, trouble: Trouble, partition: u32) -> Value {
         "tags": ["starter"],
         "steady-state-hypothesis": {
             "title": "The cluster is alive",
-            "probes": [good(zbchaos("probe", "All nodes are ready", &["verify", "readiness"]))],
+            "probes": [with_tolerance(zbchaos("probe", "All nodes are ready", "verify readiness"))],
         },
         "method": [
-            zbchaos("action", "Deploy a process", &["deploy", "process"]),
+            zbchaos("action", "Deploy a process", "deploy process"),
             zbchaos("action", name, &arguments),
-            good(zbchaos("probe", "The partition accepts new instances", &instances)),
+            with_tolerance(zbchaos("probe", "The partition accepts new instances", &instances)),
         ],
         "rollbacks": [],
     });
-    if trouble == Trouble::Disconnect {
+    if fault == Fault::Disconnect {
         experiment["rollbacks"] =
-            json!([zbchaos("action", "Reconnect the brokers", &["connect", "brokers"])]);
+            json!([zbchaos("action", "Reconnect the brokers", "connect brokers")]);
         experiment["runtime"] = json!({"rollbacks": {"strategy": "always"}});
     }
     experiment
@@ -217,8 +203,8 @@ mod tests {
 
     #[test]
     fn every_first_experiment_is_valid() {
-        for trouble in [Trouble::TerminateLeader, Trouble::RestartLeader, Trouble::Disconnect] {
-            let text = starter(&default_title(trouble, 2), trouble, 2).to_string();
+        for fault in [Fault::TerminateLeader, Fault::RestartLeader, Fault::Disconnect] {
+            let text = starter(&default_title(fault, 2), fault, 2).to_string();
             let document = skep_chaos::read("x.json", &text, Language::Json).expect("JSON");
             let programs = BuiltIn::new("/bin/skep".into(), None);
             let outcome = skep_chaos::validate(
@@ -227,7 +213,7 @@ mod tests {
                 &programs,
                 &skep_chaos::Quiet,
             );
-            assert!(outcome.is_ok(), "{trouble:?}: {outcome:?}");
+            assert!(outcome.is_ok(), "{fault:?}: {outcome:?}");
         }
     }
 

@@ -1,4 +1,4 @@
-//! One runner at a time: two would take each other's faults for the cluster's.
+//! One runner per cluster: two would mistake each other's faults for failures of the cluster.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use skep_terminal::failure::Failure;
 use crate::cluster::admin::CHAOS_LOCK;
 use crate::lock_file;
 
-/// The folder's lock; nothing when there is no such cluster on this machine. It ends with the process.
+/// Locks the folder until the process exits; `None` if there is no such local cluster.
 pub(super) fn take(folder: &Path) -> Result<Option<(PathBuf, File)>, Failure> {
     let Ok(folder) = folder.canonicalize() else { return Ok(None) };
     let path = folder.join(CHAOS_LOCK);

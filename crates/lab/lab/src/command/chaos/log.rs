@@ -1,4 +1,4 @@
-//! Where the lines of the log go: stderr, and a file if wanted.
+//! The experiment log: stderr, and optionally a file.
 
 use std::fs::File;
 use std::io::Write;
@@ -36,7 +36,6 @@ pub(super) struct LogArgs {
     log_format: LogFormat,
 }
 
-/// Writes lines.
 #[derive(Debug)]
 pub(super) struct Log {
     lowest: Level,
@@ -57,14 +56,14 @@ impl Log {
         })
     }
 
-    pub(super) fn say(&self, level: Level, message: &str) {
-        self.see(&Event::Said { level, message });
+    pub(super) fn write(&self, level: Level, message: &str) {
+        self.notify(&Event::Log { level, message });
     }
 }
 
 impl Observer for Log {
-    fn see(&self, event: &Event<'_>) {
-        let Event::Said { level, message } = event else { return };
+    fn notify(&self, event: &Event<'_>) {
+        let Event::Log { level, message } = event else { return };
         if *level < self.lowest {
             return;
         }
@@ -77,7 +76,7 @@ impl Observer for Log {
                     .to_string()
             }
         };
-        // Nobody reads, or the disk is full: the experiment goes on, its journal is what counts.
+        // A closed pipe or a full disk must not stop the experiment; the journal is the record.
         let _ = writeln!(std::io::stderr(), "{shown}");
         if let Some(file) = &self.file {
             let _ = writeln!(file.lock(), "{text}");

@@ -40,7 +40,6 @@ pub(crate) enum ChaosCommand {
 }
 
 impl ChaosCommand {
-    /// Runs the command to its end.
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         match self {
             Self::Run(args) => args.run(format),
@@ -53,4 +52,9 @@ impl ChaosCommand {
             Self::Report(args) => args.run(format),
         }
     }
+}
+
+fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| Failure::Local(format!("cannot start the runtime: {error}")))
 }

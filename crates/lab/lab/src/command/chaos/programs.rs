@@ -1,4 +1,4 @@
-//! Programs that experiments name and that are built in: `zbchaos`, and the shell scripts of its predecessor.
+//! Built-in programs for experiments: `zbchaos`, and the shell scripts that preceded it.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ pub(crate) struct BuiltIn {
 }
 
 impl BuiltIn {
-    /// `program` is this executable, `cluster` the folder of the cluster that is troubled.
+    /// `program` is this executable, `cluster` the folder of the cluster under test.
     pub(crate) fn new(program: PathBuf, cluster: Option<&Path>) -> Self {
         let env = cluster
             .map(|folder| (OsString::from("SKEP_CLUSTER_DIR"), folder.as_os_str().to_owned()));
@@ -45,7 +45,7 @@ impl Programs for BuiltIn {
             "zbchaos" => &["zbchaos"],
             script => {
                 let stem = script.strip_suffix(".sh")?;
-                &["zbchaos", "script", SCRIPTS.iter().find(|known| **known == stem)?]
+                &["zbchaos", "script", SCRIPTS.iter().find(|(name, _)| *name == stem)?.0]
             }
         };
         let connection = self.connection.iter().flat_map(ConnectionArgs::environment);
@@ -58,8 +58,7 @@ impl Programs for BuiltIn {
     }
 }
 
-/// The name, which may stand in a folder called `scripts`, wherever that is. Anything else with a folder in front
-/// is a file.
+/// The built-in name, bare or in any folder called `scripts`. Any other path refers to a file.
 fn name(path: &str) -> Option<&str> {
     match path.rsplit_once('/') {
         None => Some(path),
@@ -106,7 +105,7 @@ mod tests {
 
     #[test]
     fn every_script_of_the_older_tool_is_built_in() {
-        for script in SCRIPTS {
+        for (script, _) in SCRIPTS {
             let expected = format!("zbchaos script {script}");
             assert_eq!(leading(&format!("scripts/{script}.sh")), Some(expected));
         }

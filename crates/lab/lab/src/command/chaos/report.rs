@@ -10,6 +10,8 @@ use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use skep_terminal::print::print_line;
 
+use crate::files;
+
 /// What a report is written in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ReportFormat {
@@ -22,7 +24,7 @@ pub(crate) enum ReportFormat {
 }
 
 impl ReportFormat {
-    /// The journal's path with another ending.
+    /// The journal's path with another extension.
     pub(super) fn beside(self, journal: &Path) -> PathBuf {
         journal.with_extension(match self {
             Self::Html => "html",
@@ -40,9 +42,8 @@ impl ReportFormat {
     }
 }
 
-/// Writes a report.
 pub(super) fn write(journal: &Journal, format: ReportFormat, path: &Path) -> Result<(), Failure> {
-    std::fs::write(path, format.text(journal)).map_err(|error| Failure::file("write", path, error))
+    files::write(path, format.text(journal))
 }
 
 #[derive(Debug, Args)]

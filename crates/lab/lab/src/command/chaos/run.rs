@@ -6,8 +6,8 @@ use std::sync::Arc;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use skep_chaos::{
-    Dry, HypothesisStrategy, Judging, Level, Observer, Outcome, RollbackStrategy, RunError,
-    RunOptions, RunReport, Signal, SignalSender, Signals, Variables, parse_variable,
+    Document, Dry, HypothesisStrategy, Level, LoadError, Mode, Observer, Outcome, RollbackStrategy,
+    RunError, RunOptions, RunReport, Signal, SignalSender, Signals, Variables, parse_variable,
 };
 use skep_terminal::connection::GlobalConnection;
 use skep_terminal::failure::Failure;
@@ -21,6 +21,7 @@ use super::watch::Watch;
 use super::{lock, report};
 use crate::cluster::launch;
 use crate::command::release::ReleaseArgs;
+use crate::files;
 use crate::kubernetes::{self, Release};
 
 #[derive(Debug, Args)]
@@ -160,41 +161,31 @@ impl RunArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let log = Arc::new(Log::open(&self.log)?);
         if let Some(folder) = &self.change_dir {
-            log.say(Level::Warning, &format!("Moving to {}", folder.display()));
+            log.write(Level::Warning, &format!("Moving to {}", folder.display()));
             std::env::set_current_dir(folder)
                 .map_err(|error| Failure::file("change to", folder, error))?;
         }
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(|error| Failure::Local(format!("cannot start the runtime: {error}")))?;
-        let report = runtime.block_on(self.play(log))?;
+        let report = super::runtime()?.block_on(self.play(log))?;
         self.write(&report)?;
         self.conclude(&report, format)
     }
 
     async fn play(&self, log: Arc<Log>) -> Result<RunReport, Failure> {
         let options = self.options()?;
-        if !self.control_file.is_empty() && options.judging == Judging::Strict {
+        if !self.control_file.is_empty() && options.mode == Mode::Strict {
             return Err(Failure::Usage(
                 "Python controls are not supported; --compat ignores them".to_owned(),
             ));
         }
         if self.hypothesis_strategy.as_deref() == Some("continously") {
-            log.say(
+            log.write(
                 Level::Warning,
                 "\nThe \"--hypothesis-strategy=continously\" command is depreciating and will be \
                  removed in a future version\nInstead, please use \
                  \"--hypothesis-strategy=continuously\"",
             );
         }
-        let document = match load(&self.source, !self.no_verify_tls).await {
-            Ok(document) => document,
-            Err(message) => {
-                log.say(Level::Error, &message);
-                return Err(Failure::Said(1));
-            }
-        };
+        let document = load(&self.source, !self.no_verify_tls, &log).await?;
         let release = self.release.find(&self.connection)?;
         let folder = release.is_none().then_some(self.dir.as_path());
         let lock = folder.map(lock::take).transpose()?.flatten();
@@ -206,7 +197,7 @@ impl RunArgs {
         let observer = watch.map_or(log as Arc<dyn Observer>, |watch| Arc::new(watch));
         match skep_chaos::run(document, options, Arc::new(programs), observer, signals).await {
             Ok(report) => Ok(report),
-            // The log has said why.
+            // The reason has been logged.
             Err(RunError::Invalid(_)) => Err(Failure::Said(1)),
             Err(RunError::Crashed(message)) => Err(Failure::guided(
                 1,
@@ -244,7 +235,7 @@ impl RunArgs {
         let hypothesis = self.hypothesis_strategy.as_deref().map(str::parse::<HypothesisStrategy>);
         let rollbacks = self.rollback_strategy.as_deref().map(str::parse::<RollbackStrategy>);
         Ok(RunOptions {
-            judging: if self.compat { Judging::Compat } else { Judging::Strict },
+            mode: if self.compat { Mode::Compat } else { Mode::Strict },
             validate: !self.no_validation,
             hypothesis_strategy: hypothesis.transpose().map_err(Failure::Usage)?,
             rollback_strategy: rollbacks.transpose().map_err(Failure::Usage)?,
@@ -263,8 +254,7 @@ impl RunArgs {
 
     fn write(&self, report: &RunReport) -> Result<(), Failure> {
         let path = &self.journal_path;
-        std::fs::write(path, report.journal.to_text())
-            .map_err(|error| Failure::file("write", path, error))?;
+        files::write(path, report.journal.to_text())?;
         for format in &self.report {
             report::write(&report.journal, *format, &format.beside(path))?;
         }
@@ -290,23 +280,28 @@ impl RunArgs {
     }
 }
 
-/// Reads the experiment from a file or the network.
-pub(super) async fn load(source: &str, verify_tls: bool) -> Result<skep_chaos::Document, String> {
-    let outcome = match source.split_once("://") {
+/// Reads the experiment from a file or a URL. An error goes to the log.
+pub(super) async fn load(source: &str, verify_tls: bool, log: &Log) -> Result<Document, Failure> {
+    let loaded = match source.split_once("://") {
         Some(("http" | "https", _)) => skep_chaos::fetch(source, verify_tls).await,
-        Some((scheme, _)) => return Err(format!("'{scheme}' is not a supported source scheme.")),
+        Some((scheme, _)) => {
+            Err(LoadError(format!("'{scheme}' is not a supported source scheme.")))
+        }
         None => skep_chaos::load(Path::new(source)),
     };
-    outcome.map_err(|error| error.to_string())
+    loaded.map_err(|error| {
+        log.write(Level::Error, &error.0);
+        Failure::Said(1)
+    })
 }
 
-/// Hands the signals of this process to the run.
+/// Forwards this process's signals to the run.
 fn listen(sender: &SignalSender) -> std::io::Result<()> {
     let mut kinds = vec![
         (SignalKind::interrupt(), Signal::Interrupt),
         (SignalKind::terminate(), Signal::Terminate),
-        (SignalKind::user_defined1(), Signal::Leave),
-        (SignalKind::user_defined2(), Signal::LeaveNow),
+        (SignalKind::user_defined1(), Signal::Exit),
+        (SignalKind::user_defined2(), Signal::ExitNow),
     ];
     if !skep_env::is_hangup_ignored() {
         // A terminal that is closed must not leave faults behind.
@@ -317,7 +312,7 @@ fn listen(sender: &SignalSender) -> std::io::Result<()> {
         let sender = sender.clone();
         skep_env::task::spawn(async move {
             while received.recv().await.is_some() {
-                // One too many to be seen is none that is missed.
+                // A full queue already holds a signal that ends the run.
                 let _ = sender.send(meaning);
             }
         });

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use serde_json::json;
-use skep_chaos::{Judging, Level, RunError, RunOptions};
+use skep_chaos::{Level, Mode, RunError, RunOptions};
 use skep_terminal::failure::Failure;
 use skep_terminal::output::Format;
 use skep_terminal::print::print_line;
@@ -46,19 +46,9 @@ Examples:
 impl ValidateArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let log = Log::open(&self.log)?;
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(|error| Failure::Local(format!("cannot start the runtime: {error}")))?;
-        let document = match runtime.block_on(load(&self.source, !self.no_verify_tls)) {
-            Ok(document) => document,
-            Err(message) => {
-                log.say(Level::Error, &message);
-                return Err(Failure::Said(1));
-            }
-        };
-        let judging = if self.compat { Judging::Compat } else { Judging::Strict };
-        let options = RunOptions { judging, ..RunOptions::default() };
+        let document = super::runtime()?.block_on(load(&self.source, !self.no_verify_tls, &log))?;
+        let mode = if self.compat { Mode::Compat } else { Mode::Strict };
+        let options = RunOptions { mode, ..RunOptions::default() };
         let program = launch::own_binary()?;
         let programs = BuiltIn::new(program, None);
         let outcome = skep_chaos::validate(&document, &options, &programs, &log);
@@ -85,7 +75,7 @@ impl ValidateArgs {
         if outcome.is_err() {
             return Err(Failure::Said(1));
         }
-        log.say(Level::Info, "experiment syntax and semantic look valid");
+        log.write(Level::Info, "experiment syntax and semantic look valid");
         if self.explain && format == Format::Table {
             print_line(&skep_chaos::explain(&document.value, &programs))?;
         }

@@ -1,4 +1,4 @@
-//! `zbchaos deploy`: built-in and other models, and workers.
+//! `zbchaos deploy`: deploys built-in or custom models, and starts workers.
 
 mod multi_version;
 
@@ -10,10 +10,10 @@ use skep_client::proto::deployment::Metadata;
 use skep_client::proto::{DeployResourceRequest, DeployResourceResponse};
 use skep_terminal::failure::Failure;
 
-use super::context::{Context, LOOK_PAUSE};
+use super::context::{Context, POLL_INTERVAL};
 use super::{job_worker, models};
 
-/// How long a deployment is tried again: the same one twice is one.
+/// How long a deployment is retried; deploying is idempotent.
 const RETRY_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Subcommand)]
@@ -25,7 +25,8 @@ pub(super) enum DeployCommand {
     /// Start job workers for the built-in process
     Worker(WorkerArgs),
     /// Deploy the processes that run experiments
-    Chaos(ChaosArgs),
+    #[command(after_help = "Example:\n  skep zbchaos deploy chaos")]
+    Chaos,
 }
 
 #[derive(Debug, Args)]
@@ -49,7 +50,7 @@ impl ProcessArgs {
             _ => None,
         });
         let key = key.unwrap_or(answer.key);
-        context.say.line(&format!("Deployed given process model {path}, under key {key}!"))
+        context.info(&format!("Deployed given process model {path}, under key {key}!"))
     }
 }
 
@@ -65,10 +66,6 @@ pub(super) struct WorkerArgs {
     replicas: u32,
 }
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos deploy chaos")]
-pub(super) struct ChaosArgs {}
-
 impl DeployCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
@@ -77,11 +74,11 @@ impl DeployCommand {
             Self::Worker(args) => {
                 job_worker::start(context, args.replicas, args.polling_delay).await?;
                 let folder = context.target.folder()?.display();
-                context.say.line(&format!(
+                context.info(&format!(
                     "Worker successfully deployed to the current namespace: {folder}"
                 ))
             }
-            Self::Chaos(_) => {
+            Self::Chaos => {
                 let mut request = DeployResourceRequest::default();
                 for name in ["actionRunner", "chaosExperiment", "chaosToolkit"] {
                     let name = format!("bpmn/chaos/{name}.bpmn");
@@ -89,13 +86,13 @@ impl DeployCommand {
                     request = request.with_resource(name, text);
                 }
                 deploy(context, request).await?;
-                context.say.line("Deployed successfully process models to run chaos experiments")
+                context.info("Deployed successfully process models to run chaos experiments")
             }
         }
     }
 }
 
-/// Deploys, again when it is not known whether it was done, and remembers the versions of the answer.
+/// Deploys, retrying when the outcome is unknown, and stores the resulting versions.
 async fn deploy(
     context: &Context,
     request: DeployResourceRequest,
@@ -105,7 +102,7 @@ async fn deploy(
         let failure = match context.client().await {
             Ok(client) => match client.deploy_resource(request.clone()).await {
                 Ok(answer) => break answer,
-                Err(error) if !may_pass(error.kind()) => return Err(error.into()),
+                Err(error) if !is_transient(error.kind()) => return Err(error.into()),
                 Err(error) => error.into(),
             },
             Err(failure) if failure.is_access_error() => return Err(failure),
@@ -114,10 +111,10 @@ async fn deploy(
         if began.elapsed() > RETRY_MAX {
             return Err(failure);
         }
-        context.say.verbose("No response to the deployment; retrying.")?;
-        tokio::time::sleep(LOOK_PAUSE).await;
+        context.debug("No response to the deployment; retrying.")?;
+        tokio::time::sleep(POLL_INTERVAL).await;
     };
-    context.memory()?.change(|run| {
+    context.store()?.change(|run| {
         let mut is_new = false;
         for deployed in &answer.deployments {
             let (known, id, version) = match &deployed.metadata {
@@ -136,8 +133,8 @@ async fn deploy(
     Ok(answer)
 }
 
-/// Whether a call that failed like that may succeed later.
-pub(super) fn may_pass(kind: ErrorKind) -> bool {
+/// Whether a retry may succeed after this error.
+pub(super) fn is_transient(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::Unavailable | ErrorKind::Exhausted)
 }
 

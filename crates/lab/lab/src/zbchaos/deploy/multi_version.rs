@@ -1,7 +1,6 @@
-//! `zbchaos deploy multi-version`: many versions of a process, and of the decision that it calls.
+//! `zbchaos deploy multi-version`: deploys many versions of a process and of the decision that it calls.
 //!
-//! Two forms of each model, which differ only where it does not matter, are deployed in turns: what is
-//! not like the version before it is a new version.
+//! It alternates between two equivalent variants of each model, because only a changed resource gets a new version.
 
 use clap::{Args, ValueEnum};
 use skep_client::proto::DeployResourceRequest;
@@ -50,13 +49,13 @@ const PROCESSES: [&str; 2] =
 const TASKS: [&str; 2] =
     ["bpmn/multi-version/multiVersionTask.bpmn", "bpmn/multi-version/multiVersionTask_v2.bpmn"];
 
-/// The process of all of them.
+/// The process id of all versions.
 const PROCESS: &str = "multiVersion";
 
 impl MultiVersionArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let process = context.run.name(PROCESS);
-        let before = context.memory()?.read().processes.get(&process).copied();
+        let before = context.store()?.read().processes.get(&process).copied();
         let rounds = self.versions.div_ceil(2);
         for round in 0..rounds {
             for form in 0..2 {
@@ -68,13 +67,9 @@ impl MultiVersionArgs {
                     deploy(context, request).await?;
                 }
             }
-            context.say.verbose(&format!(
-                "Deployed [{}/{}] versions.",
-                (round + 1) * 2,
-                rounds * 2
-            ))?;
+            context.debug(&format!("Deployed [{}/{}] versions.", (round + 1) * 2, rounds * 2))?;
         }
-        let made = context.memory()?.read().processes.get(&process).copied().unwrap_or_default();
+        let made = context.store()?.read().processes.get(&process).copied().unwrap_or_default();
         let wanted = i32::try_from(rounds * 2).unwrap_or(i32::MAX);
         if made < before.unwrap_or_default().saturating_add(wanted) {
             return Err(Failure::Answer(format!(
@@ -82,14 +77,12 @@ impl MultiVersionArgs {
                 before.unwrap_or_default()
             )));
         }
-        context
-            .say
-            .line("Deployed different process models of different types and versions to zeebe!")
+        context.info("Deployed different process models of different types and versions to zeebe!")
     }
 }
 
 impl Models {
-    /// The resources of each deployment of a form, in order.
+    /// The resources of each deployment of a variant, in order.
     fn deployments(self, form: usize) -> Vec<Vec<&'static str>> {
         match self {
             Self::Together => vec![vec![PROCESSES[form], DECISIONS[form]]],

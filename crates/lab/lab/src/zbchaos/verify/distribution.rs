@@ -1,5 +1,5 @@
-//! `zbchaos verify distribution`, `duplicates`, `log-at-rest`: what becomes of deployments on their
-//! way to the other partitions.
+//! `zbchaos verify distribution`, `duplicates`, `log-at-rest`: checks the distribution of deployments to the other
+//! partitions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,12 +8,12 @@ use clap::Args;
 use skep_rest_model::management::{Distributions, Replica};
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::until_ok;
 use crate::quiet::Quiet;
 use crate::response::parse;
+use crate::target::get_body;
 use crate::zbchaos::capture;
 use crate::zbchaos::context::Context;
-use crate::zbchaos::target::ask_one;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify distribution --timeoutInSec 60")]
@@ -29,26 +29,25 @@ pub(crate) struct DistributionArgs {
 
 impl DistributionArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let patience = Duration::from_secs(self.timeout);
+        let timeout = Duration::from_secs(self.timeout);
         if self.pending {
-            until_right("Expected pending distributions", patience, async || {
+            until_ok("Expected pending distributions", timeout, async || {
                 Ok(pending(context)?.is_none().then(|| "nothing is pending".to_owned()))
             })
             .await?;
-            return context.say.line("Distributions are pending.");
+            return context.info("Distributions are pending.");
         }
-        until_right("Expected no pending distributions", patience, async || pending(context))
-            .await?;
-        context.say.line("Every partition has everything that was deployed.")
+        until_ok("Expected no pending distributions", timeout, async || pending(context)).await?;
+        context.info("Every partition has everything that was deployed.")
     }
 }
 
-/// What is on its way.
+/// The pending distributions.
 pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
     let mut pending = Vec::new();
-    // Only leaders know.
+    // Only leaders report them.
     for address in context.target.brokers()? {
-        let Some(text) = ask_one(&address, "/actuator/distributions")? else {
+        let Some(text) = get_body(&address, "/actuator/distributions")? else {
             return Ok(Some(format!("{address} does not report its distributions")));
         };
         for one in parse::<Distributions>(&text)?.distributions {
@@ -80,17 +79,17 @@ pub(crate) struct DuplicatesArgs {
 
 impl DuplicatesArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let remembered = context.memory()?.read();
-        let before = remembered.captured.ok_or_else(|| {
+        let state = context.store()?.read();
+        let before = state.captured.ok_or_else(|| {
             Failure::Usage(
                 "duplicates are counted since `skep zbchaos capture`: run that first".to_owned(),
             )
         })?;
-        let expected = remembered.deployments.saturating_sub(before.deployments_made);
+        let expected = state.deployments.saturating_sub(before.deployments_made);
         let mut duplicates = 0;
-        let patience = Duration::from_secs(self.timeout);
+        let timeout = Duration::from_secs(self.timeout);
         let partition = self.partition;
-        until_right("Expected duplicate deployments", patience, async || {
+        until_ok("Expected duplicate deployments", timeout, async || {
             let now = capture::deployments(context, capture::PROCESSED)?;
             let processed = since(&before.deployments, &now, partition);
             duplicates = processed.saturating_sub(expected);
@@ -109,25 +108,18 @@ impl DuplicatesArgs {
             }))
         })
         .await?;
-        context
-            .say
-            .line(&format!("Partition {partition} received {duplicates} duplicate deployments."))
+        context.info(&format!("Partition {partition} received {duplicates} duplicate deployments."))
     }
 }
 
-/// Deployments that a partition's leaders have counted since; a broker that was restarted counts
-/// from nothing.
+/// Deployments that a partition's leaders have counted since the baseline. A restarted broker counts from zero.
 fn since(before: &[(u32, u32, u64)], now: &[(u32, u32, u64)], partition: u32) -> u64 {
     let earlier = |broker: u32| {
         let found = before.iter().find(|(node, id, _)| (*node, *id) == (broker, partition));
         found.map_or(0, |(_, _, count)| *count)
     };
     let own = now.iter().filter(|(_, id, _)| *id == partition);
-    own.map(|(broker, _, count)| match count.checked_sub(earlier(*broker)) {
-        Some(more) => more,
-        None => *count,
-    })
-    .sum()
+    own.map(|(broker, _, count)| count.checked_sub(earlier(*broker)).unwrap_or(*count)).sum()
 }
 
 #[derive(Debug, Args)]
@@ -158,7 +150,7 @@ impl LogArgs {
                 "The log of an idle partition must not grow.",
             ));
         }
-        context.say.line(&format!("The log of partition {} is at rest.", self.partition))
+        context.info(&format!("The log of partition {} is at rest.", self.partition))
     }
 }
 
@@ -166,7 +158,7 @@ impl LogArgs {
 fn positions(context: &Context, partition: u32) -> Result<BTreeMap<String, u64>, Failure> {
     let mut positions = BTreeMap::new();
     for address in context.target.brokers()? {
-        let Some(text) = ask_one(&address, "/actuator/partitions")? else { continue };
+        let Some(text) = get_body(&address, "/actuator/partitions")? else { continue };
         let replicas: BTreeMap<String, Replica> = parse(&text)?;
         let replica = replicas.get(&partition.to_string());
         let position = replica.and_then(|it| u64::try_from(it.processed_position).ok());

@@ -1,72 +1,58 @@
-//! `zbchaos verify exporting`: what this run was told of comes out of the exporter that `exporting setup` made.
+//! `zbchaos verify exporting`: this run's acknowledged instances reach the exporter created by `exporting setup`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clap::Args;
 use serde_json::Value;
 use skep_terminal::access;
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
-use super::until_right;
+use super::until_ok;
+use crate::target::TIMEOUT;
 use crate::zbchaos::context::Context;
 use crate::zbchaos::exporting::EXPORTER;
 
-/// How long a broker may take to answer.
-const PATIENCE: Duration = Duration::from_secs(15);
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos verify exporting --timeoutInSec 120")]
-pub(crate) struct ExportingArgs {
-    /// Timeout in seconds
-    #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
-    timeout: u64,
-}
-
-/// What came out.
+/// The exported records read so far.
 #[derive(Debug, Default)]
 struct Arrived {
     instances: BTreeSet<i64>,
-    /// What the exporter says of records that it does not have.
+    /// The exporter's reports of missing records.
     missing: Option<String>,
     records: usize,
 }
 
-impl ExportingArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let remembered = context.memory()?.read();
-        let started = remembered.started;
-        if started.is_empty() {
-            return Err(Failure::Usage(
-                "this run has started no instances to export: start some with `skep zbchaos \
-                 verify instance-count`"
-                    .to_owned(),
-            ));
-        }
-        // What was read is not given again.
-        let mut arrived = Arrived { instances: remembered.exported, ..Arrived::default() };
-        let patience = Duration::from_secs(self.timeout);
-        let ended = until_right("Expected all records", patience, async || {
-            let partitions = context.topology().await?.partitions;
-            for partition in 1..=partitions {
-                read(&context.target.brokers()?, partition, &mut arrived)?;
-            }
-            if let Some(missing) = &arrived.missing {
-                return Err(Failure::Usage(format!("records are missing: {missing}")));
-            }
-            Ok(absent(&started, &arrived.instances))
-        })
-        .await;
-        let instances = arrived.instances;
-        context.memory()?.change(|run| run.exported = instances)?;
-        ended?;
-        context.say.line(&format!(
-            "{} records were exported, including those of all {} acknowledged instances.",
-            arrived.records,
-            started.len()
-        ))
+pub(super) async fn run(context: &Context, timeout: Duration) -> Result<(), Failure> {
+    let state = context.store()?.read();
+    let started = state.started;
+    if started.is_empty() {
+        return Err(Failure::Usage(
+            "this run has started no instances to export: start some with `skep zbchaos \
+             verify instance-count`"
+                .to_owned(),
+        ));
     }
+    // The exporter does not deliver records twice.
+    let mut arrived = Arrived { instances: state.exported, ..Arrived::default() };
+    let ended = until_ok("Expected all records", timeout, async || {
+        let partitions = context.topology().await?.partitions;
+        for partition in 1..=partitions {
+            read(&context.target.brokers()?, partition, &mut arrived)?;
+        }
+        if let Some(missing) = &arrived.missing {
+            return Err(Failure::Usage(format!("records are missing: {missing}")));
+        }
+        Ok(absent(&started, &arrived.instances))
+    })
+    .await;
+    let instances = arrived.instances;
+    context.store()?.change(|run| run.exported = instances)?;
+    ended?;
+    context.info(&format!(
+        "{} records were exported, including those of all {} acknowledged instances.",
+        arrived.records,
+        started.len()
+    ))
 }
 
 fn absent(started: &BTreeSet<i64>, arrived: &BTreeSet<i64>) -> Option<String> {
@@ -78,7 +64,7 @@ fn absent(started: &BTreeSet<i64>, arrived: &BTreeSet<i64>) -> Option<String> {
     ))
 }
 
-/// Reads what a partition has, from whichever broker leads it.
+/// Reads a partition's exported records from its leader.
 fn read(brokers: &[Server], partition: u32, arrived: &mut Arrived) -> Result<(), Failure> {
     let mut after = 0;
     loop {
@@ -87,7 +73,7 @@ fn read(brokers: &[Server], partition: u32, arrived: &mut Arrived) -> Result<(),
         let mut refused = "no broker responds".to_owned();
         let mut found = None;
         for broker in brokers {
-            let Some((status, text)) = broker.request(("GET", &path), None, PATIENCE)? else {
+            let Some((status, text)) = broker.request(("GET", &path), None, TIMEOUT)? else {
                 continue;
             };
             access::check(status, &text)?;
@@ -105,7 +91,7 @@ fn read(brokers: &[Server], partition: u32, arrived: &mut Arrived) -> Result<(),
     }
 }
 
-/// Takes lines of records; the position of the last one.
+/// Consumes lines of records and returns the last position.
 fn take(text: &str, arrived: &mut Arrived) -> Option<u64> {
     let mut last = None;
     for record in text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {

@@ -1,152 +1,80 @@
-//! `zbchaos verify search` and `view`: what happened can be found.
+//! `zbchaos verify history`: every node finds the acknowledged instances, also completed ones, and none that a restore
+//! discarded.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clap::Args;
 use serde_json::json;
 use skep_client::Client;
-use skep_client::proto::{CancelProcessInstanceRequest, CreateProcessInstanceRequest};
-use skep_client::search_proto::SearchRequest;
-use skep_rest_model::management::Views;
-use skep_rest_model::search::SearchResult;
+use skep_rest_model::search::ProcessInstance;
 use skep_terminal::failure::Failure;
 
-use super::until_right;
-use crate::response::parse;
+use super::until_ok;
+use crate::target::search;
 use crate::zbchaos::context::Context;
-use crate::zbchaos::publish::partition_of;
-use crate::zbchaos::target::ask_one;
 
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos verify search --partitionId 1")]
-pub(crate) struct SearchArgs {
-    /// Partition to create the instance on
-    #[arg(long = "partitionId", value_name = "N", default_value_t = 1)]
-    partition: u32,
+/// Keys in one search: the default size of a page.
+const KEYS_PER_SEARCH: usize = 100;
 
-    /// BPMN process id
-    #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
-    process: String,
-
-    /// Timeout in seconds for creating an instance on that partition
-    #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
-    timeout: u64,
-}
-
-impl SearchArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let process = context.run.name(&self.process);
-        let mut created = 0;
-        let what = format!("Expected to create an instance on partition {}", self.partition);
-        until_right(&what, Duration::from_secs(self.timeout), async || {
-            let request = CreateProcessInstanceRequest::latest(&process);
-            let client = context.client().await?;
-            created = client.create_process_instance(request).await?.process_instance_key;
-            let at = partition_of(created);
-            if at == self.partition {
-                return Ok(None);
-            }
-            client.cancel_process_instance(CancelProcessInstanceRequest::new(created)).await?;
-            Ok(Some(format!("instances are created on other partitions, the last on {at}")))
-        })
-        .await?;
-        // It was acknowledged: whichever gateway is asked next has to know it, at once.
-        let gateways = context.entrances()?;
-        for address in &gateways {
-            let client = context.gateway().to(address).connect().await?;
-            if find(&client, created).await? != 1 {
-                return Err(Failure::guided(
-                    8,
-                    format!("instance {created} was acknowledged, and {address} does not find it"),
-                    "See `skep status` for the lag of the brokers' views.",
-                ));
+pub(super) async fn run(context: &Context, timeout: Duration) -> Result<(), Failure> {
+    let run = context.store()?.read();
+    let (kept, discarded) = (&run.started | &run.completed, run.discarded);
+    if kept.is_empty() {
+        let error =
+            "this run has no instances: start some with `skep zbchaos verify instance-count`";
+        return Err(Failure::Usage(error.to_owned()));
+    }
+    if let Some(key) = kept.intersection(&discarded).next() {
+        let message = format!("the key {key} was issued before the restore, and again after it");
+        return Err(Failure::guided(8, message, "A late request could hit the wrong instance."));
+    }
+    let mut addresses = BTreeSet::from_iter(context.gateway_addresses()?);
+    if context.has_folder() && !context.connection.is_given() {
+        let nodes = context.target.cluster()?.nodes;
+        addresses.extend(nodes.iter().map(|node| node.addresses.grpc.to_string()));
+    }
+    let keys = Vec::from_iter(&kept | &discarded);
+    until_ok("Expected the whole history", timeout, async || {
+        for address in &addresses {
+            let found = find(&context.gateway().to(address).connect().await?, &keys).await?;
+            if let Some(difference) = difference(&kept, &found) {
+                return Ok(Some(format!("{address} {difference}")));
             }
         }
-        context
-            .client()
-            .await?
-            .cancel_process_instance(CancelProcessInstanceRequest::new(created))
-            .await?;
-        context.say.line(&format!("{} gateways find what was just created.", gateways.len()))
-    }
-}
-
-/// How many instances with this key a search finds.
-async fn find(client: &Client, key: i64) -> Result<usize, Failure> {
-    let request = SearchRequest {
-        entity: "process-instances".to_owned(),
-        query: json!({ "filter": { "processInstanceKey": key.to_string() } }).to_string(),
-        history: true,
-        ..SearchRequest::default()
-    };
-    Ok(parse::<SearchResult>(&client.search(request).await?.answer)?.items.len())
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep zbchaos verify view --timeoutInSec 60")]
-pub(crate) struct ViewArgs {
-    /// Timeout in seconds
-    #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
-    timeout: u64,
-}
-
-impl ViewArgs {
-    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let mut wanted = BTreeMap::new();
-        let patience = Duration::from_secs(self.timeout);
-        until_right("Expected every view to be up to date", patience, async || {
-            let now = views(context)?;
-            for (place, view) in &now {
-                // What comes from here on does not count: the log may never be at rest.
-                wanted.entry(place.clone()).or_insert(view.end);
-            }
-            Ok(behind(&now, &wanted))
-        })
-        .await?;
-        context.say.line(&format!("All {} views are up to date.", wanted.len()))
-    }
-}
-
-/// Broker and partition.
-type Place = (String, u64);
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct View {
-    /// Everything up to here can be found; nothing while it is made anew.
-    position: Option<u64>,
-    /// The last position that is committed.
-    end: u64,
-}
-
-fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
-    let mut views = BTreeMap::new();
-    for address in context.target.brokers()? {
-        let text = ask_one(&address, "/actuator/view")?.ok_or_else(|| {
-            Failure::Unreachable(format!("{address} does not report the status of its views"))
-        })?;
-        for one in parse::<Views>(&text)?.view {
-            let position = one.position.map(i64::cast_unsigned);
-            let end = position.unwrap_or(0) + one.lag_records.cast_unsigned();
-            let partition = one.partition_id.cast_unsigned();
-            views.insert((address.to_string(), partition), View { position, end });
-        }
-    }
-    Ok(views)
-}
-
-/// The first view that is not where it has to be.
-fn behind(now: &BTreeMap<Place, View>, wanted: &BTreeMap<Place, u64>) -> Option<String> {
-    if now.is_empty() {
-        return Some("no broker has a view".to_owned());
-    }
-    wanted.iter().find_map(|((address, partition), wanted)| {
-        let position = now.get(&(address.clone(), *partition)).and_then(|view| view.position);
-        let is_there = position.is_some_and(|position| position >= *wanted);
-        (!is_there).then(|| {
-            format!("the view of partition {partition} at {address} is at {position:?} of {wanted}")
-        })
+        Ok(None)
     })
+    .await?;
+    context.info(&format!(
+        "{} nodes find all {} instances, and none of {} discarded ones.",
+        addresses.len(),
+        kept.len(),
+        discarded.len()
+    ))
+}
+
+/// Those of these instances that a node finds.
+async fn find(client: &Client, keys: &[i64]) -> Result<BTreeSet<i64>, Failure> {
+    let mut found = BTreeSet::new();
+    for keys in keys.chunks(KEYS_PER_SEARCH) {
+        let keys: Vec<_> = keys.iter().map(i64::to_string).collect();
+        let filter = json!({"processInstanceKey": {"$in": keys}});
+        let query = json!({"filter": filter, "page": {"limit": KEYS_PER_SEARCH}});
+        let items: Vec<ProcessInstance> = search(client, "process-instances", &query).await?;
+        found.extend(items.iter().map(|it| it.process_instance_key.0));
+    }
+    Ok(found)
+}
+
+fn difference(kept: &BTreeSet<i64>, found: &BTreeSet<i64>) -> Option<String> {
+    let missing = kept - found;
+    if let Some(first) = missing.first() {
+        return Some(format!(
+            "lacks {} of {} instances, the first is {first}",
+            missing.len(),
+            kept.len()
+        ));
+    }
+    found.difference(kept).next().map(|key| format!("finds {key}, which a restore discarded"))
 }
 
 #[cfg(test)]
@@ -154,14 +82,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_view_is_up_to_date_when_it_has_what_was_there_at_the_beginning() {
-        let place = || ("127.0.0.1:9600".to_owned(), 2);
-        let at = |position, end| BTreeMap::from([(place(), View { position, end })]);
-        let wanted = BTreeMap::from([(place(), 40)]);
-        assert_eq!(behind(&at(Some(40), 70), &wanted), None);
-        let text = behind(&at(Some(39), 70), &wanted).unwrap();
-        assert!(text.contains("partition 2") && text.contains("Some(39) of 40"), "{text}");
-        assert!(behind(&at(None, 0), &wanted).is_some());
-        assert!(behind(&BTreeMap::new(), &BTreeMap::new()).is_some());
+    fn missing_and_discarded_instances_are_named() {
+        let kept = BTreeSet::from([1, 2]);
+        assert_eq!(difference(&kept, &kept), None);
+        assert_eq!(
+            difference(&kept, &[1].into()).unwrap(),
+            "lacks 1 of 2 instances, the first is 2"
+        );
+        assert!(difference(&kept, &[1, 2, 3].into()).unwrap().starts_with("finds 3"));
     }
 }

@@ -1,5 +1,5 @@
-//! `zbchaos verify instance-creation`, `instance-count`, `steady-state`, `decision`: what was deployed
-//! works where it should.
+//! `zbchaos verify instance-creation`, `instance-count`, `steady-state`, `decision`: deployed models work on the
+//! expected partitions.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,26 +13,26 @@ use skep_client::{Client, ErrorKind};
 use skep_terminal::failure::Failure;
 use skep_terminal::variables;
 
-use super::until_right;
+use super::until_ok;
 use crate::zbchaos::context::Context;
 use crate::zbchaos::deploy::DeployCommand;
-use crate::zbchaos::memory::Remembered;
 use crate::zbchaos::publish::partition_of;
+use crate::zbchaos::store::RunState;
 
-/// How long the result of one instance is awaited: those that find no worker take as long.
+/// Timeout for one instance's result, which an instance without a worker uses up.
 const RESULT_MAX: Duration = Duration::from_secs(10);
 
-/// Which version is meant.
+/// Selects a process version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Version {
-    /// The highest, whichever it is.
+    /// The highest version.
     Latest,
-    /// The one that the last deployment of this run made.
+    /// The version created by this run's last deployment.
     LatestDeployed,
     Number(i32),
 }
 
-/// Reads `-1`, a number, or `latest-deployed`.
+/// Parses `-1`, a number, or `latest-deployed`.
 fn version(text: &str) -> Result<Version, String> {
     match text {
         "-1" | "latest" => Ok(Version::Latest),
@@ -45,17 +45,17 @@ fn version(text: &str) -> Result<Version, String> {
 }
 
 impl Version {
-    /// Its number; none for whichever is the highest.
+    /// Its number; `None` for the highest.
     fn number(
         self,
         context: &Context,
         id: &str,
-        deployed: impl FnOnce(Remembered) -> Option<i32>,
+        deployed: impl FnOnce(RunState) -> Option<i32>,
     ) -> Result<Option<i32>, Failure> {
         match self {
             Self::Latest => Ok(None),
             Self::Number(number) => Ok(Some(number)),
-            Self::LatestDeployed => match deployed(context.memory()?.read()) {
+            Self::LatestDeployed => match deployed(context.store()?.read()) {
                 Some(number) => Ok(Some(number)),
                 None => Err(Failure::Usage(format!(
                     "this run has not deployed {id}: name a version, or deploy it first"
@@ -90,6 +90,12 @@ pub(crate) struct InstanceArgs {
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 
+    #[command(flatten)]
+    process: ProcessArgs,
+}
+
+#[derive(Debug, Args)]
+struct ProcessArgs {
     /// BPMN process id
     #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
     process: String,
@@ -100,19 +106,35 @@ pub(crate) struct InstanceArgs {
     version: Version,
 }
 
-/// What is started.
+impl ProcessArgs {
+    fn start(
+        &self,
+        context: &Context,
+        variables: &str,
+        result: Option<Value>,
+    ) -> Result<Start, Failure> {
+        let process = context.run.name(&self.process);
+        let version =
+            self.version.number(context, &process, |run| run.processes.get(&process).copied())?;
+        let variables =
+            if variables.is_empty() { String::new() } else { variables::read(Some(variables))? };
+        Ok(Start { process, version, variables, result })
+    }
+}
+
+/// The instance to start.
 struct Start {
     process: String,
     version: Option<i32>,
     variables: String,
-    /// Wait for the end, which has to have these variables.
+    /// Await the result, which must contain these variables.
     result: Option<Value>,
 }
 
 /// An instance that was started.
 struct Started {
     key: i64,
-    /// What is wrong with it; another attempt would not make it better.
+    /// A problem that a retry cannot fix.
     wrong: Option<String>,
 }
 
@@ -120,27 +142,21 @@ impl InstanceArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let partition = self.partition.unwrap_or(u32::from(!self.await_result));
         if partition > 0 {
-            let topology = context.patient_topology(Duration::from_secs(self.timeout)).await?;
+            let topology = context.await_topology(Duration::from_secs(self.timeout)).await?;
             topology.known(partition)?;
         }
-        let result = match (&self.expect, self.await_result) {
-            (Some(text), _) => Some(parse(text)?),
-            (None, true) => Some(Value::Null),
-            (None, false) => None,
-        };
-        let process = context.run.name(&self.process);
-        let version =
-            self.version.number(context, &process, |run| run.processes.get(&process).copied())?;
-        let start = Start { process, version, variables: given(&self.variables)?, result };
+        let result = self.expect.as_deref().map(parse).transpose()?;
+        let result = result.or(self.await_result.then_some(Value::Null));
+        let start = self.process.start(context, &self.variables, result)?;
         let what = format!("Expected to create process instance on partition {partition}");
-        until_right(&what, Duration::from_secs(self.timeout), async || {
+        until_ok(&what, Duration::from_secs(self.timeout), async || {
             let client = context.client().await?;
             let started = match start.once(&client).await {
                 Ok(started) => started,
                 Err(failure) if failure.is_access_error() => return Err(failure),
                 Err(failure) => {
                     let text = failure.text();
-                    context.say.verbose(&format!(
+                    context.debug(&format!(
                         "Encountered an error during process instance creation. Error: {text}"
                     ))?;
                     return Ok(Some(text));
@@ -151,26 +167,24 @@ impl InstanceArgs {
             }
             let at = partition_of(started.key);
             if start.result.is_none() {
-                start.clean(&client, started.key).await;
+                // No worker will complete it. Cancelling fails harmlessly if it has ended.
+                let cancel = CancelProcessInstanceRequest::new(started.key);
+                let _ = client.cancel_process_instance(cancel).await;
             }
             if partition == 0 || at == partition {
-                context.say.verbose(&format!("Instance {} on partition {at}.", started.key))?;
+                context.debug(&format!("Instance {} on partition {at}.", started.key))?;
                 return Ok(None);
             }
             Ok(Some(format!("instances are created on other partitions, the last on {at}")))
         })
         .await?;
-        context.say.line("The steady-state was successfully verified!")
+        context.info("The steady-state was successfully verified!")
     }
 }
 
 fn parse(text: &str) -> Result<Value, Failure> {
     serde_json::from_str(text)
         .map_err(|error| Failure::Usage(format!("{text:?} is not valid JSON: {error}")))
-}
-
-fn given(text: &str) -> Result<String, Failure> {
-    if text.is_empty() { Ok(String::new()) } else { variables::read(Some(text)) }
 }
 
 impl Start {
@@ -200,14 +214,9 @@ impl Start {
         let wrong = wrong.map(|wanted| format!("version {version} was started, not {wanted}"));
         Started { key, wrong }
     }
-
-    /// Takes an instance away that nobody works on. One that has ended needs nothing.
-    async fn clean(&self, client: &Client, key: i64) {
-        let _ = client.cancel_process_instance(CancelProcessInstanceRequest::new(key)).await;
-    }
 }
 
-/// Whether everything that is expected is there, with the same value.
+/// Whether all expected entries are present with the same values.
 fn contains(found: &Value, expected: &Value) -> bool {
     match expected {
         Value::Object(fields) => fields.iter().all(|(name, value)| contains(&found[name], value)),
@@ -233,26 +242,16 @@ pub(crate) struct CountArgs {
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 
-    /// BPMN process id
-    #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
-    process: String,
-
-    /// Process version: a number, -1 for the highest, or latest-deployed for the last one deployed
-    /// by this run
-    #[arg(long, value_name = "N", default_value = "-1", allow_negative_numbers = true, value_parser = version)]
-    version: Version,
+    #[command(flatten)]
+    process: ProcessArgs,
 }
 
 impl CountArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let process = context.run.name(&self.process);
-        let version =
-            self.version.number(context, &process, |run| run.processes.get(&process).copied())?;
-        let is_built_in = process == context.run.name("benchmark");
-        let start = Start { process, version, variables: given(&self.variables)?, result: None };
+        let start = self.process.start(context, &self.variables, None)?;
         let mut created = BTreeSet::new();
         let what = format!("Expected to create {} process instances", self.count);
-        let ended = until_right(&what, Duration::from_secs(self.timeout), async || {
+        let ended = until_ok(&what, Duration::from_secs(self.timeout), async || {
             let client = context.client().await?;
             while created.len() < self.count as usize {
                 let started = start.once(&client).await?;
@@ -265,11 +264,11 @@ impl CountArgs {
         })
         .await;
         let count = created.len();
-        if is_built_in {
-            context.memory()?.change(|run| run.started.append(&mut created))?;
+        if start.process == context.run.name("benchmark") {
+            context.store()?.change(|run| run.started.append(&mut created))?;
         }
         ended?;
-        context.say.line(&format!("Created {count} process instances successfully."))
+        context.info(&format!("Created {count} process instances successfully."))
     }
 }
 
@@ -294,8 +293,10 @@ impl SteadyStateArgs {
             await_result: false,
             expect: None,
             timeout: self.timeout,
-            process: "benchmark".to_owned(),
-            version: Version::LatestDeployed,
+            process: ProcessArgs {
+                process: "benchmark".to_owned(),
+                version: Version::LatestDeployed,
+            },
         };
         args.run(context).await
     }
@@ -334,7 +335,7 @@ impl DecisionArgs {
             self.version.number(context, &decision, |run| run.decisions.get(&decision).copied())?;
         let expected = self.expect.as_deref().map(parse).transpose()?;
         let what = format!("Expected to evaluate {decision} on partition {}", self.partition);
-        until_right(&what, Duration::from_secs(self.timeout), async || {
+        until_ok(&what, Duration::from_secs(self.timeout), async || {
             let client = context.client().await?;
             let request = EvaluateDecisionRequest::latest(&decision);
             let answer = match client.evaluate_decision(request).await {
@@ -355,7 +356,7 @@ impl DecisionArgs {
             Ok(is_wrong.then(|| format!("its output is {output}")))
         })
         .await?;
-        context.say.line(&format!("{decision} is as deployed on partition {}.", self.partition))
+        context.info(&format!("{decision} is as deployed on partition {}.", self.partition))
     }
 }
 

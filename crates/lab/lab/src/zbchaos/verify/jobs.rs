@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
+use skep_client::Client;
 use skep_client::proto::{ActivateJobsRequest, CompleteJobRequest};
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::until_ok;
 use crate::zbchaos::context::Context;
 
-/// How long a job is this command's.
-pub(super) const JOB_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout of the jobs that this command activates.
+const JOB_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 #[command(
@@ -37,26 +38,37 @@ impl JobsArgs {
         let mut done = 0;
         let mut worked = BTreeSet::new();
         let what = format!("Expected to complete {} jobs of type {job_type}", self.count);
-        let ended = until_right(&what, Duration::from_secs(self.timeout), async || {
+        let ended = until_ok(&what, Duration::from_secs(self.timeout), async || {
             let client = context.client().await?;
             while done < self.count {
-                let request =
-                    ActivateJobsRequest::new(&job_type, "zbchaos", 1, JOB_TIMEOUT).without_wait();
-                let jobs = client.activate_jobs(request).await?.collect().await?;
-                let Some(job) = jobs.first() else {
+                if !complete_jobs(&client, &job_type, 1, &mut worked).await? {
                     return Ok(Some(format!(
                         "{done} are completed, and no further job is available"
                     )));
-                };
-                worked.insert(job.process_instance_key);
-                client.complete_job(CompleteJobRequest::new(job.key)).await?;
+                }
                 done += 1;
             }
             Ok(None)
         })
         .await;
-        context.memory()?.change(|run| run.worked.append(&mut worked))?;
+        context.store()?.change(|run| run.worked.append(&mut worked))?;
         ended?;
-        context.say.line(&format!("Completed {done} jobs successfully."))
+        context.info(&format!("Completed {done} jobs successfully."))
     }
+}
+
+/// Activates and completes up to `count` jobs, and adds their instances to `worked`. Returns whether there were any.
+pub(super) async fn complete_jobs(
+    client: &Client,
+    job_type: &str,
+    count: i32,
+    worked: &mut BTreeSet<i64>,
+) -> Result<bool, Failure> {
+    let request = ActivateJobsRequest::new(job_type, "zbchaos", count, JOB_TIMEOUT).without_wait();
+    let jobs = client.activate_jobs(request).await?.collect().await?;
+    for job in &jobs {
+        worked.insert(job.process_instance_key);
+        client.complete_job(CompleteJobRequest::new(job.key)).await?;
+    }
+    Ok(!jobs.is_empty())
 }

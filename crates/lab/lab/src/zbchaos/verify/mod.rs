@@ -1,4 +1,4 @@
-//! `zbchaos verify`: what has to be true of a cluster that is well.
+//! `zbchaos verify`: checks of a healthy cluster.
 
 mod acknowledged;
 mod distribution;
@@ -7,18 +7,19 @@ mod fenced;
 mod history;
 mod instances;
 mod jobs;
-mod kept;
 pub(super) mod readiness;
 mod replicas;
+mod search;
 mod unchanged;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use skep_terminal::failure::Failure;
 
-use super::context::{Context, LOOK_PAUSE};
+use super::context::{Context, POLL_INTERVAL};
 use crate::kubernetes::is_denied;
+use crate::retry::{Attempt, retry};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum VerifyCommand {
@@ -33,7 +34,8 @@ pub(super) enum VerifyCommand {
     /// A given number of jobs can be completed
     JobCompletion(jobs::JobsArgs),
     /// Every instance acknowledged to `instance-count` exists and completes
-    Acknowledged(acknowledged::AcknowledgedArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify acknowledged --timeoutInSec 120")]
+    Acknowledged(TimeoutArgs),
     /// A decision has the expected version and output on a partition
     Decision(instances::DecisionArgs),
     /// Every deployment has been distributed to every partition
@@ -47,18 +49,36 @@ pub(super) enum VerifyCommand {
     /// There are no new incidents
     Incidents(replicas::IncidentsArgs),
     /// A new instance is found through every gateway (read-your-writes)
-    Search(history::SearchArgs),
+    Search(search::SearchArgs),
     /// Every view has caught up with the log
-    View(history::ViewArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify view --timeoutInSec 60")]
+    View(TimeoutArgs),
     /// The exporter of `exporting setup` has exported every instance acknowledged to
     /// `instance-count`
-    Exporting(exporting::ExportingArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify exporting --timeoutInSec 120")]
+    Exporting(TimeoutArgs),
     /// Every node finds every instance acknowledged to `instance-count`, and none that a restore discarded
-    History(kept::HistoryArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify history")]
+    History(TimeoutArgs),
     /// Force-removed brokers exit when they are started with their old data
-    Fenced(fenced::FencedArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify fenced")]
+    Fenced(TimeoutArgs),
     /// No partition leader has changed since `capture`
-    Unchanged(unchanged::UnchangedArgs),
+    #[command(after_help = "Example:\n  skep zbchaos verify unchanged")]
+    Unchanged,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct TimeoutArgs {
+    /// Timeout in seconds
+    #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
+    timeout: u64,
+}
+
+impl TimeoutArgs {
+    fn duration(&self) -> Duration {
+        Duration::from_secs(self.timeout)
+    }
 }
 
 impl VerifyCommand {
@@ -69,7 +89,7 @@ impl VerifyCommand {
             Self::InstanceCreation(args) => args.run(context).await,
             Self::InstanceCount(args) => args.run(context).await,
             Self::JobCompletion(args) => args.run(context).await,
-            Self::Acknowledged(args) => args.run(context).await,
+            Self::Acknowledged(args) => acknowledged::run(context, args.duration()).await,
             Self::Decision(args) => args.run(context).await,
             Self::Distribution(args) => args.run(context).await,
             Self::Duplicates(args) => args.run(context).await,
@@ -77,27 +97,26 @@ impl VerifyCommand {
             Self::Replicas(args) => args.run(context).await,
             Self::Incidents(args) => args.run(context).await,
             Self::Search(args) => args.run(context).await,
-            Self::View(args) => args.run(context).await,
-            Self::Exporting(args) => args.run(context).await,
-            Self::History(args) => args.run(context).await,
-            Self::Fenced(args) => args.run(context).await,
-            Self::Unchanged(args) => args.run(context).await,
+            Self::View(args) => search::view(context, args.duration()).await,
+            Self::Exporting(args) => exporting::run(context, args.duration()).await,
+            Self::History(args) => history::run(context, args.duration()).await,
+            Self::Fenced(args) => fenced::run(context, args.duration()).await,
+            Self::Unchanged => unchanged::run(context).await,
         }
     }
 }
 
-/// Looks until there is nothing wrong; an error says what was wrong last, and after how long.
-pub(super) async fn until_right(
+/// Polls until the check passes. The error has the last problem and the time waited.
+pub(super) async fn until_ok(
     what: &str,
-    patience: Duration,
+    timeout: Duration,
     mut wrong: impl AsyncFnMut() -> Result<Option<String>, Failure>,
 ) -> Result<(), Failure> {
-    let began = Instant::now();
-    loop {
+    retry(timeout, POLL_INTERVAL, async || {
         let last = match wrong().await {
-            Ok(None) => return Ok(()),
+            Ok(None) => return Ok(Attempt::Done(())),
             Ok(Some(wrong)) => wrong,
-            // What cannot be asked now may answer in a moment; what is asked wrongly never will.
+            // An unavailable node may respond later; an invalid request never succeeds.
             Err(failure)
                 if failure.exit_code() == 2 || failure.is_access_error() || is_denied(&failure) =>
             {
@@ -105,13 +124,11 @@ pub(super) async fn until_right(
             }
             Err(failure) => failure.text(),
         };
-        if began.elapsed() > patience {
-            return Err(Failure::guided(
-                8,
-                format!("{what}, but timed out after {patience:?}: {last}"),
-                "See `skep zbchaos topology`, `skep chaos faults list` and the logs of the nodes.",
-            ));
-        }
-        tokio::time::sleep(LOOK_PAUSE).await;
-    }
+        Ok(Attempt::Retry(Failure::guided(
+            8,
+            format!("{what}, but timed out after {timeout:?}: {last}"),
+            "See `skep zbchaos topology`, `skep chaos faults list` and the logs of the nodes.",
+        )))
+    })
+    .await
 }

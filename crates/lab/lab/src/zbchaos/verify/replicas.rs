@@ -1,16 +1,16 @@
-//! `zbchaos verify replicas` and `incidents`: what the replicas have, read byte for byte.
+//! `zbchaos verify replicas` and `incidents`: compares the replicas' states byte for byte, and counts their incidents.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::until_ok;
+use crate::evidence::States;
 use crate::quiet::Quiet;
+use crate::target::states_of;
 use crate::zbchaos::capture;
 use crate::zbchaos::context::Context;
-use crate::zbchaos::target::states_of;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify replicas")]
@@ -23,16 +23,13 @@ pub(crate) struct ReplicasArgs {
 impl ReplicasArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let _quiet = Quiet::of_environment()?;
-        let patience = Duration::from_secs(self.timeout);
-        until_right("Expected equal replicas", patience, async || different(context)).await?;
-        context.say.line("The replicas of every partition are equal.")
+        let timeout = Duration::from_secs(self.timeout);
+        until_ok("Expected equal replicas", timeout, async || different(context)).await?;
+        context.info("The replicas of every partition are equal.")
     }
 }
 
-/// Partition, and position and digest of each replica.
-type States = BTreeMap<u32, Vec<(u64, String)>>;
-
-/// What differs between replicas.
+/// The differences between replicas.
 pub(super) fn different(context: &Context) -> Result<Option<String>, Failure> {
     let mut states = States::new();
     for address in context.target.brokers()? {
@@ -78,12 +75,12 @@ impl IncidentsArgs {
                 "A process instance is blocked; see `skep list incidents`.",
             ));
         }
-        context.say.line(&format!("There are {count} new incidents."))
+        context.info(&format!("There are {count} new incidents."))
     }
 }
 
 fn new_incidents(context: &Context) -> Result<u64, Failure> {
-    let before = context.memory()?.read().captured.unwrap_or_default().incidents;
+    let before = context.store()?.read().captured.unwrap_or_default().incidents;
     let now = capture::incidents(context)?;
     Ok(now
         .iter()
@@ -91,9 +88,9 @@ fn new_incidents(context: &Context) -> Result<u64, Failure> {
         .sum())
 }
 
-/// For the steady state: incidents that there are since `capture`.
+/// For the steady state: incidents created since `capture`.
 pub(super) fn stuck(context: &Context) -> Result<Option<String>, Failure> {
-    if context.memory()?.read().captured.is_none() {
+    if context.store()?.read().captured.is_none() {
         return Ok(None);
     }
     let count = new_incidents(context)?;

@@ -110,7 +110,7 @@ fn what(text: &str) -> Result<What, String> {
     if text == "block" { Ok(What::Block) } else { named(text).map(What::Fault) }
 }
 
-/// A value by its name in documents.
+/// Parses a value by its serialized name.
 fn named<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     serde_json::from_value(Value::String(text.to_owned())).map_err(|error| error.to_string())
 }
@@ -129,7 +129,7 @@ impl SpecArgs {
         Ok((of(&self.from, "--from")?, of(&self.to, "--to")?))
     }
 
-    /// The document.
+    /// Builds the fault's specification from the arguments.
     pub(super) fn read(&self) -> Result<FaultSpec, Failure> {
         check_ttl(self.ttl)?;
         let What::Fault(fault) = self.what else {

@@ -1,4 +1,4 @@
-//! What the live view knows of the cluster: who leads, how far the partitions are, what is broken.
+//! The cluster in the live view: leaders, partition progress and active faults.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -6,29 +6,30 @@ use std::path::Path;
 use skep_rest_model::management::Replica;
 use skep_terminal::http;
 
-use crate::cluster::faults::{self, ClusterFault};
+use crate::cluster::faults::{ClusterFault, Faults};
 use crate::cluster::health;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, NodeState};
 use crate::cluster::{admin, state};
 use crate::response::parse;
 
-/// A cluster, as one look at it has shown.
+/// A snapshot of the cluster.
 #[derive(Debug, Default)]
 pub(super) struct ClusterView {
     /// Name, state and roles of each node.
     pub(super) nodes: Vec<[String; 3]>,
-    /// Records of each partition: the position of its leader, or of whoever is furthest.
+    /// Records of each partition: the position of its leader, or of the most advanced replica.
     pub(super) records: BTreeMap<u64, u64>,
     pub(super) faults: Vec<ClusterFault>,
 }
 
 impl ClusterView {
-    /// Asks the nodes of the cluster in a folder; nothing when there is none.
-    pub(super) fn look(folder: &Path) -> Option<Self> {
+    /// Queries the nodes of a local cluster; `None` if the folder has none.
+    pub(super) fn poll(folder: &Path) -> Option<Self> {
         let cluster: ClusterState = admin::existing(&admin::full_path(folder).ok()?).ok()?;
         let topology = health::any_topology(&cluster).unwrap_or_default();
-        let mut view = Self { faults: faults::list(folder).unwrap_or_default(), ..Self::default() };
+        let faults = Faults::Local(folder.to_owned()).list().unwrap_or_default();
+        let mut view = Self { faults, ..Self::default() };
         for node in &cluster.nodes {
             let state = node.state();
             let roles = match node.kind {

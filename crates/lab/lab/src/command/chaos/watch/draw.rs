@@ -1,4 +1,4 @@
-//! The live view as lines.
+//! Renders the live view as lines.
 
 use std::time::{Duration, Instant};
 
@@ -13,28 +13,27 @@ const STEPS_MAX: usize = 8;
 /// Verdicts that are shown at most.
 const VERDICTS_MAX: usize = 4;
 
-/// How a line looks.
+/// The style of a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Look {
+pub(super) enum Tone {
     Title,
     Plain,
     Good,
     Bad,
 }
 
-/// A line and how it looks.
-pub(super) type Row = (Look, String);
+pub(super) type Row = (Tone, String);
 
-/// Draws all of it, as things are `now`.
+/// Renders the whole view as of `now`.
 pub(super) fn draw(model: &Model, cluster: Option<&ClusterView>, now: Instant) -> Vec<Row> {
-    let mut rows = vec![(Look::Title, headline(model, now))];
+    let mut rows = vec![(Tone::Title, headline(model, now))];
     rows.extend(model.steps.iter().rev().take(STEPS_MAX).rev().map(|step| step_row(step, now)));
     if let Some(until) = model.paused_until {
         let left = until.saturating_duration_since(now);
-        rows.push((Look::Plain, format!("  .. pausing, {} left", seconds(left))));
+        rows.push((Tone::Plain, format!("  .. pausing, {} left", seconds(left))));
     }
     for verdict in model.verdicts.iter().rev().take(VERDICTS_MAX).rev() {
-        rows.push((Look::Bad, format!("  {verdict}")));
+        rows.push((Tone::Bad, format!("  {verdict}")));
     }
     if let Some(cluster) = cluster {
         rows.extend(cluster_rows(cluster));
@@ -60,13 +59,13 @@ fn name(phase: Phase) -> String {
 }
 
 fn step_row(step: &Step, now: Instant) -> Row {
-    let (look, mark, time) = match step.ended {
-        Some(ended) if ended.good => (Look::Good, "ok", seconds(ended.took)),
-        Some(ended) => (Look::Bad, "!!", seconds(ended.took)),
-        None => (Look::Plain, "..", running(step, now)),
+    let (tone, mark, time) = match step.ended {
+        Some(ended) if ended.good => (Tone::Good, "ok", seconds(ended.took)),
+        Some(ended) => (Tone::Bad, "!!", seconds(ended.took)),
+        None => (Tone::Plain, "..", running(step, now)),
     };
     let phase = name(step.phase);
-    (look, format!("  {mark} {phase:9}  {}  {time}", step.title))
+    (tone, format!("  {mark} {phase:9}  {}  {time}", step.title))
 }
 
 fn running(step: &Step, now: Instant) -> String {
@@ -80,22 +79,22 @@ fn running(step: &Step, now: Instant) -> String {
 }
 
 fn cluster_rows(cluster: &ClusterView) -> Vec<Row> {
-    let mut rows = vec![(Look::Title, "cluster".to_owned())];
+    let mut rows = vec![(Tone::Title, "cluster".to_owned())];
     let width = cluster.nodes.iter().map(|node| node[0].len()).max().unwrap_or_default();
     for [name, state, roles] in &cluster.nodes {
-        let look = if state == "running" { Look::Plain } else { Look::Bad };
-        rows.push((look, format!("  {name:width$}  {state:8}  {roles}")));
+        let tone = if state == "running" { Tone::Plain } else { Tone::Bad };
+        rows.push((tone, format!("  {name:width$}  {state:8}  {roles}")));
     }
     let records: Vec<String> =
         cluster.records.iter().map(|(partition, count)| format!("{partition}: {count}")).collect();
     if !records.is_empty() {
-        rows.push((Look::Plain, format!("  records  {}", records.join("  "))));
+        rows.push((Tone::Plain, format!("  records  {}", records.join("  "))));
     }
     for fault in &cluster.faults {
         let left = fault.remaining_ms.map(|ms| seconds(Duration::from_millis(ms)));
         let left = left.map_or_else(String::new, |left| format!(", {left} left"));
         let hits = fault.hits.map_or_else(String::new, |hits| format!(", hit {hits} times"));
-        rows.push((Look::Bad, format!("  fault  {}{left}{hits}", fault.text)));
+        rows.push((Tone::Bad, format!("  fault  {}{left}{hits}", fault.text)));
     }
     rows
 }
@@ -116,17 +115,11 @@ mod tests {
         let began = Instant::now();
         let at = |ms| began + Duration::from_millis(ms);
         let mut model = Model::new(began);
-        let experiment = json!({});
-        model.see(&Event::RunStarted { title: "Bees", experiment: &experiment }, began);
-        model.see(&Event::PhaseStarted { phase: Phase::Method, activities: 2 }, began);
+        model.notify(&Event::RunStarted { title: "Bees" }, began);
+        model.notify(&Event::PhaseStarted { phase: Phase::Method, activities: 2 }, began);
         let activity = json!({"type": "action", "name": "Smoke", "provider": {"timeout": 5}});
-        let started = |id| Event::ActivityStarted {
-            phase: Phase::Method,
-            id,
-            activity: &activity,
-            background: false,
-        };
-        model.see(&started(1), at(500));
+        let started = |id| Event::ActivityStarted { phase: Phase::Method, id, activity: &activity };
+        model.notify(&started(1), at(500));
         let cluster = ClusterView {
             nodes: vec![
                 ["broker-0".into(), "running".into(), "1 leader".into()],
@@ -149,10 +142,10 @@ mod tests {
                 "  records  1: 7",
             ]
         );
-        let pausing = Event::Pausing { phase: Phase::Method, seconds: 2.0, before: false };
-        model.see(&pausing, at(2_000));
+        let pausing = Event::Pausing { seconds: 2.0 };
+        model.notify(&pausing, at(2_000));
         assert!(text(&model, at(3_000)).contains(&"  .. pausing, 1.0 s left".to_owned()));
-        model.see(&Event::Ended { status: Status::Completed, deviated: false }, at(4_000));
+        model.notify(&Event::Ended { status: Status::Completed, deviated: false }, at(4_000));
         assert_eq!(text(&model, at(4_000))[0], "Bees  4.0 s  [completed]");
     }
 }

@@ -1,4 +1,4 @@
-//! `skep chaos run --watch`: below the log, the run and its cluster as they are now.
+//! `skep chaos run --watch`: a live view of the run and its cluster, below the log.
 
 mod cluster;
 mod draw;
@@ -14,17 +14,17 @@ use parking_lot::Mutex;
 use skep_chaos::{Event, Observer};
 
 use self::cluster::ClusterView;
-use self::draw::{Look, Row, draw};
+use self::draw::{Row, Tone, draw};
 use self::model::Model;
 use super::log::Log;
 
-/// Pause between two pictures: often enough for a clock with tenths.
+/// Frame interval: short enough for a clock that shows tenths of a second.
 const FRAME: Duration = Duration::from_millis(200);
 
-/// Pause between two looks at the cluster, which has other things to do.
-const LOOK: Duration = Duration::from_millis(500);
+/// Interval between polls of the cluster, long enough not to load it.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Shows the run on a terminal, and hands everything on to the log.
+/// Shows the run on a terminal and forwards all events to the log.
 #[derive(Debug)]
 pub(super) struct Watch {
     log: Arc<Log>,
@@ -39,12 +39,12 @@ struct Screen {
     cluster: Option<ClusterView>,
     /// Lines of the view that are on the terminal.
     drawn: usize,
-    /// The last picture is drawn.
+    /// The final frame has been drawn.
     ended: bool,
 }
 
 impl Watch {
-    /// Begins to show; nothing when stderr is not a terminal, where a log is better. Only a local cluster is shown.
+    /// Starts the view; `None` if stderr is not a terminal. Only a local cluster is shown.
     pub(super) fn begin(log: Arc<Log>, folder: Option<&Path>) -> Option<Self> {
         let terminal = Term::stderr();
         if !terminal.is_term() {
@@ -58,15 +58,14 @@ impl Watch {
         watch.repeat("skep-watch", FRAME, move || screen.lock().redraw());
         let Some(folder) = folder.map(PathBuf::from) else { return Some(watch) };
         let screen = watch.screen.clone();
-        watch.repeat("skep-look", LOOK, move || {
-            let view = ClusterView::look(&folder);
+        watch.repeat("skep-look", POLL_INTERVAL, move || {
+            let view = ClusterView::poll(&folder);
             screen.lock().cluster = view;
         });
         Some(watch)
     }
 
-    /// Does something again and again until the view ends. Without a thread to be had the view
-    /// changes with the events alone.
+    /// Runs a task periodically until the view ends. If no thread can be spawned, only events update the view.
     fn repeat(&self, name: &str, pause: Duration, mut what: impl FnMut() + Send + 'static) {
         let stop = self.stop.clone();
         let body = move || {
@@ -82,12 +81,12 @@ impl Watch {
 }
 
 impl Observer for Watch {
-    fn see(&self, event: &Event<'_>) {
+    fn notify(&self, event: &Event<'_>) {
         let mut screen = self.screen.lock();
-        screen.model.see(event, Instant::now());
-        if matches!(event, Event::Said { .. }) {
+        screen.model.notify(event, Instant::now());
+        if matches!(event, Event::Log { .. }) {
             screen.clear();
-            self.log.see(event);
+            self.log.notify(event);
         }
         screen.redraw();
     }
@@ -96,7 +95,7 @@ impl Observer for Watch {
 impl Drop for Watch {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Release);
-        // The last picture stays, and nothing is drawn over what comes after it.
+        // Keep the final frame, and do not draw over later output.
         let mut screen = self.screen.lock();
         screen.redraw();
         screen.ended = true;
@@ -105,7 +104,7 @@ impl Drop for Watch {
 
 impl Screen {
     fn clear(&mut self) {
-        // A terminal that is gone shows nothing; the run goes on.
+        // The run continues if the terminal is gone.
         let _ = self.terminal.clear_last_lines(self.drawn);
         self.drawn = 0;
     }
@@ -126,13 +125,13 @@ impl Screen {
     }
 }
 
-fn styled((look, text): &Row, width: usize) -> String {
+fn styled((tone, text): &Row, width: usize) -> String {
     let style = Style::new().for_stderr();
-    let style = match look {
-        Look::Title => style.bold(),
-        Look::Plain => style,
-        Look::Good => style.green(),
-        Look::Bad => style.red(),
+    let style = match tone {
+        Tone::Title => style.bold(),
+        Tone::Plain => style,
+        Tone::Good => style.green(),
+        Tone::Bad => style.red(),
     };
     let text = console::truncate_str(text, width.saturating_sub(1), "...");
     style.apply_to(text).to_string()

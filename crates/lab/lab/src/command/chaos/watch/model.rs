@@ -1,4 +1,4 @@
-//! What the live view knows of the run: the events so far, without time of its own.
+//! The run in the live view, built from events. It does not read the clock.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +12,7 @@ pub(super) struct Step {
     pub(super) phase: Phase,
     /// `Action` or `Probe`, and its name.
     pub(super) title: String,
-    /// After so long it is given up.
+    /// Its timeout.
     pub(super) limit: Option<Duration>,
     pub(super) began: Instant,
     pub(super) ended: Option<Ended>,
@@ -32,7 +32,7 @@ pub(super) struct Model {
     pub(super) began: Instant,
     pub(super) phase: Option<Phase>,
     pub(super) steps: Vec<Step>,
-    /// Activities of the phases so far that have not begun.
+    /// Activities of the started phases that have not begun yet.
     pub(super) to_come: usize,
     pub(super) paused_until: Option<Instant>,
     pub(super) verdicts: Vec<String>,
@@ -53,9 +53,9 @@ impl Model {
         }
     }
 
-    pub(super) fn see(&mut self, event: &Event<'_>, now: Instant) {
+    pub(super) fn notify(&mut self, event: &Event<'_>, now: Instant) {
         match event {
-            Event::RunStarted { title, .. } => {
+            Event::RunStarted { title } => {
                 self.title = (*title).to_owned();
                 self.began = now;
             }
@@ -64,19 +64,19 @@ impl Model {
                 self.to_come = *activities;
                 self.paused_until = None;
             }
-            Event::ActivityStarted { phase, id, activity, .. } => {
+            Event::ActivityStarted { phase, id, activity } => {
                 self.to_come = self.to_come.saturating_sub(1);
                 self.paused_until = None;
                 self.steps.push(step(*phase, *id, activity, now));
             }
-            Event::ActivityEnded { id, entry, .. } => {
+            Event::ActivityEnded { id, entry } => {
                 let good = entry.status == Some(ActivityStatus::Succeeded)
                     && entry.tolerance_met != Some(false);
                 if let Some(step) = self.steps.iter_mut().rfind(|step| step.id == *id) {
                     step.ended = Some(Ended { took: now - step.began, good });
                 }
             }
-            Event::Pausing { seconds, .. } => {
+            Event::Pausing { seconds } => {
                 let pause = Duration::try_from_secs_f64(*seconds).unwrap_or_default();
                 self.paused_until = now.checked_add(pause);
             }

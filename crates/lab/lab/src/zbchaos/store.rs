@@ -1,8 +1,6 @@
-//! What a run has done so far, for the commands that come after: which versions its deployments made,
-//! what `capture` saw, which workers it started.
+//! State that a run's commands pass on to later ones: deployed versions, the `capture` baseline, started workers.
 //!
-//! A file beside the cluster, replaced as a whole. It is worth nothing without the cluster, and goes
-//! with it.
+//! It is one file in the cluster's folder, replaced atomically and deleted with the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,20 +9,20 @@ use serde::{Deserialize, Serialize};
 use skep_terminal::failure::Failure;
 
 use super::run::Run;
-use super::target::Target;
 use crate::cluster::admin::MEMORY;
 use crate::cluster::state::Process;
 use crate::lock_file;
+use crate::target::Target;
 
-/// Runs that are remembered; the oldest are forgotten.
+/// Runs kept; the oldest are evicted.
 const RUNS_MAX: usize = 200;
 
-/// Everything that is remembered of a cluster.
+/// The file's content.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 struct File {
-    runs: BTreeMap<String, Remembered>,
-    /// Counts up, so that the oldest run is known.
+    runs: BTreeMap<String, RunState>,
+    /// A logical clock, for finding the oldest run.
     clock: u64,
     shared: Shared,
 }
@@ -40,7 +38,7 @@ impl File {
     }
 }
 
-/// What does not belong to a run but to the cluster.
+/// State of the cluster rather than of a run.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(super) struct Shared {
@@ -48,15 +46,15 @@ pub(super) struct Shared {
     pub(super) dataloss_prepared: bool,
     /// The brokers write backups to this folder.
     pub(super) backups: Option<PathBuf>,
-    /// The brokers have an exporter for experiments.
+    /// The brokers have the test exporter.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) exports: bool,
 }
 
-/// What is remembered of a run.
+/// The state of one run.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub(super) struct Remembered {
+pub(super) struct RunState {
     used: u64,
     /// Process id to the version of the last deployment.
     pub(super) processes: BTreeMap<String, i32>,
@@ -69,10 +67,10 @@ pub(super) struct Remembered {
     /// Instances of the built-in process whose creation was acknowledged.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) started: BTreeSet<i64>,
-    /// Instances whose job was handed out.
+    /// Instances whose job was activated.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) worked: BTreeSet<i64>,
-    /// Instances whose records came out of the exporter.
+    /// Instances whose records were exported.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) exported: BTreeSet<i64>,
     /// Instances that `verify acknowledged` has completed and taken out of `started`.
@@ -95,7 +93,7 @@ pub(super) struct BackedUp {
     completed: BTreeSet<i64>,
 }
 
-impl Remembered {
+impl RunState {
     /// This backup has the run's instances as they are now.
     pub(super) fn note_backup(&mut self, id: u64) {
         let (started, completed) = (self.started.clone(), self.completed.clone());
@@ -112,7 +110,7 @@ impl Remembered {
     }
 }
 
-/// How a cluster was.
+/// The baseline that `capture` recorded.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(super) struct Captured {
@@ -120,22 +118,22 @@ pub(super) struct Captured {
     pub(super) leaders: BTreeMap<u32, u32>,
     /// Deployments that each broker had processed for each partition: broker, partition, number.
     pub(super) deployments: Vec<(u32, u32, u64)>,
-    /// The same of those that were rejected.
+    /// The same for rejected deployments.
     pub(super) rejected: Vec<(u32, u32, u64)>,
-    /// Deployments of the run until then.
+    /// The run's deployments up to then.
     pub(super) deployments_made: u64,
     /// Incidents of each partition.
     pub(super) incidents: BTreeMap<u32, u64>,
 }
 
-/// The memory of a run.
-pub(super) struct Memory {
+/// Access to one run's stored state.
+pub(super) struct Store {
     path: PathBuf,
     run: String,
     file: File,
 }
 
-impl Memory {
+impl Store {
     pub(super) fn load(target: &Target, run: &Run) -> Result<Self, Failure> {
         let temporary = |name: String| {
             let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
@@ -143,15 +141,15 @@ impl Memory {
             std::env::temp_dir().join(format!("skep-zbchaos-{name}.json"))
         };
         let path = match target {
-            Target::Folder(folder) => folder.join(MEMORY),
-            Target::Addresses(addresses, _) => temporary(addresses.join("-")),
+            Target::Local(folder) => folder.join(MEMORY),
+            Target::Remote(endpoints, _) => temporary(endpoints.management.join("-")),
             Target::Kubernetes(release) => temporary(release.id()),
         };
         let file = File::read(&path)?;
         Ok(Self { path, run: run.0.clone(), file })
     }
 
-    pub(super) fn read(&self) -> Remembered {
+    pub(super) fn read(&self) -> RunState {
         self.file.runs.get(&self.run).cloned().unwrap_or_default()
     }
 
@@ -159,21 +157,24 @@ impl Memory {
         &self.file.shared
     }
 
-    /// Changes what is remembered of the cluster.
-    pub(super) fn share(&mut self, change: impl FnOnce(&mut Shared)) -> Result<(), Failure> {
+    /// Updates the cluster's state.
+    pub(super) fn change_shared(
+        &mut self,
+        change: impl FnOnce(&mut Shared),
+    ) -> Result<(), Failure> {
         let _lock = self.read_again()?;
         change(&mut self.file.shared);
         self.save()
     }
 
-    /// Changes what is remembered of the run.
-    pub(super) fn change(&mut self, change: impl FnOnce(&mut Remembered)) -> Result<(), Failure> {
+    /// Updates the run's state.
+    pub(super) fn change(&mut self, change: impl FnOnce(&mut RunState)) -> Result<(), Failure> {
         let _lock = self.read_again()?;
         self.file.clock += 1;
         let used = self.file.clock;
-        let remembered = self.file.runs.entry(self.run.clone()).or_default();
-        remembered.used = used;
-        change(remembered);
+        let state = self.file.runs.entry(self.run.clone()).or_default();
+        state.used = used;
+        change(state);
         while self.file.runs.len() > RUNS_MAX {
             let oldest = self.file.runs.iter().min_by_key(|(_, run)| run.used);
             let Some(name) = oldest.map(|(name, _)| name.clone()) else { break };
@@ -182,7 +183,7 @@ impl Memory {
         self.save()
     }
 
-    /// Commands of one run go on at the same time: none may undo what another has just written.
+    /// Commands of one run execute concurrently, and must not overwrite each other's updates.
     fn read_again(&mut self) -> Result<std::fs::File, Failure> {
         let path = self.path.with_extension("lock");
         let failed = |error| Failure::file("lock", &path, error);
@@ -208,8 +209,7 @@ mod tests {
 
     #[test]
     fn a_restore_discards_later_instances_and_reopens_those_completed_since() {
-        let mut run =
-            Remembered { started: [2].into(), completed: [1].into(), ..Default::default() };
+        let mut run = RunState { started: [2].into(), completed: [1].into(), ..Default::default() };
         run.note_backup(7);
         (run.started, run.completed) = ([4].into(), [1, 2, 3].into());
         run.note_restore(6);
@@ -222,20 +222,20 @@ mod tests {
     #[test]
     fn runs_are_remembered_apart_and_the_oldest_are_forgotten() {
         let folder = tempfile::tempdir().unwrap();
-        let target = Target::Folder(folder.path().to_path_buf());
-        let memory = |name: &str| Memory::load(&target, &Run::named(name)).unwrap();
+        let target = Target::Local(folder.path().to_path_buf());
+        let memory = |name: &str| Store::load(&target, &Run::named(name)).unwrap();
         memory("a").change(|run| run.deployments = 1).unwrap();
         memory("b").change(|run| run.deployments = 2).unwrap();
         assert_eq!((memory("a").read().deployments, memory("b").read().deployments), (1, 2));
         for number in 0..RUNS_MAX {
             memory(&format!("n{number}")).change(|run| run.deployments = 3).unwrap();
         }
-        assert_eq!(memory("a").read(), Remembered::default());
+        assert_eq!(memory("a").read(), RunState::default());
         let (mut one, mut other) = (memory("c"), memory("c"));
         one.change(|run| _ = run.started.insert(1)).unwrap();
         other.change(|run| _ = run.started.insert(2)).unwrap();
         assert_eq!(memory("c").read().started, BTreeSet::from([1, 2]), "none undoes the other");
-        memory("").share(|shared| shared.dataloss_prepared = true).unwrap();
+        memory("").change_shared(|shared| shared.dataloss_prepared = true).unwrap();
         assert!(memory("b").shared().dataloss_prepared);
     }
 }

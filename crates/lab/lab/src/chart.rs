@@ -1,4 +1,4 @@
-//! A picture of a suite: for each experiment, how long a partition was not to be had.
+//! An SVG bar chart of each experiment's longest partition unavailability.
 
 use std::fmt::Write;
 
@@ -11,13 +11,12 @@ const MARGIN_TOP: f64 = 60.0;
 const ROW: f64 = 20.0;
 const BAR: f64 = 12.0;
 
-/// The axis is logarithmic, from one millisecond: waits differ by the thousand.
+/// The axis is logarithmic, because waits span orders of magnitude. It starts at one millisecond.
 const LOWEST_MS: f64 = 1.0;
 
-/// The axis ends here at least.
+/// The axis extends at least this far.
 const HIGHEST_MS: f64 = 1_000.0;
 
-/// One bar.
 pub(crate) struct Bar<'a> {
     pub(crate) name: &'a str,
     pub(crate) wait_ms: f64,

@@ -1,7 +1,12 @@
-//! Paths that are like others: `*` stands for anything, `?` for one character.
+//! Glob matching: `*` matches any text, `?` one character.
 
-/// Whether a path is like a pattern; one without a star only has to be in the path.
-pub(super) fn matches(pattern: &str, path: &str) -> bool {
+/// Whether `--only` selects a path. Without patterns it selects all.
+pub(crate) fn selects(patterns: &[String], path: &str) -> bool {
+    patterns.is_empty() || patterns.iter().any(|pattern| matches(pattern, path))
+}
+
+/// A pattern without wildcards matches any path that contains it.
+fn matches(pattern: &str, path: &str) -> bool {
     if !pattern.contains(['*', '?']) {
         return path.contains(pattern);
     }
@@ -20,7 +25,7 @@ pub(super) fn matches(pattern: &str, path: &str) -> bool {
                 here += 1;
             }
             _ => {
-                // The last star takes one more.
+                // Backtrack: the last star consumes one more character.
                 let Some((star_at, taken)) = star else { return false };
                 star = Some((star_at, taken + 1));
                 at = star_at + 1;

@@ -1,4 +1,4 @@
-//! What the log of a partition makes of an empty state, as far as it goes, against what replicas have.
+//! Replays a partition's log from an empty state, and compares the result with the replicas' states.
 
 use skep_broker_api::Inspection;
 use skep_check::Replay;
@@ -7,30 +7,30 @@ use skep_protocol::Record;
 /// Position and digest of a replica's state.
 pub type State = (u64, String);
 
-/// A replay that goes on with the log, from one look to the next.
-pub(super) struct Follow {
+/// An incremental replay that continues from one poll to the next.
+pub(super) struct PartitionReplay {
     partition: u32,
-    /// None when it cannot go on: that was told.
+    /// `None` after a failure, which has been reported.
     replay: Option<Replay>,
-    /// States that are to be compared when their positions are reached; the nearest is the last.
+    /// States to compare when the replay reaches their positions; the nearest comes last.
     stops: Vec<State>,
 }
 
-impl Follow {
+impl PartitionReplay {
     pub(super) fn new(partition: u32, partitions: u32) -> Result<Self, String> {
         let replay = Some(Replay::new(partition, partitions)?);
         Ok(Self { partition, replay, stops: Vec::new() })
     }
 
-    /// These are to be compared on the way.
+    /// Adds states to compare.
     pub(super) fn stop_at(&mut self, states: &[State]) {
         self.stops = states.to_vec();
         self.stops.sort();
         self.stops.reverse();
     }
 
-    /// Goes on with the next records; a log that cannot be replayed is left alone from there.
-    pub(super) fn on(&mut self, records: &[Record]) -> Result<(), String> {
+    /// Applies the next records. After a failure the rest of the log is ignored.
+    pub(super) fn apply(&mut self, records: &[Record]) -> Result<(), String> {
         let Some(mut replay) = self.replay.take() else { return Ok(()) };
         let end = replay.position() + records.len() as u64;
         let mut rest = records;
@@ -58,14 +58,14 @@ impl Follow {
         differs
     }
 
-    /// A state is to be compared whose position the log has not reached.
+    /// Whether a state is waiting for a position that the log has not reached.
     pub(super) fn waits(&self) -> bool {
         self.replay.is_some() && !self.stops.is_empty()
     }
 
-    /// What is left to compare at the end of a look is beyond the log.
+    /// Reports the states left at the end of a poll: they are ahead of the log.
     pub(super) fn end(&mut self) -> Result<(), String> {
-        self.on(&[])?;
+        self.apply(&[])?;
         let left = std::mem::take(&mut self.stops);
         match (left.last(), &self.replay) {
             (Some((position, _)), Some(replay)) => Err(format!(

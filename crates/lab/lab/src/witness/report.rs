@@ -1,4 +1,4 @@
-//! What the witness has seen during one experiment.
+//! The witness's results for one experiment.
 
 use std::time::Duration;
 
@@ -6,33 +6,38 @@ use serde_json::{Value, json};
 use skep_check::check::Violation;
 use skep_check::ledger::Account;
 
-/// Most findings that are kept of one experiment.
+/// Most violations kept per experiment.
 const FINDINGS_MAX: usize = 20;
 
-/// See the module.
+/// Request counts, violations and the longest wait.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Seen {
+pub(crate) struct WitnessReport {
     account: Account,
-    /// The longest time from a wish to the first acknowledgement, and the partition that gave it.
+    /// The longest time from a request to the first acknowledgement, and its partition.
     longest: (Duration, u32),
 }
 
-impl Seen {
+impl WitnessReport {
     pub(super) fn new(mut account: Account, longest: (Duration, u32)) -> Self {
         account.findings.truncate(FINDINGS_MAX);
         Self { account, longest }
     }
 
-    /// What is not as it should be, by the names that the simulation has for it.
+    /// The violations, under the simulation's checker names.
     pub(crate) fn findings(&self) -> &[Violation] {
         &self.account.findings
+    }
+
+    /// The violations as `checker: what`.
+    pub(crate) fn messages(&self) -> Vec<String> {
+        self.findings().iter().map(ToString::to_string).collect()
     }
 
     pub(crate) fn acknowledged(&self) -> u64 {
         self.account.acknowledged
     }
 
-    /// How long a client had to wait at most.
+    /// The longest time that a client had to wait.
     pub(crate) fn longest(&self) -> Duration {
         self.longest.0
     }

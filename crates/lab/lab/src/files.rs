@@ -1,0 +1,38 @@
+//! File operations whose errors name the file.
+
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use serde::de::DeserializeOwned;
+use skep_terminal::failure::Failure;
+
+pub(crate) fn create_dir(folder: &Path) -> Result<(), Failure> {
+    fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))
+}
+
+pub(crate) fn write(path: &Path, text: impl AsRef<[u8]>) -> Result<(), Failure> {
+    fs::write(path, text).map_err(|error| Failure::file("write", path, error))
+}
+
+/// Writes `PATH.new` and renames it, because the writer may be killed.
+pub(crate) fn write_atomic(path: &Path, text: &str) -> Result<(), Failure> {
+    let mut new = path.as_os_str().to_owned();
+    new.push(".new");
+    let written = fs::write(&new, text).and_then(|()| fs::rename(&new, path));
+    written.map_err(|error| Failure::file("write", path, error))
+}
+
+/// `None` if the file is missing or invalid.
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    serde_json::from_slice(&fs::read(path).ok()?).ok()
+}
+
+/// Closes the input of a command, and sends its output to a log file.
+pub(crate) fn log_to(command: &mut Command, log: &Path, append: bool) -> Result<(), Failure> {
+    let failed = |error| Failure::file("write", log, error);
+    let file = File::options().create(true).write(true).append(append).truncate(!append).open(log);
+    let file = file.map_err(failed)?;
+    command.stdin(Stdio::null()).stderr(file.try_clone().map_err(failed)?).stdout(file);
+    Ok(())
+}
