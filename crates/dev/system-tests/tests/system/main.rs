@@ -5,6 +5,7 @@
 )]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod answers;
 mod backup;
 mod chaos_day;
 mod cluster;

@@ -1,10 +1,11 @@
 //! The load: through every gateway, all the time, written down as it is answered.
 
+use crate::answers::{answer_of, number_of};
 use crate::cluster::availability::{Availability, RunClock};
 use crate::cluster::models::{self, JOB_TYPE, MESSAGE};
 use crate::cluster::nodes::Cluster;
 use crate::cluster::versions::Versions;
-use crate::cluster::work::{self, answer_of, number_of, partition_of};
+use crate::cluster::work::{self, partition_of};
 use futures::StreamExt;
 use parking_lot::Mutex;
 use skep_check::check::names::{LIVENESS, REFUSED};

@@ -17,7 +17,7 @@ mod scenario;
 mod settings;
 mod upgrade;
 mod versions;
-pub(crate) mod work;
+mod work;
 
 use load::Load;
 use nodes::Cluster;

@@ -1,8 +1,9 @@
 //! The checker of deployments: every acknowledged version is startable on every partition, each version was given once, in order, and
 //! none is missing in between.
 
+use crate::answers::answer_of;
 use crate::cluster::models;
-use crate::cluster::work::{self, CALL_MAX, answer_of, partition_of};
+use crate::cluster::work::{self, CALL_MAX, partition_of};
 use skep_check::ledger::Answer;
 use skep_client::proto::CreateProcessInstanceRequest;
 use skep_client::{Client, ErrorKind};

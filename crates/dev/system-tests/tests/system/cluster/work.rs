@@ -1,8 +1,7 @@
-//! Calls of the load, each sent exactly once, with what the caller may conclude from the answer.
+//! Calls of the load, each sent exactly once.
 
-use skep_check::ledger::Answer;
 use skep_client::proto::DeployResourceRequest;
-use skep_client::{Client, Error, ErrorKind, Options};
+use skep_client::{Client, Error, Options};
 use std::time::Duration;
 
 /// How long a call may take. Longer than any fault that is healed by the cluster itself.
@@ -31,16 +30,6 @@ pub(crate) fn client(address: &str) -> Client {
     Client::connect_lazy(address, options).expect("an address of this machine")
 }
 
-/// What an error says about whether the command was done.
-pub(crate) fn answer_of(error: &Error) -> Answer {
-    match error.kind() {
-        ErrorKind::NotFound => Answer::NotFound,
-        ErrorKind::Invalid | ErrorKind::Conflict | ErrorKind::Exhausted => Answer::Refused,
-        _ if !error.may_have_been_applied() => Answer::Refused,
-        _ => Answer::InDoubt,
-    }
-}
-
 /// The partition that made a key.
 pub(crate) fn partition_of(key: i64) -> u64 {
     u64::try_from(key).unwrap_or_default() >> KEY_BITS
@@ -57,11 +46,4 @@ pub(crate) async fn deploy(client: &Client, files: &[(&str, &str)]) -> Result<i3
         _ => None,
     });
     Ok(version.unwrap_or_default())
-}
-
-/// The number in `{..."number":N...}`, the variables of a creation.
-pub(crate) fn number_of(variables: &str) -> Option<u64> {
-    let (_, rest) = variables.split_once("\"number\":")?;
-    let digits: String = rest.trim_start().chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
 }

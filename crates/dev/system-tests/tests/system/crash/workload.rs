@@ -1,6 +1,6 @@
 //! The load: clients that create instances and complete jobs, each call exactly once, and write down what they were told.
 
-use crate::cluster::work::{answer_of, number_of};
+use crate::answers::{answer_of, number_of};
 use parking_lot::Mutex;
 use skep_check::check::names::{LIVENESS, REFUSED};
 use skep_check::ledger::{Answer, Ledger};
