@@ -1,7 +1,6 @@
 //! Checks the committed log of a soak against the simulator's invariants.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use skep_check::check::{Calm, Violation};
@@ -124,7 +123,7 @@ fn is_ours(seed: u64, process: &str) -> bool {
 /// Exit codes are ignored: the log shows whether the instances ended.
 fn complete_jobs(soak: &Soak, left: &[Unfinished]) -> Result<(), Failure> {
     let verify = |run: &str, words: &[&str]| {
-        let mut command = Command::new(launch::own_binary()?);
+        let mut command = launch::own_command()?;
         command.args(["zbchaos", "verify"]).args(words).args(["--timeoutInSec", "10"]);
         command.envs(soak.target.environment()).env(RUN_VARIABLE, run);
         runner::run(&mut command, &soak.report.join("finish.log"), Some(DRAIN_TIMEOUT), &soak.stop)

@@ -7,7 +7,6 @@ mod invariants;
 mod round;
 
 use std::path::PathBuf;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -176,11 +175,10 @@ impl Soak {
         let seed = self.seed;
         let folder = self.report.join(format!("seed-{seed}-round-{number}"));
         files::create_dir(&folder)?;
-        let program = launch::own_binary()?;
         let file = folder.join("experiment.json");
-        let experiment = round::experiment(seed, number, self.shape, &program);
+        let experiment = round::experiment(seed, number, self.shape, &launch::own_binary()?);
         files::write(&file, format!("{experiment:#}\n"))?;
-        let mut command = Command::new(program);
+        let mut command = launch::own_command()?;
         command
             .args(["chaos", "run", "--rollback-strategy", "always", "--journal-path"])
             .arg(folder.join("journal.json"))
