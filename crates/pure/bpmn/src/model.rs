@@ -386,4 +386,21 @@ impl Process {
     pub fn root(&self) -> &Element {
         self.elements.first().expect("a parsed process has at least the process element")
     }
+
+    /// The ids and definitions of the start events that an event triggers.
+    pub fn start_events(&self) -> impl Iterator<Item = (&str, &EventDefinition)> {
+        let starts = self.root().kind.scope().into_iter().flat_map(|it| &it.event_starts);
+        starts.map(|index| self.element(*index)).filter_map(|element| match &element.kind {
+            ElementKind::StartEvent(event) => Some((&*element.id, event)),
+            _ => None,
+        })
+    }
+
+    /// The ids and timers of the timer start events.
+    pub fn start_timers(&self) -> impl Iterator<Item = (&str, &TimerEvent)> {
+        self.start_events().filter_map(|(id, event)| match event {
+            EventDefinition::Timer(timer) => Some((id, timer)),
+            _ => None,
+        })
+    }
 }

@@ -6,7 +6,6 @@ use std::rc::Rc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use skep_bpmn::Process;
-use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent};
 use skep_rest_model::hierarchy::{
     DefinitionType, DefinitionVersion, HierarchyProcess, VersionedDeployment, VersionedResource,
 };
@@ -26,15 +25,6 @@ fn text(file: &VersionedResource) -> Option<String> {
 /// Empty for a file that is no BPMN.
 pub(crate) fn processes(file: &VersionedResource) -> Vec<Process> {
     text(file).and_then(|xml| skep_bpmn::parse_deployed(&xml).ok()).unwrap_or_default()
-}
-
-/// The ids and timers of the start events of a process.
-pub(crate) fn start_timers(process: &Process) -> impl Iterator<Item = (&str, &TimerEvent)> {
-    let starts = process.root().kind.scope().into_iter().flat_map(|it| &it.event_starts);
-    starts.map(|index| process.element(*index)).filter_map(|element| match &element.kind {
-        ElementKind::StartEvent(EventDefinition::Timer(timer)) => Some((&*element.id, timer)),
-        _ => None,
-    })
 }
 
 /// The version tag of a decision or a form, if this file has it.

@@ -9,7 +9,6 @@ use skep_rest_model::hierarchy::{HierarchyTimer, StartTimer};
 
 use super::api::{Api, Read, escaped};
 use super::rows::{Count, Date, Job, JobDefinition};
-use crate::models::start_timers;
 
 #[derive(Default)]
 pub(super) struct Schedule {
@@ -102,7 +101,7 @@ pub(super) fn of_start_events(
     deployed: Option<Date>,
 ) -> Read<(Vec<StartTimer>, Vec<String>)> {
     let (mut timers, mut warnings) = (Vec::new(), Vec::new());
-    for (id, event) in start_timers(converted) {
+    for (id, event) in converted.start_timers() {
         let Some(definition) = definitions.iter().find(|it| it.activity_id.as_deref() == Some(id))
         else {
             continue;

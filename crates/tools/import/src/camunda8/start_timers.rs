@@ -11,12 +11,11 @@ use skep_rest_model::hierarchy::{HierarchyTimer, StartTimer};
 use super::api::{Api, Cursor, ELEMENTS, Read};
 use super::rows::{ElementInstance, Key};
 use super::tree::epoch_ms;
-use crate::models::start_timers;
 
 /// Those that have fired, as far as the history goes back. The engine derives the others, and warns of that.
 pub(super) fn read(api: &Api, key: Key, process: &Process) -> Read<Vec<StartTimer>> {
     let mut timers = Vec::new();
-    for (id, event) in start_timers(process) {
+    for (id, event) in process.start_timers() {
         let query = json!({
             "filter": {"processDefinitionKey": key.to_string(), "elementId": id},
             "sort": [{"field": "startDate", "order": "DESC"}],

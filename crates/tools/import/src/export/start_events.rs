@@ -13,7 +13,6 @@ use skep_terminal::failure::Failure;
 
 use crate::cluster::{Cluster, unexpected};
 use crate::limits::START_TIMERS_PAGE_ROWS;
-use crate::models::start_timers;
 
 /// A process id and a version.
 type Version = (String, i64);
@@ -64,7 +63,7 @@ impl StartEvents {
             entry.suspended = hold.stays_closed;
             return entry.start_timers.clone_from(&hold.start_timers);
         }
-        for (id, _) in start_timers(process) {
+        for (id, _) in process.start_timers() {
             let mut timers = self.timers.get(&version).into_iter().flatten();
             let timer = match timers.rfind(|it| it.element_id == id) {
                 // Its due date is that of the next attempt, so the target computes the schedule.
