@@ -5,31 +5,26 @@
 //! are committed. Appliers change the state as each event is written, so processing and
 //! [`Engine::replay`] reach the same state by construction.
 //!
-//! # Modules
+//! # Layers
+//!
+//! A module uses only those below it in this table; `cargo xtask tidy` checks the imports. `Context` has methods in
+//! `context`, `behavior` and `execution`, and no layer calls those of a higher one.
 //!
 //! | module | contents |
 //! |---|---|
-//! | `authorization` | the permission and tenant that each command of a client needs |
-//! | `command` | one handler per command: validate, decide, write records |
-//! | `element` | the lifecycle that all elements share, and one file per element type |
-//! | `trigger` | event triggers, one file each: opening and closing subscriptions, and firing |
-//! | `behavior` | shared logic: variables, mappings, expressions, sequence flows, jobs, incidents |
+//! | `engine` | the public [`Engine`]: processing and its failures, replay, checkpoints, due work and retries |
+//! | `command` | one handler per command, after `command::authorization`; `command::audit` writes its audit entry |
+//! | [`read`] | state queries, run in slices and never logged; the state as synthetic events. It does not use `command` |
 //! | `import` | installs call hierarchies of other engines: validation against the model, and derivation of omitted values |
-//! | `audit` | the audit log's entry for a command |
+//! | `execution` | the element lifecycle, one file per element type, and event delivery: the only recursive layer |
+//! | `behavior` | variables, mappings, jobs, incidents, user tasks, subscriptions, claims and command distribution |
+//! | `context` | one command's record writer, step queue and effects, and the leader's memory that outlives it |
 //! | `apply` | event appliers, one file per value type: the only writers of state |
-//! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
-//! | [`read`] | state queries (wait states, timers, buffered messages, incidents, variables), run in slices and never logged |
-//! | `definitions`, `decision_graphs` | processes and decision graphs, parsed from the resources in state |
-//! | `element_lookup` | the elements of a parsed process by the hash of their ids |
-//! | `parsed` | the bounded cache of parsed resources, which is not part of the state |
-//! | `distribute` | command distribution to all partitions: origin, receiver, in-flight and pending commands |
-//! | `schedule` | due work; of a backlog, the oldest entries of each process |
-//! | `resend` | retries of message subscription commands until the other partition acknowledges them |
-//! | `retell` | the state as synthetic events, for log readers that start late |
-//! | `target` | the entity that a command names by key, and its tenant |
-//! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
-//! | `budget` | the slice limits and hard limits of one command |
-//! | `buffers` | copies of records into the memory of earlier ones |
+//! | `model` | parsed processes and decisions, and the evaluation of their expressions |
+//! | `resource` | cluster variables and global listeners, behind one trait. It does not use `model` |
+//! | [`state`] | typed in-memory tables over a [`Backing`], their queries, steps and the budget of a command |
+//! | `value` | variable documents, and copies and sizes of records |
+//! | [`limits`] | every limit, with its reason |
 //!
 //! # Execution
 //!
@@ -92,54 +87,35 @@
 //!   is ahead rejects the command (ADR 26).
 //!
 //! The ADRs are in `docs/adr/`. This crate never uses async, a clock, threads, randomness, IO or
-//! hash order (`HashMap`), and never writes state outside `apply`.
+//! hash order (`HashMap`), and never writes state outside `apply` and `Resource::apply`, which it calls.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 
 mod apply;
-mod audit;
-mod authorization;
 mod behavior;
-mod budget;
-mod buffers;
-pub mod checkpoint_order;
 mod command;
 mod context;
-mod decision_graphs;
-mod definitions;
-mod distribute;
-mod document;
-mod element;
-mod element_lookup;
 mod engine;
+mod execution;
 mod import;
-mod json_length;
 pub mod limits;
+mod model;
 #[cfg(feature = "mutation")]
 pub mod mutation;
-mod outcome;
-mod parsed;
-mod problem;
 pub mod read;
-mod resend;
-mod retell;
-mod schedule;
-mod secret_mask;
+mod resource;
 pub mod state;
-mod step;
-mod strings;
-mod subject;
-mod target;
-mod trigger;
+mod value;
 
 pub use command::deployment::{Trial, try_deployment};
-pub use distribute::PendingDistributions;
+pub use context::{ActivatedJob, Effect, Outcome, RequestId, Response, Settings};
 pub use engine::{
-    Engine, READER_VALUE_PREFIX, ReplayError, Replayer, RestorePoint, Settings, position_of_meta,
+    Engine, PendingDistributions, READER_VALUE_PREFIX, ReplayError, Replayer, RestorePoint,
+    position_of_meta,
 };
 pub use import::has_local_key;
-pub use json_length::{job_length, json_length};
-pub use outcome::{ActivatedJob, Effect, Outcome, RequestId, Response};
-pub use retell::Retelling;
-pub use state::{Backing, BackingError, Checkpoint, RowVisitor, WrittenVisitor};
-pub use subject::subject;
+pub use read::retell::Retelling;
+pub use state::subject::subject;
+pub use state::{Backing, BackingError, Checkpoint, RowVisitor, WrittenVisitor, checkpoint_order};
+pub use value::job::job_length;
+pub use value::json_length::json_length;

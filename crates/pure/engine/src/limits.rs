@@ -392,10 +392,6 @@ pub const IDENTITY_PAGE_ROWS: usize = 1_000;
 /// as a look at a row: both take about a microsecond.
 pub const LIKE_BYTES_PER_ROW: usize = 1_000;
 
-/// Element instances of a process instance in which a search looks for an incident, those of called instances
-/// among them; whoever asks for one instance hears of any incident.
-pub const INCIDENT_ELEMENTS_MAX: usize = 1_000;
-
 /// Retries of a job whose model names none.
 pub const JOB_RETRIES_DEFAULT: i32 = 3;
 

@@ -1,33 +1,31 @@
 //! AGENT_INSTANCE and AGENT_HISTORY.
 
-use std::ops::ControlFlow;
-
 use prost::Message;
 use skep_protocol::{
-    AgentHistoryIntent, AgentHistoryRecord, AgentInstanceIntent, AgentInstanceRecord, Key,
+    AgentHistoryIntent, AgentHistoryRecord, AgentInstanceIntent as Intent, AgentInstanceRecord, Key,
 };
 
-use crate::state::{AgentInstance, State, keys_below};
+use crate::state::{AgentInstance, Rows, State};
 
 pub(crate) fn apply(
     state: &mut State,
     key: Key,
-    intent: AgentInstanceIntent,
+    intent: Intent,
     value: &AgentInstanceRecord,
     now_ms: i64,
 ) {
     match intent {
-        AgentInstanceIntent::Created => {
+        Intent::Created => {
             let row = AgentInstance { created_ms: now_ms, ..AgentInstance::default() };
             state.agent_instances.insert_new(key, row);
             state.agents_by_process_instance.insert_new((value.process_instance_key, key), ());
             update(state, key, value, now_ms);
         }
-        AgentInstanceIntent::Updated | AgentInstanceIntent::Migrated => {
+        Intent::Updated | Intent::Migrated => {
             update(state, key, value, now_ms);
         }
-        AgentInstanceIntent::Completed => remove(state, key, value),
-        AgentInstanceIntent::Create | AgentInstanceIntent::Update => {}
+        Intent::Completed => remove(state, key, value),
+        Intent::Create | Intent::Update => {}
     }
 }
 
@@ -49,15 +47,11 @@ fn remove(state: &mut State, key: Key, value: &AgentInstanceRecord) {
     state.agent_instances.remove(&key);
     state.agent_configurations.remove_if_there(&key);
     state.agents_by_process_instance.remove(&(value.process_instance_key, key));
-    for element in keys_below(&state.agent_elements, key, usize::MAX) {
+    for (_, element) in state.agent_elements.under(key).keys() {
         state.agent_elements.remove(&(key, element));
         state.agents_by_element.remove(&element);
     }
-    let (from, to, mut items) = ((key, String::new()), (key + 1, String::new()), Vec::new());
-    state.agent_history_ids.scan(&from, Some(&to), &mut |id, item| {
-        items.push((id.clone(), *item));
-        ControlFlow::Continue(())
-    });
+    let items = state.agent_history_ids.under(key).map(|id, item| (id.clone(), *item));
     for (id, item) in items {
         state.agent_history_ids.remove(&id);
         state.agent_history.remove(&item);

@@ -1,14 +1,12 @@
 //! BATCH_OPERATION_CREATION, BATCH_OPERATION_EXECUTION and BATCH_OPERATION_LIFECYCLE_MANAGEMENT.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,
     BatchOperationRecord, Key,
 };
 
 use crate::limits::BATCH_OPERATIONS_KEPT_MAX;
-use crate::state::{BatchOperation, BatchOperationItem, BatchState, State};
+use crate::state::{BatchOperation, BatchOperationItem, BatchState, Rows, State};
 
 pub(crate) fn apply_creation(
     state: &mut State,
@@ -127,23 +125,11 @@ fn end(state: &mut State, key: Key, last: BatchState, now_ms: i64) {
 
 /// Operations that ended long ago go with their items.
 fn forget_old(state: &mut State) {
-    let mut ended = Vec::new();
-    state.batch_operations.scan(&0, None, &mut |key, operation| {
-        if operation.ended_ms > 0 {
-            ended.push(*key);
-        }
-        ControlFlow::Continue(())
-    });
+    let ended =
+        state.batch_operations.whole().filter_map(|key, it| (it.ended_ms > 0).then_some(*key));
     let surplus = ended.len().saturating_sub(BATCH_OPERATIONS_KEPT_MAX);
     for key in ended.into_iter().take(surplus) {
         state.batch_operations.remove(&key);
-        let mut items = Vec::new();
-        state.batch_operation_items.scan(&(key, 0), Some(&(key + 1, 0)), &mut |id, _| {
-            items.push(*id);
-            ControlFlow::Continue(())
-        });
-        for id in items {
-            state.batch_operation_items.remove(&id);
-        }
+        state.batch_operation_items.remove_range(&(key, 0), &(key + 1, 0));
     }
 }

@@ -2,8 +2,8 @@
 
 use skep_protocol::{CheckpointIntent, CheckpointRecord};
 
-use crate::checkpoint_order::is_after;
 use crate::state::State;
+use crate::state::checkpoint_order::is_after;
 
 pub(crate) fn apply(state: &mut State, intent: CheckpointIntent, value: &CheckpointRecord) {
     match intent {

@@ -1,13 +1,11 @@
 //! DECISION and DECISION_REQUIREMENTS. Every write is an upsert: the same event applied twice leaves
 //! the state of once.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{
     DecisionIntent, DecisionRecord, DecisionRequirementsIntent, DecisionRequirementsRecord, Key,
 };
 
-use crate::state::{State, TenantName};
+use crate::state::{Rows, State, TenantName, add_version};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: &DecisionRecord) {
     let id = TenantName::new(&value.tenant_id, &value.decision_id);
@@ -17,9 +15,12 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: 
     match intent {
         DecisionIntent::Created => {
             state.decisions.insert(key, value.clone());
-            state.decision_versions.insert(version, key);
-            let highest = state.decision_versions_highest.get(&id).unwrap_or_default();
-            state.decision_versions_highest.insert(id.clone(), highest.max(value.version));
+            add_version(
+                &mut state.decision_versions,
+                &mut state.decision_versions_highest,
+                &version,
+                key,
+            );
             state.decisions_by_deployment.insert(deployment, key);
             state.decisions_by_requirements.insert(graph, ());
         }
@@ -48,15 +49,12 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: 
 fn update_version_tag(state: &mut State, decision: &TenantName, value: &DecisionRecord) {
     let id = (decision.clone(), value.version_tag.clone());
     let mut latest = None;
-    state.decision_versions.scan(
-        &(decision.clone(), 0),
-        Some(&(decision.clone(), u32::MAX)),
-        &mut |_, key| {
+    state.decision_versions.between((decision.clone(), 0), (decision.clone(), u32::MAX)).for_each(
+        |_, key| {
             let tagged = state.decisions.get(key);
             if tagged.is_some_and(|decision| decision.version_tag == value.version_tag) {
                 latest = Some(*key);
             }
-            ControlFlow::Continue(())
         },
     );
     match latest {
@@ -76,11 +74,8 @@ pub(crate) fn apply_requirements(
     match intent {
         DecisionRequirementsIntent::Created => {
             state.decision_requirements.insert(key, value.clone());
-            state.decision_requirements_versions.insert(version, key);
-            let highest = state.decision_requirements_versions_highest.get(id).unwrap_or_default();
-            state
-                .decision_requirements_versions_highest
-                .insert(id.clone(), highest.max(value.version));
+            let highest = &mut state.decision_requirements_versions_highest;
+            add_version(&mut state.decision_requirements_versions, highest, &version, key);
         }
         DecisionRequirementsIntent::Deleted => {
             state.decision_requirements.remove(&key);

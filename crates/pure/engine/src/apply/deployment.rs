@@ -2,7 +2,7 @@
 
 use skep_protocol::{Key, ProcessIntent, ProcessRecord};
 
-use crate::state::{DefinitionKind, State, TenantName};
+use crate::state::{DefinitionKind, State, TenantName, add_version};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &ProcessRecord) {
     let id = TenantName::new(&value.tenant_id, &value.bpmn_process_id);
@@ -15,9 +15,13 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &
                 &value.version_tag,
             );
             state.processes.insert(key, value.clone());
-            state.process_versions.insert((id.clone(), value.version), key);
-            let highest = state.process_versions_highest.get(&id).unwrap_or_default();
-            state.process_versions_highest.insert(id, highest.max(value.version));
+            let version = (id, value.version);
+            add_version(
+                &mut state.process_versions,
+                &mut state.process_versions_highest,
+                &version,
+                key,
+            );
         }
         // No new instances: the version is not found any more, but what runs can go on.
         ProcessIntent::Deleting => {

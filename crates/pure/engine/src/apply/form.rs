@@ -2,48 +2,20 @@
 
 use skep_protocol::{DeployedResourceRecord, FormIntent, FormRecord, Key, ResourceIntent};
 
-use crate::state::{DefinitionKind, State, Table, TableValue, TenantName};
-
-/// The tables of something that has versions.
-struct Versions<'a, V> {
-    rows: &'a mut Table<Key, V>,
-    keys: &'a mut Table<(TenantName, u32), Key>,
-    highest: &'a mut Table<TenantName, u32>,
-}
-
-impl<V: TableValue> Versions<'_, V> {
-    fn create(&mut self, key: Key, id: TenantName, version: u32, value: V) {
-        self.rows.insert(key, value);
-        self.keys.insert((id.clone(), version), key);
-        let highest = self.highest.get(&id).unwrap_or_default();
-        self.highest.insert(id, highest.max(version));
-    }
-
-    fn delete(&mut self, key: Key, id: TenantName, version: u32) {
-        self.rows.remove(&key);
-        self.keys.remove(&(id, version));
-    }
-}
+use crate::state::{DefinitionKind, State, TenantName, add_version};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: FormIntent, value: &FormRecord) {
-    let mut versions = Versions {
-        rows: &mut state.forms,
-        keys: &mut state.form_versions,
-        highest: &mut state.form_versions_highest,
-    };
-    let id = TenantName::new(&value.tenant_id, &value.form_id);
+    let id = (TenantName::new(&value.tenant_id, &value.form_id), value.version);
     match intent {
         FormIntent::Created => {
-            versions.create(key, id.clone(), value.version, value.clone());
-            state.version_created(
-                DefinitionKind::Form,
-                &id,
-                value.deployment_key,
-                &value.version_tag,
-            );
+            state.forms.insert(key, value.clone());
+            add_version(&mut state.form_versions, &mut state.form_versions_highest, &id, key);
+            let kind = DefinitionKind::Form;
+            state.version_created(kind, &id.0, value.deployment_key, &value.version_tag);
         }
         FormIntent::Deleted => {
-            versions.delete(key, id, value.version);
+            state.forms.remove(&key);
+            state.form_versions.remove(&id);
             state.version_deleted(key);
         }
     }
@@ -55,24 +27,22 @@ pub(crate) fn apply_resource(
     intent: ResourceIntent,
     value: &DeployedResourceRecord,
 ) {
-    let mut versions = Versions {
-        rows: &mut state.resources,
-        keys: &mut state.resource_versions,
-        highest: &mut state.resource_versions_highest,
-    };
-    let id = TenantName::new(&value.tenant_id, &value.resource_id);
+    let id = (TenantName::new(&value.tenant_id, &value.resource_id), value.version);
     match intent {
         ResourceIntent::Created => {
-            versions.create(key, id.clone(), value.version, value.clone());
-            state.version_created(
-                DefinitionKind::Resource,
+            state.resources.insert(key, value.clone());
+            add_version(
+                &mut state.resource_versions,
+                &mut state.resource_versions_highest,
                 &id,
-                value.deployment_key,
-                &value.version_tag,
+                key,
             );
+            let kind = DefinitionKind::Resource;
+            state.version_created(kind, &id.0, value.deployment_key, &value.version_tag);
         }
         ResourceIntent::Deleted => {
-            versions.delete(key, id, value.version);
+            state.resources.remove(&key);
+            state.resource_versions.remove(&id);
             state.version_deleted(key);
         }
     }

@@ -1,21 +1,15 @@
 //! HISTORY_DELETION.
 
-use skep_protocol::{HistoryDeletionIntent, HistoryDeletionRecord};
+use skep_protocol::{HistoryDeletionIntent as Intent, HistoryDeletionRecord};
 
 use crate::state::State;
 
-pub(crate) fn apply(
-    state: &mut State,
-    intent: HistoryDeletionIntent,
-    value: &HistoryDeletionRecord,
-) {
+pub(crate) fn apply(state: &mut State, intent: Intent, value: &HistoryDeletionRecord) {
     let id = (value.resource_key, value.partition_id);
     match intent {
         // A repeated request replaces the row.
-        HistoryDeletionIntent::Awaiting => state.history_deletions.insert(id, value.clone()),
-        HistoryDeletionIntent::Confirmed => state.history_deletions.remove(&id),
-        HistoryDeletionIntent::Delete
-        | HistoryDeletionIntent::Deleted
-        | HistoryDeletionIntent::Confirm => {}
+        Intent::Awaiting => state.history_deletions.insert(id, value.clone()),
+        Intent::Confirmed => state.history_deletions.remove(&id),
+        Intent::Delete | Intent::Deleted | Intent::Confirm => {}
     }
 }

@@ -7,11 +7,9 @@ use skep_protocol::{
 };
 
 use super::job::reindex;
-use crate::state::job_limits::{
-    JobLimit, JobPool, LimitPhase, PoolValue, first_pool, keys_in, name_after,
-};
+use crate::state::job_limits::{JobLimit, JobPool, LimitPhase, PoolValue, first_pool, name_after};
 use crate::state::job_permits::{DUE_AT_ONCE, unenforced_key};
-use crate::state::{State, TenantName};
+use crate::state::{Rows, State, TenantName};
 
 /// UPDATED and DELETED begin a revision, for which all permits are recounted.
 pub(super) fn apply(state: &mut State, value: &JobLimitRecord, now_ms: i64) {
@@ -22,7 +20,7 @@ pub(super) fn apply(state: &mut State, value: &JobLimitRecord, now_ms: i64) {
         return;
     }
     let (from, to) = (first_pool(&name, ""), first_pool(&name_after(&name), ""));
-    let pools = keys_in(&state.job_pools, &from, &to, usize::MAX);
+    let pools = state.job_pools.between(from, to).keys();
     let limit = JobLimit {
         pools: u32::try_from(pools.len()).unwrap_or(u32::MAX),
         record: value.clone(),

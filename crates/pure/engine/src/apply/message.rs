@@ -1,7 +1,5 @@
 //! MESSAGE.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{Key, MessageIntent, MessageRecord};
 
 use crate::state::{State, TenantName};
@@ -75,16 +73,5 @@ fn id_of(message: &MessageRecord) -> (TenantName, String, String) {
 }
 
 fn forget_correlations(state: &mut State, key: Key) {
-    let mut correlations = Vec::new();
-    state.message_correlations.scan(
-        &(key, String::new()),
-        Some(&(key + 1, String::new())),
-        &mut |key, ()| {
-            correlations.push(key.clone());
-            ControlFlow::Continue(())
-        },
-    );
-    for correlation in correlations {
-        state.message_correlations.remove(&correlation);
-    }
+    state.message_correlations.remove_range(&(key, String::new()), &(key + 1, String::new()));
 }

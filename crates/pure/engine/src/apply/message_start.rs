@@ -1,14 +1,14 @@
 //! MESSAGE_START_EVENT_SUBSCRIPTION.
 
 use skep_protocol::{
-    Key, MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord,
+    Key, MessageStartEventSubscriptionIntent as Intent, MessageStartEventSubscriptionRecord,
 };
 
 use crate::state::{MessageLock, State, TenantName};
 
 pub(crate) fn apply(
     state: &mut State,
-    intent: MessageStartEventSubscriptionIntent,
+    intent: Intent,
     value: &MessageStartEventSubscriptionRecord,
 ) {
     let id = (
@@ -17,13 +17,11 @@ pub(crate) fn apply(
         value.start_event_id.clone(),
     );
     match intent {
-        MessageStartEventSubscriptionIntent::Created => {
+        Intent::Created => {
             state.message_start_subscriptions.insert(id, value.clone());
         }
-        MessageStartEventSubscriptionIntent::Deleted => {
-            state.message_start_subscriptions.remove(&id)
-        }
-        MessageStartEventSubscriptionIntent::Correlated => {
+        Intent::Deleted => state.message_start_subscriptions.remove(&id),
+        Intent::Correlated => {
             if state.messages.contains(&value.message_key) {
                 state
                     .message_correlations
@@ -36,11 +34,11 @@ pub(crate) fn apply(
                 state.messages_blocked.remove(&blocked(value));
             }
         }
-        MessageStartEventSubscriptionIntent::Blocked => {
+        Intent::Blocked => {
             state.messages_blocked.insert(blocked(value), ());
         }
         // The instance that it started belongs to another process now, where the key may be taken.
-        MessageStartEventSubscriptionIntent::Migrated => {
+        Intent::Migrated => {
             let old = state.message_locks_held.expect(&value.process_instance_key);
             state.message_locks_held.remove(&value.process_instance_key);
             state.message_locks.remove(&old.id());

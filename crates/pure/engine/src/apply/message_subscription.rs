@@ -1,21 +1,17 @@
 //! MESSAGE_SUBSCRIPTION: the message's side.
 
-use std::ops::ControlFlow;
-
-use skep_protocol::{
-    Key, MessageSubscriptionIntent, MessageSubscriptionRecord, NO_KEY, key::compose,
-    key::partition_of,
-};
+use skep_protocol::key::{compose, partition_of};
+use skep_protocol::{Key, MessageSubscriptionIntent as Intent, MessageSubscriptionRecord, NO_KEY};
 
 use crate::limits::{CLOSED_FORGOTTEN_MAX, CLOSED_KEYS_REMEMBERED};
 use crate::state::{
-    CorrelatingMessage, MessageBacklog, MessageSubscription, State, subscription_id,
+    CorrelatingMessage, MessageBacklog, MessageSubscription, Rows, State, subscription_id,
 };
 
 pub(crate) fn apply(
     state: &mut State,
     key: Key,
-    intent: MessageSubscriptionIntent,
+    intent: Intent,
     value: &MessageSubscriptionRecord,
     now_ms: i64,
 ) {
@@ -25,12 +21,12 @@ pub(crate) fn apply(
 fn change(
     state: &mut State,
     key: Key,
-    intent: MessageSubscriptionIntent,
+    intent: Intent,
     value: &MessageSubscriptionRecord,
     now_ms: i64,
 ) {
     match intent {
-        MessageSubscriptionIntent::Created => {
+        Intent::Created => {
             let row = MessageSubscription {
                 record: value.clone().into(),
                 correlating: Vec::new(),
@@ -42,7 +38,7 @@ fn change(
                 .message_subscriptions_by_element
                 .insert((value.element_instance_key, value.message_name.clone()), key);
         }
-        MessageSubscriptionIntent::Correlating => {
+        Intent::Correlating => {
             state.message_subscriptions.update(&key, |row| {
                 let message = value.message_key;
                 let is_new = row.correlating.iter().all(|other| other.message_key != message);
@@ -61,7 +57,7 @@ fn change(
                     .insert((value.message_key, value.bpmn_process_id.clone()), ());
             }
         }
-        MessageSubscriptionIntent::Correlated => {
+        Intent::Correlated => {
             if value.interrupting {
                 remove(state, key, value);
                 remember_closed(state, key, value);
@@ -75,34 +71,28 @@ fn change(
                 });
             }
         }
-        MessageSubscriptionIntent::Rejected => {
+        Intent::Rejected => {
             // The message may go to another subscription of the same process, if it has not expired:
             // then it is forgotten where it went.
             state.undo_correlation(value.message_key, &value.bpmn_process_id);
             answered(state, key, value.message_key);
         }
-        MessageSubscriptionIntent::Deleted => {
+        Intent::Deleted => {
             // Without a key it is closed before it was opened.
             if key != NO_KEY {
                 remove(state, key, value);
             }
             remember_closed(state, key, value);
         }
-        MessageSubscriptionIntent::Migrated => migrated(state, key, value),
-        MessageSubscriptionIntent::Backlogged => {
+        Intent::Migrated => migrated(state, key, value),
+        Intent::Backlogged => {
             let id = subscription_id(key, value);
             let since_ms =
                 state.message_backlogs.read(&id, |it| it.since_ms.min(now_ms)).unwrap_or(now_ms);
             state.message_backlogs.insert(id, MessageBacklog { record: value.clone(), since_ms });
         }
-        MessageSubscriptionIntent::Drained => {
-            state.message_backlogs.remove(&subscription_id(key, value))
-        }
-        MessageSubscriptionIntent::Create
-        | MessageSubscriptionIntent::Migrate
-        | MessageSubscriptionIntent::Correlate
-        | MessageSubscriptionIntent::Reject
-        | MessageSubscriptionIntent::Delete => {}
+        Intent::Drained => state.message_backlogs.remove(&subscription_id(key, value)),
+        Intent::Create | Intent::Migrate | Intent::Correlate | Intent::Reject | Intent::Delete => {}
     }
 }
 
@@ -159,15 +149,8 @@ fn remember_closed(state: &mut State, key: Key, value: &MessageSubscriptionRecor
     // Keys ascend with time: requests to open old ones are not under way any more.
     let oldest = value.subscription_key.saturating_sub(CLOSED_KEYS_REMEMBERED);
     let from = compose(instance_partition, 0);
-    let mut forgotten = Vec::new();
-    state.message_subscriptions_closed.scan(&from, Some(&oldest), &mut |key, ()| {
-        forgotten.push(*key);
-        if forgotten.len() < CLOSED_FORGOTTEN_MAX {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    });
+    let forgotten =
+        state.message_subscriptions_closed.between(from, oldest).take(CLOSED_FORGOTTEN_MAX).keys();
     for key in forgotten {
         state.message_subscriptions_closed.remove(&key);
     }

@@ -4,14 +4,13 @@
 //! it needs is in the event or in state. Replay runs the same code.
 //!
 //! An applier says what must hold: that what ends was there, that no counter falls below zero. When it does not
-//! hold, the applier panics, and `engine.rs` takes back the command or stops the replay. Whatever an older engine
+//! hold, the applier panics, and `engine` takes back the command or stops the replay. Whatever an older engine
 //! may have written, or may come twice, is allowed, and the place says why.
 
 mod agent;
 mod batch_operation;
 mod checkpoint;
 mod claim;
-mod cluster_variable;
 mod decision;
 mod deployment;
 mod distribution;
@@ -45,6 +44,7 @@ use skep_protocol::{
     RecordType,
 };
 
+use crate::resource;
 use crate::state::State;
 
 pub(crate) use job::lease_token;
@@ -113,8 +113,11 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
             process_instance::apply_instruction(state, *intent, value);
         }
         Payload::MultiInstance(intent, value) => multi_instance::apply(state, *intent, value),
-        Payload::ClusterVariable(intent, value) => cluster_variable::apply(state, *intent, value),
-        Payload::GlobalListener(intent, value) => user_task::apply_listener(state, *intent, value),
+        resource::payloads!() => {
+            if let Some(change) = resource::change_of(&record.payload).filter(|it| it.is_event) {
+                change.resource.apply(state, change.operation);
+            }
+        }
         skep_protocol::identity_payload!() => identity::apply(state, record),
         Payload::IdentityIndex(_, value) => identity::apply_index(state, value),
         Payload::IdentitySetup(_, value) => identity::apply_setup(state, value),

@@ -1,13 +1,11 @@
 //! MULTI_INSTANCE.
 
-use std::ops::ControlFlow;
-
 use bytes::Bytes;
 use skep_feel::msgpack;
 use skep_protocol::{Key, MultiInstanceIntent, MultiInstanceRecord};
 
 use crate::limits::MULTI_INSTANCE_CHUNK;
-use crate::state::{MultiInstance, Outputs, State};
+use crate::state::{MultiInstance, Outputs, Rows, State};
 
 pub(crate) fn apply(state: &mut State, intent: MultiInstanceIntent, value: &MultiInstanceRecord) {
     let body = value.element_instance_key;
@@ -85,13 +83,7 @@ pub(super) fn remove(state: &mut State, body: Key) {
     if !state.multi_instances.remove_if_there(&body) {
         return;
     }
-    let (from, to) = ((body, 0), (body + 1, 0));
-    let mut chunks = Vec::new();
-    state.multi_instance_items.scan(&from, Some(&to), &mut |id, _| {
-        chunks.push(*id);
-        ControlFlow::Continue(())
-    });
-    for id in chunks {
+    for id in state.multi_instance_items.under(body).keys() {
         state.multi_instance_items.remove(&id);
         state.multi_instance_outputs.remove_if_there(&id);
     }

@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use super::{shared_business_id, suspension};
 use crate::limits::OPERATION_REFERENCE_WINDOW_MS;
-use crate::state::{Count, Creation, ElementInstance, Lifecycle, State, TenantName};
+use crate::state::{Count, Creation, ElementInstance, Lifecycle, Rows, State, TenantName};
 
 pub(crate) fn apply(
     state: &mut State,
@@ -293,15 +293,7 @@ fn business_id_of(value: &ProcessInstanceRecord) -> (TenantName, String) {
 }
 
 fn forget_ends(state: &mut State, key: Key) {
-    let mut ends = Vec::new();
-    let (from, to) = ((key, String::new()), (key + 1, String::new()));
-    state.ends_behind.scan(&from, Some(&to), &mut |id, ()| {
-        ends.push(id.clone());
-        ControlFlow::Continue(())
-    });
-    for id in ends {
-        state.ends_behind.remove(&id);
-    }
+    state.ends_behind.remove_range(&(key, String::new()), &(key + 1, String::new()));
 }
 
 /// No token inside the scope goes on.
@@ -395,19 +387,11 @@ pub(crate) fn apply_creation(
 const CREATIONS_FORGOTTEN_MAX: usize = 4;
 
 fn forget_old_creations(state: &mut State, now_ms: i64) {
-    let mut old = Vec::new();
-    state.creation_expiries.scan(
-        &(i64::MIN, 0, TenantName::default()),
-        Some(&(now_ms, 0, TenantName::default())),
-        &mut |key, ()| {
-            old.push(key.clone());
-            if old.len() < CREATIONS_FORGOTTEN_MAX {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        },
-    );
+    let old = state
+        .creation_expiries
+        .between((i64::MIN, 0, TenantName::default()), (now_ms, 0, TenantName::default()))
+        .take(CREATIONS_FORGOTTEN_MAX)
+        .keys();
     for key in old {
         state.creation_expiries.remove(&key);
         // A reference that was used twice has two ends.

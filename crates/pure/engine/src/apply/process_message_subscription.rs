@@ -1,28 +1,24 @@
 //! PROCESS_MESSAGE_SUBSCRIPTION: the instance's side.
 
-use skep_protocol::{ProcessMessageSubscriptionIntent, ProcessMessageSubscriptionRecord};
+use skep_protocol::{ProcessMessageSubscriptionIntent as Intent, ProcessMessageSubscriptionRecord};
 
 use crate::state::{ProcessMessageSubscription, State, SubscriptionState};
 
-pub(crate) fn apply(
-    state: &mut State,
-    intent: ProcessMessageSubscriptionIntent,
-    value: &ProcessMessageSubscriptionRecord,
-) {
+pub(crate) fn apply(state: &mut State, intent: Intent, value: &ProcessMessageSubscriptionRecord) {
     let id = (value.element_instance_key, value.message_name.clone());
     match intent {
-        ProcessMessageSubscriptionIntent::Creating => {
+        Intent::Creating => {
             let row = ProcessMessageSubscription::new(value.clone(), SubscriptionState::Opening);
             state.process_message_subscriptions.insert(id.clone(), row);
             state.process_message_subscriptions_pending.insert(id, ());
         }
-        ProcessMessageSubscriptionIntent::Created => {
+        Intent::Created => {
             state
                 .process_message_subscriptions
                 .update(&id, |row| row.state = SubscriptionState::Open as i32);
             state.process_message_subscriptions_pending.remove(&id);
         }
-        ProcessMessageSubscriptionIntent::Correlated => {
+        Intent::Correlated => {
             if value.remembered {
                 state
                     .process_message_correlations
@@ -44,7 +40,7 @@ pub(crate) fn apply(
                 }
             }
         }
-        ProcessMessageSubscriptionIntent::Deleting => {
+        Intent::Deleting => {
             let row = state.process_message_subscriptions.get(&id);
             let mut row = row.unwrap_or_else(|| {
                 ProcessMessageSubscription::new(value.clone(), SubscriptionState::Closing)
@@ -53,7 +49,7 @@ pub(crate) fn apply(
             state.process_message_subscriptions.insert(id.clone(), row);
             state.process_message_subscriptions_pending.insert(id, ());
         }
-        ProcessMessageSubscriptionIntent::Migrated => {
+        Intent::Migrated => {
             let mut is_migrating = false;
             state.process_message_subscriptions.update(&id, |row| {
                 row.is_migrating |= value.generation > row.record.generation;
@@ -64,24 +60,24 @@ pub(crate) fn apply(
                 state.process_message_subscriptions_pending.insert(id, ());
             }
         }
-        ProcessMessageSubscriptionIntent::MigrationConfirmed => {
+        Intent::MigrationConfirmed => {
             state.process_message_subscriptions.update(&id, |row| row.is_migrating = false);
             state.process_message_subscriptions_pending.remove(&id);
         }
-        ProcessMessageSubscriptionIntent::Deleted => {
+        Intent::Deleted => {
             state.process_message_subscriptions.remove(&id);
             state.process_message_subscriptions_pending.remove(&id);
         }
         // The message's side has heard that this message was taken: it will not ask again. It says so each
         // time that it is told.
-        ProcessMessageSubscriptionIntent::Acknowledged => {
+        Intent::Acknowledged => {
             let correlation = (value.element_instance_key, value.message_key);
             state.process_message_correlations.remove_if_there(&correlation);
         }
-        ProcessMessageSubscriptionIntent::Create
-        | ProcessMessageSubscriptionIntent::Correlate
-        | ProcessMessageSubscriptionIntent::Delete
-        | ProcessMessageSubscriptionIntent::ConfirmMigration
-        | ProcessMessageSubscriptionIntent::Acknowledge => {}
+        Intent::Create
+        | Intent::Correlate
+        | Intent::Delete
+        | Intent::ConfirmMigration
+        | Intent::Acknowledge => {}
     }
 }

@@ -1,10 +1,8 @@
 //! After an import, or without uniqueness, active instances may share a business id. It is in use until the last has ended.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{Key, NO_KEY};
 
-use crate::state::{State, TenantName};
+use crate::state::{Rows, State, TenantName};
 
 type BusinessId = (TenantName, String);
 
@@ -50,12 +48,9 @@ pub(super) fn hand_over(state: &mut State, id: &BusinessId) {
         return;
     }
     let row = |root: Key| (id.0.clone(), id.1.clone(), root);
-    let mut first = None;
-    state.business_ids_shared.scan(&row(NO_KEY), Some(&row(Key::MAX)), &mut |(.., root), ()| {
-        first = Some(*root);
-        ControlFlow::Break(())
-    });
-    if let Some(root) = first {
+    if let Some((.., root)) =
+        state.business_ids_shared.between(row(NO_KEY), row(Key::MAX)).first_key()
+    {
         state.business_ids_shared.remove(&row(root));
         state.business_ids.insert(id.clone(), root);
     }

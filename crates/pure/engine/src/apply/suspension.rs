@@ -1,10 +1,8 @@
 //! PROCESS_INSTANCE SUSPENDED and RESUMED: nobody gets the jobs of the instance meanwhile.
 
-use std::ops::ControlFlow;
+use skep_protocol::{Key, ProcessInstanceBatchRecord};
 
-use skep_protocol::{Key, NO_KEY, ProcessInstanceBatchRecord};
-
-use crate::state::{JobState, State};
+use crate::state::{JobState, Rows, State};
 
 pub(super) fn suspended(state: &mut State, key: Key) {
     for job in waiting_jobs(state, key) {
@@ -43,11 +41,10 @@ fn held(state: &State, key: Key) -> Vec<(Key, ProcessInstanceBatchRecord)> {
     if state.has_step_backlog(key) {
         return found;
     }
-    let (from, to) = ((key, NO_KEY), (key + 1, NO_KEY));
-    state.batches_held.scan(&from, Some(&to), &mut |(_, batch), record| {
-        found.push((*batch, record.clone()));
-        ControlFlow::Continue(())
-    });
+    state
+        .batches_held
+        .under(key)
+        .for_each(|(_, batch), record| found.push((*batch, record.clone())));
     found
 }
 

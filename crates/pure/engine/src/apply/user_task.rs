@@ -1,13 +1,11 @@
 //! USER_TASK.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{
-    GlobalListenerIntent, GlobalListenerRecord, Key, NO_KEY, UserTaskIntent, UserTaskRecord,
-    VariableDocumentIntent, VariableDocumentRecord,
+    GlobalListenerRecord, Key, NO_KEY, UserTaskIntent, UserTaskRecord, VariableDocumentIntent,
+    VariableDocumentRecord,
 };
 
-use crate::state::{State, UserTask, UserTaskState};
+use crate::state::{Rows, State, UserTask, UserTaskState};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: UserTaskIntent, value: &UserTaskRecord) {
     let (next, listened) = match intent {
@@ -114,30 +112,11 @@ fn asked(state: &State, event: &str) -> Vec<GlobalListenerRecord> {
     if state.global_listeners.is_unused() {
         return listeners;
     }
-    state.global_listeners.scan(&String::new(), None, &mut |_, listener| {
+    state.global_listeners.whole().for_each(|_, listener| {
         if listener.event_types.iter().any(|name| name == event) {
             listeners.push(listener.clone());
         }
-        ControlFlow::Continue(())
     });
     listeners.sort_by_key(|listener| (listener.after_non_global, -i64::from(listener.priority)));
     listeners
-}
-
-pub(crate) fn apply_listener(
-    state: &mut State,
-    intent: GlobalListenerIntent,
-    value: &GlobalListenerRecord,
-) {
-    match intent {
-        GlobalListenerIntent::Created | GlobalListenerIntent::Updated => {
-            state.global_listeners.insert(value.id.clone(), value.clone());
-        }
-        GlobalListenerIntent::Deleted => {
-            state.global_listeners.remove_if_there(&value.id);
-        }
-        GlobalListenerIntent::Create
-        | GlobalListenerIntent::Update
-        | GlobalListenerIntent::Delete => {}
-    }
 }

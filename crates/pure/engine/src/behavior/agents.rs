@@ -6,8 +6,8 @@ use skep_protocol::{
 };
 
 use crate::context::Context;
-use crate::definitions::Definition;
-use crate::state::keys_below;
+use crate::model::definitions::Definition;
+use crate::state::Rows;
 
 impl Context<'_> {
     /// Commits the pending history items that a job got under this lease, and discards all its others.
@@ -30,8 +30,8 @@ impl Context<'_> {
         if self.state.agents_by_process_instance.is_unused() {
             return true;
         }
-        while let Some(key) =
-            keys_below(&self.state.agents_by_process_instance, process_instance_key, 1).pop()
+        while let Some((_, key)) =
+            self.state.agents_by_process_instance.under(process_instance_key).first_key()
         {
             let mut record = self.state.agent_instances.expect(&key).record;
             record.set_status(AgentStatus::Completed);
@@ -54,8 +54,7 @@ impl Context<'_> {
         target: &Definition,
         mapping: &[MappingInstruction],
     ) {
-        let table = &self.state.agents_by_process_instance;
-        for key in keys_below(table, process_instance_key, usize::MAX) {
+        for (_, key) in self.state.agents_by_process_instance.under(process_instance_key).keys() {
             let old = self.state.agent_instances.expect(&key).record;
             let mapped = mapping.iter().find(|it| it.source_element_id == old.element_id);
             let element_id = mapped.map_or(&old.element_id, |it| &it.target_element_id).clone();

@@ -13,11 +13,11 @@ use skep_protocol::{
     Payload,
 };
 
-use super::{explain, expression};
 use crate::context::Context;
-use crate::decision_graphs::DecisionGraph;
-use crate::document;
+use crate::model::decision_graphs::DecisionGraph;
+use crate::model::{explain, expression};
 use crate::state::{State, is_cluster_variables};
+use crate::value::document;
 
 /// Notes what is read, so that the record of an evaluation shows its inputs and no more.
 pub(crate) struct Noted<'a> {
@@ -74,7 +74,7 @@ impl Context<'_> {
         decision: &DecisionRecord,
         variables: &dyn Variables,
     ) -> Option<DecisionEvaluationRecord> {
-        let environment = self.environment();
+        let environment = self.feel().environment();
         let evaluation = graph.model.evaluate(&decision.decision_id, variables, &environment)?;
         environment.spent(evaluation.steps_spent);
         Some(record_of(&self.state, graph, decision, evaluation))
@@ -87,9 +87,7 @@ impl Context<'_> {
         } else {
             DecisionEvaluationIntent::Failed
         };
-        let key = self.next_key();
-        self.event(key, Payload::DecisionEvaluation(intent, record));
-        key
+        self.new_event(Payload::DecisionEvaluation(intent, record))
     }
 }
 

@@ -6,8 +6,8 @@ use skep_protocol::{ErrorType, Header, Key};
 
 use super::job::header;
 use crate::context::Context;
-use crate::element::Current;
-use crate::problem::{Outcome, Problem};
+use crate::model::current::Current;
+use crate::model::problem::{Outcome, Problem};
 use crate::state::DefinitionKind;
 
 /// The form of a user task.
@@ -22,23 +22,23 @@ pub(crate) enum FoundForm {
 
 impl Context<'_> {
     /// Finds the form of a user task.
-    pub(crate) fn form(&self, form: &Form, current: &Current) -> Outcome<FoundForm> {
+    pub(super) fn form(&self, form: &Form, current: &Current) -> Outcome<FoundForm> {
         let (id, binding) = match form {
             Form::Key(key) => return Ok(FoundForm::Key(key.to_string())),
             Form::External(reference) => {
-                let reference = self.evaluate_string(reference, current.key)?;
+                let reference = self.feel().string(reference, current.key)?;
                 return Ok(FoundForm::External(reference));
             }
-            Form::Deployed { id, binding } => (self.evaluate_string(id, current.key)?, binding),
+            Form::Deployed { id, binding } => (self.feel().string(id, current.key)?, binding),
         };
-        let binding = &*self.evaluate_binding(binding, current.key)?;
+        let binding = &*self.feel().binding(binding, current.key)?;
         let deployment = current.definition.deployment_key;
         let name = current.definition.name(&id);
         let found = self.state.bound_version(DefinitionKind::Form, &name, binding, deployment);
         found.map(FoundForm::Deployed).ok_or_else(|| {
             let message = format!(
                 "Expected to find a form with id '{id}'{}, but no form with this id is found. {}",
-                which(binding),
+                binding_text(binding, "and"),
                 remedy(binding)
             );
             Problem::new(ErrorType::FormNotFound, message)
@@ -46,7 +46,7 @@ impl Context<'_> {
     }
 
     /// What tells a worker of the files that it needs.
-    pub(crate) fn linked_resources(
+    pub(super) fn linked_resources(
         &self,
         linked: &[LinkedResource],
         current: &Current,
@@ -55,14 +55,14 @@ impl Context<'_> {
         let mut list = Vec::new();
         for resource in linked {
             let id = current.definition.name(&resource.id);
-            let binding = self.evaluate_binding(&resource.binding, current.key)?;
+            let binding = self.feel().binding(&resource.binding, current.key)?;
             let found =
                 self.state.bound_version(DefinitionKind::Resource, &id, &binding, deployment);
             let Some(found) = found else {
                 let message = format!(
                     "Expected to find a resource with id '{}'{}, but no such resource was found. {}",
                     resource.id,
-                    which(&binding),
+                    binding_text(&binding, "and"),
                     remedy(&binding)
                 );
                 return Err(Problem::new(ErrorType::ResourceNotFound, message));
@@ -90,10 +90,10 @@ pub(crate) fn remedy(binding: &Binding) -> &'static str {
 }
 
 /// The words after the id of a definition that was not found.
-fn which(binding: &Binding) -> String {
+pub(crate) fn binding_text(binding: &Binding, conjunction: &str) -> String {
     match binding {
         Binding::Latest => String::new(),
         Binding::Deployment => " in the same deployment".to_owned(),
-        Binding::VersionTag(tag) => format!(" and version tag '{tag}'"),
+        Binding::VersionTag(tag) => format!(" {conjunction} version tag '{tag}'"),
     }
 }

@@ -1,11 +1,11 @@
 //! Raising and ending incidents.
 
-use skep_protocol::{ErrorType, IncidentIntent, IncidentRecord, Key, NO_KEY, Payload, TimerRecord};
+use skep_protocol::{IncidentIntent, IncidentRecord, JobRecord, Key, Payload, TimerRecord};
 
 use crate::context::Context;
-use crate::problem::Problem;
-use crate::state::{ElementInstance, Job, Lifecycle};
-use crate::step::{Path, Queued, Step};
+use crate::model::problem::{Outcome, Problem};
+use crate::state::step::{Path, Queued, Step};
+use crate::state::{ElementInstance, Lifecycle};
 
 impl Context<'_> {
     /// Stops an element with an incident. One element has at most one: a further problem waits behind it.
@@ -13,28 +13,15 @@ impl Context<'_> {
         if let Some(open) = self.state.incidents_by_element.get(&key) {
             return self.defer_behind(open, instance, problem);
         }
-        let path = self.path_to(key);
+        let element = &*instance.record;
         let record = IncidentRecord {
-            error_type: problem.error_type as i32,
-            error_message: problem.message,
-            bpmn_process_id: instance.record.bpmn_process_id.clone(),
-            process_definition_key: instance.record.process_definition_key,
-            process_instance_key: instance.record.process_instance_key,
-            element_id: instance.record.element_id.clone(),
-            element_instance_key: key,
-            job_key: NO_KEY,
-            variable_scope_key: problem.variable_scope_key.unwrap_or(key),
-            tenant_id: instance.record.tenant_id.clone(),
-            retry_step: problem.retry.map(|step| step.encode()).unwrap_or_default(),
-            created_ms: 0,
-            root_process_instance_key: self
-                .state
-                .root_process_instance_key(instance.record.process_instance_key),
-            path,
-            variables: bytes::Bytes::new(),
+            bpmn_process_id: element.bpmn_process_id.clone(),
+            process_definition_key: element.process_definition_key,
+            element_id: element.element_id.clone(),
+            tenant_id: element.tenant_id.clone(),
+            ..self.incident_record(key, element.process_instance_key, problem)
         };
-        let incident_key = self.next_key();
-        self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
+        self.new_event(Payload::Incident(IncidentIntent::Created, record));
     }
 
     /// Parks the failed step until the open incident of its element is resolved. It then runs again, and raises an
@@ -58,37 +45,31 @@ impl Context<'_> {
     }
 
     /// Stops a job with an incident.
-    pub(crate) fn raise_for_job(
-        &mut self,
-        job_key: Key,
-        job: &Job,
-        error_type: ErrorType,
-        message: String,
-    ) {
-        if self.state.incidents_by_job.contains(&job_key) {
-            return;
-        }
-        let record = self.job_incident(job_key, job, error_type, message);
-        let incident_key = self.next_key();
-        self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
-    }
-
-    /// Stops a job with the incident of a problem that can be tried again.
-    pub(crate) fn stop_job_at(&mut self, job_key: Key, problem: Problem) {
-        let Some(job) = self.state.jobs.get(&job_key) else { return };
+    pub(crate) fn raise_for_job(&mut self, job_key: Key, job: &JobRecord, problem: Problem) {
         if self.state.incidents_by_job.contains(&job_key) {
             return;
         }
         let record = IncidentRecord {
-            retry_step: problem.retry.map(|step| step.encode()).unwrap_or_default(),
-            ..self.job_incident(job_key, &job, problem.error_type, problem.message)
+            bpmn_process_id: job.bpmn_process_id.clone(),
+            process_definition_key: job.process_definition_key,
+            element_id: job.element_id.clone(),
+            job_key,
+            variable_scope_key: job.element_instance_key,
+            tenant_id: job.tenant_id.clone(),
+            ..self.incident_record(job.element_instance_key, job.process_instance_key, problem)
         };
-        let incident_key = self.next_key();
-        self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
+        self.new_event(Payload::Incident(IncidentIntent::Created, record));
+    }
+
+    /// Stops a job with the incident of a problem that can be tried again.
+    pub(crate) fn stop_job_at(&mut self, job_key: Key, problem: Problem) {
+        if let Some(job) = self.state.jobs.get(&job_key) {
+            self.raise_for_job(job_key, &job.record, problem);
+        }
     }
 
     /// Shows that a timer start event does not go on: an incident without an instance.
-    pub(crate) fn raise_for_start_event(&mut self, timer: &TimerRecord, problem: Problem) -> Key {
+    pub(super) fn raise_for_start_event(&mut self, timer: &TimerRecord, problem: Problem) -> Key {
         // Not by the definition: it may be what fails.
         let process = self.state.processes.get(&timer.process_definition_key);
         let record = IncidentRecord {
@@ -100,9 +81,7 @@ impl Context<'_> {
             tenant_id: timer.tenant_id.clone(),
             ..IncidentRecord::default()
         };
-        let incident_key = self.next_key();
-        self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
-        incident_key
+        self.new_event(Payload::Incident(IncidentIntent::Created, record))
     }
 
     /// Ends the incident of an element that goes away or goes on.
@@ -113,44 +92,50 @@ impl Context<'_> {
     }
 
     /// Ends the incident of a job that goes away or goes on.
-    pub(crate) fn resolve_incident_of_job(&mut self, job_key: Key) {
+    pub(super) fn resolve_incident_of_job(&mut self, job_key: Key) {
         if let Some(key) = self.state.incidents_by_job.get(&job_key) {
             self.resolve_incident(key);
         }
     }
 
     /// Ends an incident, if it is still there.
-    pub(crate) fn resolve_incident(&mut self, key: Key) {
+    pub(super) fn resolve_incident(&mut self, key: Key) {
         if let Some(record) = self.state.incidents.get(&key) {
             self.event(key, Payload::Incident(IncidentIntent::Resolved, record));
         }
     }
 
-    fn job_incident(
+    /// Runs one transition of an element; what goes wrong becomes its incident.
+    pub(crate) fn attempt(&mut self, key: Key, transition: impl FnOnce(&mut Self) -> Outcome) {
+        if let Err(problem) = transition(self) {
+            self.stop_at(key, problem);
+        }
+    }
+
+    /// Raises the incident of an element that cannot go on.
+    pub(crate) fn stop_at(&mut self, key: Key, problem: Problem) {
+        if let Some(instance) = self.state.element_instances.get(&key) {
+            self.raise(key, &instance, problem);
+        }
+    }
+
+    /// The incident of an element instance or of its job, without the fields that their records have.
+    fn incident_record(
         &mut self,
-        job_key: Key,
-        job: &Job,
-        error_type: ErrorType,
-        message: String,
+        element_instance_key: Key,
+        process_instance_key: Key,
+        problem: Problem,
     ) -> IncidentRecord {
         IncidentRecord {
-            error_type: error_type as i32,
-            error_message: message,
-            bpmn_process_id: job.record.bpmn_process_id.clone(),
-            process_definition_key: job.record.process_definition_key,
-            process_instance_key: job.record.process_instance_key,
-            element_id: job.record.element_id.clone(),
-            element_instance_key: job.record.element_instance_key,
-            job_key,
-            variable_scope_key: job.record.element_instance_key,
-            tenant_id: job.record.tenant_id.clone(),
-            retry_step: bytes::Bytes::new(),
-            created_ms: 0,
-            root_process_instance_key: self
-                .state
-                .root_process_instance_key(job.record.process_instance_key),
-            path: self.path_to(job.record.element_instance_key),
-            variables: bytes::Bytes::new(),
+            error_type: problem.error_type as i32,
+            error_message: problem.message,
+            process_instance_key,
+            element_instance_key,
+            variable_scope_key: problem.variable_scope_key.unwrap_or(element_instance_key),
+            retry_step: problem.retry.map(|step| step.encode()).unwrap_or_default(),
+            root_process_instance_key: self.state.root_process_instance_key(process_instance_key),
+            path: self.path_to(element_instance_key),
+            ..IncidentRecord::default()
         }
     }
 }

@@ -9,13 +9,12 @@ use skep_protocol::{
 };
 
 use super::forms::FoundForm;
-use crate::buffers::{rare_list, rare_text};
-use crate::context::Context;
-use crate::element::Current;
+use crate::context::{Context, Effect};
 use crate::limits::JOB_RETRIES_DEFAULT;
-use crate::outcome::Effect;
-use crate::problem::{Outcome, Problem};
-use crate::state::ElementInstance;
+use crate::model::current::Current;
+use crate::model::problem::{Outcome, Problem};
+use crate::state::{ElementInstance, State};
+use crate::value::buffers::{rare_list, rare_text};
 
 /// Job type of job-based user tasks.
 const USER_TASK_JOB_TYPE: &str = skep_bpmn::job_types::USER_TASK;
@@ -70,7 +69,7 @@ impl Context<'_> {
         current: &Current,
     ) -> Outcome<JobProperties> {
         let scope_key = current.key;
-        let job_type = self.evaluate_string(&task.job_type, scope_key)?;
+        let job_type = self.feel().string(&task.job_type, scope_key)?;
         if job_type.trim().is_empty() {
             let message = "Expected a job type, but it is blank, so no worker could activate the job. \
                            Set the variable that it comes from.";
@@ -93,7 +92,7 @@ impl Context<'_> {
     }
 
     fn evaluate_i32(&self, what: &str, value: &ModelValue, scope_key: Key) -> Outcome<i32> {
-        let number = self.evaluate_integer(value, scope_key)?;
+        let number = self.feel().integer(value, scope_key)?;
         i32::try_from(number).map_err(|_| {
             let message = format!(
                 "Expected {what} of the job to be from {} to {}, but found {number}. Change the variables that \
@@ -120,7 +119,7 @@ impl Context<'_> {
             };
             headers.push(header("io.camunda.zeebe:formKey", key));
         }
-        let assignee = self.evaluate_optional_string(task.assignee.as_ref(), scope_key)?;
+        let assignee = self.feel().optional_string(task.assignee.as_ref(), scope_key)?;
         if !assignee.is_empty() {
             headers.push(header("io.camunda.zeebe:assignee", assignee));
         }
@@ -130,7 +129,7 @@ impl Context<'_> {
         ];
         for (name, value) in lists {
             if let Some(value) = value {
-                let list = self.evaluate_string_list(value, scope_key)?;
+                let list = self.feel().string_list(value, scope_key)?;
                 headers.push(header(name, json_list(&list)));
             }
         }
@@ -140,7 +139,7 @@ impl Context<'_> {
         ];
         for (name, value) in dates {
             if let Some(value) = value {
-                headers.push(header(name, self.evaluate_date_text(value, scope_key)?));
+                headers.push(header(name, self.feel().date_text(value, scope_key)?));
             }
         }
         Ok(JobProperties::new(USER_TASK_JOB_TYPE.to_owned(), 1, headers))
@@ -155,7 +154,7 @@ impl Context<'_> {
     ) {
         let value = &instance.record;
         let JobProperties { job_type, retries, headers, priority, kind, listener } = properties;
-        let tags = self.tags_of(value.process_instance_key);
+        let tags = tags_of(&self.state, value.process_instance_key);
         let job_key = self.next_key();
         self.event_with(job_key, |strings| {
             let record = JobRecord {
@@ -200,12 +199,6 @@ impl Context<'_> {
         self.create_job(old.element_instance_key, &instance, properties);
     }
 
-    /// Tags of a process instance.
-    fn tags_of(&self, process_instance_key: Key) -> Vec<String> {
-        let tags = |instance: &ElementInstance| rare_list(&instance.record.tags);
-        self.state.element_instances.read(&process_instance_key, tags).unwrap_or_default()
-    }
-
     /// Cancels the job of an element that goes away, whatever its state.
     pub(crate) fn cancel_job(&mut self, job_key: Key) {
         if job_key == NO_KEY {
@@ -217,4 +210,10 @@ impl Context<'_> {
             self.resolve_incident_of_job(job_key);
         }
     }
+}
+
+/// Tags of a process instance.
+fn tags_of(state: &State, process_instance_key: Key) -> Vec<String> {
+    let tags = |instance: &ElementInstance| rare_list(&instance.record.tags);
+    state.element_instances.read(&process_instance_key, tags).unwrap_or_default()
 }

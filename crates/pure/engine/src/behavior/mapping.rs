@@ -12,12 +12,12 @@ use skep_bpmn::secrets::ROOT;
 use skep_feel::{Value, Variables};
 use skep_protocol::{ErrorType, Feature, Key, SecretField};
 
-use super::expression::{self, ScopeVariables};
-use super::mapped::{Mapped, Whole};
-use super::secrets::{self, Traced, Tracing};
 use super::variables;
 use crate::context::Context;
-use crate::problem::Outcome;
+use crate::model::expression::{self, ScopeVariables};
+use crate::model::mapped::{Mapped, Whole};
+use crate::model::problem::Outcome;
+use crate::model::secrets::{self, Traced, Tracing};
 
 impl Context<'_> {
     /// Evaluates input mappings on the element's scope and sets the results local to it. `again`: what they
@@ -47,9 +47,7 @@ impl Context<'_> {
         scope_key: Key,
     ) -> Outcome<Vec<String>> {
         let is_missing = |it: &&Mapping| {
-            it.target
-                .first()
-                .is_some_and(|name| variables::get(&self.state, scope_key, name).is_none())
+            it.target.first().is_some_and(|name| self.state.variable(scope_key, name).is_none())
         };
         let mappings: Vec<Mapping> = element.inputs.iter().filter(is_missing).cloned().collect();
         let scope = ScopeVariables::new(&self.state, scope_key);
@@ -104,10 +102,10 @@ impl Context<'_> {
         let mapped = evaluate_mappings(mappings, &scope, |mapping, seen| {
             self.evaluate_source(&mapping.source, scope_key, seen)
         })?;
-        let scopes = variables::scopes(&self.state, flow_scope_key);
+        let scopes = self.state.scopes(flow_scope_key);
         let results = mapped.entries().map(|(name, mapped)| {
             let outside =
-                if mapped.is_whole() { None } else { variables::find(&self.state, &scopes, name) };
+                if mapped.is_whole() { None } else { self.state.find_variable(&scopes, name) };
             result(name, mapped, outside)
         });
         let results = results.collect::<Outcome<_>>()?;
@@ -145,7 +143,7 @@ impl Context<'_> {
                         ..seen.tracing()
                     };
                     let Traced { evaluation, masked: mask, fields: found } =
-                        tracing.evaluate(feel, &self.environment())?;
+                        tracing.evaluate(feel, &self.feel().environment())?;
                     let found = found.ok_or_else(|| secrets::transformed(feel))?;
                     (Whole::from(evaluation.value), Whole::from(mask), found)
                 }
@@ -182,7 +180,7 @@ impl Context<'_> {
         if let Some(stored) = seen.stored(feel) {
             return Ok(stored);
         }
-        let environment = self.environment();
+        let environment = self.feel().environment();
         let evaluation = if secrets::reads_root(feel) {
             seen.tracing().evaluate_without_references(feel, &environment)
         } else {

@@ -3,8 +3,6 @@
 //! One window of messages is in flight to a subscription. The rest is its *backlog*: a cursor into the message buffer. When
 //! a window is acknowledged, a queued step sends the next. A message does not expire while it is in a backlog.
 
-use std::ops::ControlFlow;
-
 use skep_bpmn::model::ElementKind;
 use skep_protocol::{
     Feature, Key, MessageRecord, MessageSubscriptionIntent, MessageSubscriptionRecord, NO_KEY,
@@ -13,9 +11,9 @@ use skep_protocol::{
 
 use crate::context::Context;
 use crate::limits::{MESSAGE_WINDOW, MESSAGE_WINDOW_BYTES};
-use crate::problem::Problem;
+use crate::model::problem::Problem;
+use crate::state::step::{Path, Queued, Step};
 use crate::state::{MessageBacklog, MessageSubscription, TenantName, subscription_id};
-use crate::step::{Path, Queued, Step};
 
 impl Context<'_> {
     /// Whether a window with so many messages and bytes has room for another message.
@@ -43,11 +41,6 @@ impl Context<'_> {
         has_mappings && !record.interrupting && self.feature_level >= Feature::MESSAGE_BACKLOG.level
     }
 
-    fn backlog(&self, key: Key, record: &MessageSubscriptionRecord) -> Option<MessageBacklog> {
-        let backlogs = &self.state.message_backlogs;
-        if backlogs.is_unused() { None } else { backlogs.get(&subscription_id(key, record)) }
-    }
-
     /// Moves the cursor of a backlog; `None` ends it.
     fn write_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord, after: Option<Key>) {
         let intent = after
@@ -57,41 +50,15 @@ impl Context<'_> {
         self.event(key, Payload::MessageSubscription(intent, record));
     }
 
-    fn next_message(
-        &self,
-        record: &MessageSubscriptionRecord,
-        after: Key,
-        alive_at_ms: i64,
-    ) -> Option<(Key, MessageRecord)> {
-        let name = TenantName::new(&record.tenant_id, &record.message_name);
-        let oldest = |business_id| {
-            let buffer = (&name, record.correlation_key.as_str(), business_id);
-            self.state.oldest_message(buffer, &record.bpmn_process_id, after, alive_at_ms)
-        };
-        let own = Some(record.business_id.as_str()).filter(|id| !id.is_empty());
-        let with_id = own.and_then(|id| oldest(Some(id)));
-        oldest(None).into_iter().chain(with_id).min_by_key(|(key, _)| *key)
-    }
-
-    /// Who gets the backlog of a closed subscription. One with the same business id can take all of it.
-    fn successor(
-        &self,
-        key: Key,
-        record: &MessageSubscriptionRecord,
-    ) -> Option<(Key, MessageSubscription)> {
-        let next = |business_id| self.state.next_recipient(key, record, business_id);
-        next(&record.business_id).or_else(|| next(""))
-    }
-
     /// Sends a new message to a subscription, or leaves it to its backlog.
-    pub(super) fn correlate_or_queue(
+    pub(crate) fn correlate_or_queue(
         &mut self,
         key: Key,
         row: &MessageSubscription,
         message_key: Key,
         message: &MessageRecord,
     ) {
-        if let Some(backlog) = self.backlog(key, &row.record) {
+        if let Some(backlog) = self.state.backlog(key, &row.record) {
             // The clock has gone back, so the backlog would take the message for an expired one.
             if message.deadline_ms < backlog.since_ms {
                 self.write_backlog(key, &row.record, Some(backlog.record.message_key));
@@ -128,7 +95,8 @@ impl Context<'_> {
         alive_at_ms: i64,
     ) -> (usize, Option<Key>) {
         let (mut count, mut bytes) = (0, 0);
-        while let Some((message_key, message)) = self.next_message(record, after, alive_at_ms) {
+        while let Some((message_key, message)) = self.state.next_message(record, after, alive_at_ms)
+        {
             if !self.fits_window(count, bytes, &message) || count == 1 && self.is_serial(record) {
                 return (count, Some(after));
             }
@@ -144,7 +112,7 @@ impl Context<'_> {
     /// Queues the next window once nothing is in flight. It runs behind the steps that the last one has left.
     pub(crate) fn resume_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord) {
         let subscriptions = &self.state.message_subscriptions;
-        if self.backlog(key, record).is_none()
+        if self.state.backlog(key, record).is_none()
             || subscriptions.read(&key, |it| it.correlating.is_empty()) == Some(false)
         {
             return;
@@ -180,9 +148,10 @@ impl Context<'_> {
     /// The subscription is closed: others of its process get the unexpired rest.
     fn hand_over_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord) {
         let after = record.message_key;
-        let next = self.successor(key, record);
-        let message =
-            next.as_ref().and_then(|(_, row)| self.next_message(&row.record, after, self.now_ms));
+        let next = self.state.successor(key, record);
+        let message = next
+            .as_ref()
+            .and_then(|(_, row)| self.state.next_message(&row.record, after, self.now_ms));
         match next.zip(message) {
             Some(((next, row), (message_key, message))) if row.record.interrupting => {
                 self.correlate_to_subscription(next, &row.record, message_key, &message);
@@ -190,7 +159,8 @@ impl Context<'_> {
                 return self.resume_backlog(key, record);
             }
             Some(((next, row), _)) => {
-                let own = self.backlog(next, &row.record).map_or(after, |it| it.record.message_key);
+                let own =
+                    self.state.backlog(next, &row.record).map_or(after, |it| it.record.message_key);
                 self.write_backlog(next, &row.record, Some(after.min(own)));
                 self.resume_backlog(next, &row.record);
             }
@@ -204,7 +174,7 @@ impl Context<'_> {
         let Some(MessageBacklog { record, .. }) = self.state.message_backlogs.get(id) else {
             return;
         };
-        let successor = || Some(self.successor(id.2, &record)?.1);
+        let successor = || Some(self.state.successor(id.2, &record)?.1);
         let recipient = self.state.message_subscriptions.get(&id.2).or_else(successor);
         let element = recipient.map_or(NO_KEY, |it| it.record.element_instance_key);
         problem.message = format!(
@@ -217,28 +187,5 @@ impl Context<'_> {
             let step = Step::DrainBacklog { id: id.clone() };
             self.parked.entry(element).or_default().push(Queued { step, path: Path::default() });
         }
-    }
-
-    /// Whether a subscription has yet to take this message.
-    pub(crate) fn is_in_backlog(&self, message_key: Key, message: &MessageRecord) -> bool {
-        let (state, mut found) = (&self.state, false);
-        if state.message_backlogs.is_unused() {
-            return false;
-        }
-        let bound = |key| {
-            (
-                TenantName::new(&message.tenant_id, &message.name),
-                message.correlation_key.clone(),
-                key,
-            )
-        };
-        state.message_backlogs.scan(&bound(NO_KEY), Some(&bound(Key::MAX)), &mut |_, backlog| {
-            found = backlog.covers(message_key, message)
-                && !state
-                    .message_correlations
-                    .contains(&(message_key, backlog.record.bpmn_process_id.clone()));
-            if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
-        found
     }
 }

@@ -1,9 +1,10 @@
-//! The way down to an element instance, for the records that have it.
+//! The path from the root process instance to an element instance, for the records that carry it.
 
 use skep_protocol::{CallRecord, Key, NO_KEY, PathRecord, ProcessInstanceRecord};
 
 use crate::context::Context;
 use crate::limits::PATH_CALLS_MAX;
+use crate::state::State;
 
 impl Context<'_> {
     /// What is around an element instance that begins, when its record has to say it.
@@ -24,45 +25,21 @@ impl Context<'_> {
         if depth.unwrap_or(record.call_depth) as usize > PATH_CALLS_MAX {
             return None;
         }
-        let caller = self.caller_of(record);
+        let caller = self.state.caller_of(record);
         let calls = self.calls_down_to(caller, PATH_CALLS_MAX)?;
-        let scope_keys = if stands_in_process { Vec::new() } else { self.inside(scope_key) };
+        let scope_keys =
+            if stands_in_process { Vec::new() } else { scopes_inside(&self.state, scope_key) };
         Some(Box::new(PathRecord { calls, scope_keys }))
     }
 
     /// What is around an element instance, however many instances call each other.
-    pub(crate) fn path_to(&mut self, key: Key) -> Option<Box<PathRecord>> {
+    pub(super) fn path_to(&mut self, key: Key) -> Option<Box<PathRecord>> {
         let record = self.state.element_instances.get(&key)?.record;
-        let caller = self.caller_of(&record);
+        let caller = self.state.caller_of(&record);
         let calls = self.calls_down_to(caller, usize::MAX)?;
-        let mut scope_keys = self.inside(key);
+        let mut scope_keys = scopes_inside(&self.state, key);
         scope_keys.pop();
         Some(Box::new(PathRecord { calls, scope_keys }))
-    }
-
-    /// The call activity that called the process instance of an element.
-    fn caller_of(&self, record: &ProcessInstanceRecord) -> Key {
-        if record.flow_scope_key == NO_KEY {
-            return record.parent_element_instance_key;
-        }
-        let instances = &self.state.element_instances;
-        let caller = |root: &crate::state::ElementInstance| root.record.parent_element_instance_key;
-        instances.read(&record.process_instance_key, caller).unwrap_or(NO_KEY)
-    }
-
-    /// The element instances from below the process instance down to this one; none for the process instance itself.
-    fn inside(&self, key: Key) -> Vec<Key> {
-        let mut keys = self.down_to(key);
-        keys.remove(0);
-        keys
-    }
-
-    /// The same, beginning with the process instance.
-    fn down_to(&self, key: Key) -> Vec<Key> {
-        let mut keys = self.around(key);
-        keys.reverse();
-        keys.push(key);
-        keys
     }
 
     /// The calls that lead to a call activity and its own; none when there are too many.
@@ -77,12 +54,27 @@ impl Context<'_> {
             let definition = self.definition(record.process_definition_key)?;
             calls.push(CallRecord {
                 process_definition_key: record.process_definition_key,
-                element_instance_keys: self.down_to(at),
+                element_instance_keys: down_to(&self.state, at),
                 call_activity: definition.call_number(&record.element_id),
             });
-            at = self.caller_of(&record);
+            at = self.state.caller_of(&record);
         }
         calls.reverse();
         Some(calls)
     }
+}
+
+/// The element instances from below the process instance down to this one; none for the process instance itself.
+fn scopes_inside(state: &State, key: Key) -> Vec<Key> {
+    let mut keys = down_to(state, key);
+    keys.remove(0);
+    keys
+}
+
+/// The same, beginning with the process instance.
+fn down_to(state: &State, key: Key) -> Vec<Key> {
+    let mut keys = state.around(key);
+    keys.reverse();
+    keys.push(key);
+    keys
 }

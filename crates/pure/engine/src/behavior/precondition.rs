@@ -4,9 +4,8 @@ use bytes::Bytes;
 use skep_feel::Value;
 use skep_protocol::{Key, Precondition, Rejection, RejectionType};
 
-use super::variables;
-use crate::document;
 use crate::state::State;
+use crate::value::document;
 
 /// A rejection names at most this many variables.
 const NAMED_MAX: usize = 10;
@@ -26,10 +25,10 @@ pub(crate) fn check(
     let expected = document::entries(expected).ok_or_else(|| {
         invalid("Expected expectedVariables to be one MessagePack map, but it is not".to_owned())
     })?;
-    let scopes = variables::scopes(state, element_instance_key);
+    let scopes = state.scopes(element_instance_key);
     let changed: Vec<String> = expected
         .into_iter()
-        .filter(|(name, value)| !is_same(value, variables::find(state, &scopes, name)))
+        .filter(|(name, value)| !is_same(value, state.find_variable(&scopes, name)))
         .map(|(name, _)| format!("'{name}'"))
         .collect();
     if changed.is_empty() {

@@ -1,6 +1,4 @@
-//! Releases many steps that a suspension has held: in order, and a window per command (ADR 43).
-
-use std::ops::ControlFlow;
+//! Holds the steps of a suspended instance, and releases them in order, one window per command (ADR 43).
 
 use skep_protocol::{
     Feature, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, ProcessInstanceBatchRecord,
@@ -8,27 +6,22 @@ use skep_protocol::{
 
 use crate::context::Context;
 use crate::limits::{HELD_WINDOW, HELD_WINDOW_BYTES};
-use crate::state::TenantName;
-use crate::step::Step;
+use crate::state::step::{Queued, Step};
+use crate::state::{Rows, TenantName};
 
 impl Context<'_> {
     /// Turns the held steps of an instance into a backlog once they exceed a window.
-    pub(crate) fn start_step_backlog(&mut self, instance: Key, lane: &TenantName) {
+    fn start_step_backlog(&mut self, instance: Key, lane: &TenantName) {
         if self.feature_level < Feature::STEP_BACKLOG.level || self.state.has_step_backlog(instance)
         {
             return;
         }
-        let (mut count, mut bytes, mut is_full) = (0, 0, false);
-        self.state.batches_held.scan(
-            &(instance, NO_KEY),
-            Some(&(instance + 1, NO_KEY)),
-            &mut |_, batch| {
-                (count, bytes) =
-                    (count + 1, bytes + batch.steps.iter().map(|it| it.len()).sum::<usize>());
-                is_full = count > HELD_WINDOW || bytes > HELD_WINDOW_BYTES;
-                if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            },
-        );
+        let (mut count, mut bytes) = (0, 0);
+        let is_full = self.state.batches_held.under(instance).any(|_, batch| {
+            count += 1;
+            bytes += batch.steps.iter().map(|it| it.len()).sum::<usize>();
+            count > HELD_WINDOW || bytes > HELD_WINDOW_BYTES
+        });
         if is_full {
             self.write_held(instance, ProcessInstanceBatchIntent::Backlogged, instance, lane);
         }
@@ -58,21 +51,14 @@ impl Context<'_> {
         if released >= HELD_WINDOW || released > 0 && self.budget.bytes >= HELD_WINDOW_BYTES {
             return self.defer_release(instance, &lane);
         }
-        let mut oldest = None;
-        self.state.batches_held.scan(
-            &(instance, NO_KEY),
-            Some(&(instance + 1, NO_KEY)),
-            &mut |(_, key), batch| {
-                oldest = Some((*key, batch.steps.clone()));
-                ControlFlow::Break(())
-            },
-        );
+        let held = self.state.batches_held.under(instance);
+        let oldest = held.find_map(|(_, key), batch| Some((*key, batch.steps.clone())));
         let Some((key, steps)) = oldest else {
             return self.write_held(instance, ProcessInstanceBatchIntent::Drained, instance, &lane);
         };
         self.write_held(key, ProcessInstanceBatchIntent::Released, instance, &lane);
         if self.state.element_instances.contains(&instance) {
-            crate::command::batch::queue_steps(self, key, steps);
+            self.queue_steps(key, steps);
         }
         self.step(Step::ReleaseHeld { instance, lane, released: released + 1 });
     }
@@ -92,5 +78,22 @@ impl Context<'_> {
             tenant_id,
         };
         self.event(key, Payload::ProcessInstanceBatch(intent, record));
+    }
+
+    /// Keeps a step until its process instance goes on.
+    pub(crate) fn hold(&mut self, step: Step) {
+        self.close_overtaken_messages(&step);
+        let process_instance_key = self.state.instance_of(step.key());
+        let lane = self.state.lane_of(process_instance_key).unwrap_or_default();
+        let steps = Queued::encode_all([Queued { step, path: self.path }], lane.name(), NO_KEY);
+        let record = ProcessInstanceBatchRecord {
+            process_instance_key,
+            steps,
+            is_held: true,
+            tenant_id: lane.tenant_id().to_owned(),
+        };
+        let intent = ProcessInstanceBatchIntent::Enqueued;
+        self.new_event(Payload::ProcessInstanceBatch(intent, record));
+        self.start_step_backlog(process_instance_key, &lane);
     }
 }

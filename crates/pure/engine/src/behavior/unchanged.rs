@@ -7,10 +7,10 @@ use bytes::Bytes;
 use skep_protocol::Key;
 
 use super::variables;
-use crate::document;
 use crate::limits::VARIABLES_SCANNED_MIN;
-use crate::problem::Outcome;
+use crate::model::problem::Outcome;
 use crate::state::State;
+use crate::value::document;
 
 /// As [`variables::entries`], for a merge that starts at this scope. It may omit entries whose value is the visible one.
 pub(crate) fn entries_to_merge(
@@ -30,7 +30,7 @@ fn without_unchanged(
     if document::count(document) < VARIABLES_SCANNED_MIN {
         return None;
     }
-    let scopes = variables::scopes(state, scope_key).into_iter();
+    let scopes = state.scopes(scope_key).into_iter();
     let mut cursors: Vec<_> =
         scopes.map(|scope| state.variables.cursor(scope)).collect::<Option<_>>()?;
     // A name may occur twice: after a change, its present value is a change too.

@@ -1,128 +1,21 @@
-//! Variable scopes: reading upward, writing local, merging outward.
+//! Writes variables: to one scope, or merged outward.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use skep_protocol::{ErrorType, Key, NO_KEY, Payload, VariableIntent, VariableRecord, fnv};
+use skep_protocol::{
+    ElementType, ErrorType, Key, Payload, UpdateSemantics, VariableDocumentRecord, VariableIntent,
+    VariableRecord, fnv,
+};
 
 use crate::apply::Batcher;
-use crate::buffers::{StringPool, rare_text};
 use crate::context::Context;
-use crate::document::{self, DEPTH_MAX};
-use crate::limits::{SCOPE_DEPTH_MAX, STORED_VARIABLES_SCANNED_MIN, VARIABLES_SCANNED_MIN};
-use crate::problem::{Outcome, Problem};
-use crate::state::{Name, State, Variable};
-
-/// The scopes from `scope_key` up to the root of its process instance. A called process does not
-/// see its caller.
-pub(crate) fn scopes(state: &State, scope_key: Key) -> Vec<Key> {
-    let mut scopes = Vec::with_capacity(8);
-    let mut current = scope_key;
-    while current != NO_KEY && scopes.len() < SCOPE_DEPTH_MAX {
-        scopes.push(current);
-        current =
-            state.element_instances.read(&current, |it| it.record.flow_scope_key).unwrap_or(NO_KEY);
-    }
-    scopes
-}
-
-/// A variable of exactly this scope.
-pub(crate) fn get(state: &State, scope_key: Key, name: &str) -> Option<Variable> {
-    state.variables.get(&(scope_key, Name::new(name)))
-}
-
-/// A variable as seen from a list of scopes, innermost first.
-pub(crate) fn find(state: &State, scopes: &[Key], name: &str) -> Option<Bytes> {
-    scopes.iter().find_map(|scope| get(state, *scope, name)).map(|variable| variable.value)
-}
-
-/// Visits the variables of one scope, by name.
-pub(crate) fn each_local(
-    state: &State,
-    scope_key: Key,
-    visit: impl FnMut(&Name, &Variable) -> ControlFlow<()>,
-) {
-    state.variables.scan_scope(scope_key, visit);
-}
-
-/// The variables of one scope, by name.
-pub(crate) fn local(state: &State, scope_key: Key) -> Vec<(String, Bytes)> {
-    all(state, &[scope_key])
-}
-
-/// Everything visible from a scope as one document; only the named ones when names are given.
-pub(crate) fn visible(state: &State, scope_key: Key, names: &[String]) -> Bytes {
-    visible_behind(&Bytes::new(), state, scope_key, names)
-}
-
-/// The same with other variables in front.
-pub(crate) fn visible_behind(
-    in_front: &Bytes,
-    state: &State,
-    scope_key: Key,
-    names: &[String],
-) -> Bytes {
-    let scopes = scopes(state, scope_key);
-    if names.is_empty() && in_front.is_empty() {
-        let entry_bytes = |name: &Name, it: &Variable| document::entry_bytes_max(name, &it.value);
-        let bytes = scopes.iter().map(|scope| state.variables.sum_recent(*scope, entry_bytes));
-        let mut document = document::Builder::with_capacity(bytes.sum());
-        each_visible(state, &scopes, |name, value| document.add(name, value));
-        return document.finish();
-    }
-    let mut variables =
-        if names.is_empty() { all(state, &scopes) } else { named(state, &scopes, names) };
-    for (name, value) in document::entries(in_front).unwrap_or_default() {
-        variables.retain(|(other, _)| *other != name);
-        if names.is_empty() || names.contains(&name) {
-            variables.push((name, value));
-        }
-    }
-    document::build(&variables)
-}
-
-/// The variables with these names as seen from a list of scopes, innermost first.
-fn named(state: &State, scopes: &[Key], names: &[String]) -> Vec<(String, Bytes)> {
-    let mut found = Vec::new();
-    let mut missing: BTreeSet<&String> = names.iter().collect();
-    for scope in scopes {
-        missing.retain(|name| match get(state, *scope, name) {
-            Some(variable) => {
-                found.push(((*name).clone(), variable.value));
-                false
-            }
-            None => true,
-        });
-    }
-    found
-}
-
-/// The variables of all these scopes, innermost first; an inner one hides those outside.
-pub(crate) fn all(state: &State, scopes: &[Key]) -> Vec<(String, Bytes)> {
-    let mut variables = Vec::new();
-    each_visible(state, scopes, |name, value| variables.push((name.to_owned(), value.clone())));
-    variables
-}
-
-fn each_visible(state: &State, scopes: &[Key], mut visit: impl FnMut(&str, &Bytes)) {
-    let Some((outermost, inner)) = scopes.split_last() else { return };
-    let mut seen = BTreeSet::new();
-    for scope in inner {
-        each_local(state, *scope, |name, variable| {
-            if seen.insert(name.clone()) {
-                visit(name, &variable.value);
-            }
-            ControlFlow::Continue(())
-        });
-    }
-    each_local(state, *outermost, |name, variable| {
-        if !seen.contains(name) {
-            visit(name, &variable.value);
-        }
-        ControlFlow::Continue(())
-    });
-}
+use crate::limits::{STORED_VARIABLES_SCANNED_MIN, VARIABLES_SCANNED_MIN};
+use crate::model::ad_hoc::{ad_hoc_of, output_of};
+use crate::model::problem::{Outcome, Problem};
+use crate::state::{ElementInstance, Name, State, Variable};
+use crate::value::buffers::{StringPool, rare_text};
+use crate::value::document::{self, DEPTH_MAX};
 
 /// Takes a document apart, or says why not.
 pub(crate) fn entries(document: &Bytes) -> Outcome<Vec<(String, Bytes)>> {
@@ -190,7 +83,7 @@ impl Scope {
 /// Whether a scope has variables of its own; most have none, and then there is nothing to look up.
 fn has_local(state: &State, scope_key: Key) -> bool {
     let mut found = false;
-    each_local(state, scope_key, |_, _| {
+    state.variables.scan_scope(scope_key, |_, _| {
         found = true;
         ControlFlow::Break(())
     });
@@ -245,7 +138,7 @@ fn scan_for(state: &State, scope_key: Key, entries: &[(String, Bytes)]) -> Optio
     let mut found = vec![Existing::Missing; entries.len()];
     let (mut wanted, mut visited) = (wanted.iter().peekable(), 0);
     let visited_max = 2 * entries.len();
-    each_local(state, scope_key, |name, variable| {
+    state.variables.scan_scope(scope_key, |name, variable| {
         while let Some((other, index)) = wanted.next_if(|(other, _)| other <= name) {
             if other >= name
                 && let Some(place) = found.get_mut(*index)
@@ -314,7 +207,7 @@ impl Context<'_> {
     /// Merges a document outward: each entry goes to the first scope that has the name, be it with the same
     /// value; what is left goes to the root.
     pub(crate) fn merge(&mut self, scope_key: Key, mut entries: Vec<(String, Bytes)>) {
-        let scopes = scopes(&self.state, scope_key);
+        let scopes = self.state.scopes(scope_key);
         let Some((root, inner)) = scopes.split_last() else { return };
         for scope_key in inner {
             if entries.is_empty() {
@@ -329,7 +222,8 @@ impl Context<'_> {
             for (name, value) in entries {
                 let existing = Existing::look_up(&self.state, *scope_key, &name, &value);
                 if existing != Existing::Missing
-                    || (outputs.contains(&name) && find(&self.state, &scopes, &name).is_none())
+                    || (outputs.contains(&name)
+                        && self.state.find_variable(&scopes, &name).is_none())
                 {
                     self.write_variable(&scope, name, value, existing);
                 } else {
@@ -340,6 +234,35 @@ impl Context<'_> {
         }
         self.set_local_all(*root, entries);
         self.variables_updated();
+    }
+
+    /// The variables that the output element reads, if this scope is an activation or an event sub-process of an ad-hoc
+    /// sub-process. They are created here, not in the process, so that activations do not collect each other's results.
+    fn activation_outputs(&mut self, key: Key) -> Vec<String> {
+        let may_collect = |it: &ElementInstance| {
+            let types = [ElementType::AdHocSubProcessInnerInstance, ElementType::EventSubProcess];
+            types.contains(&it.record.element_type())
+        };
+        if self.state.element_instances.read(&key, may_collect) != Some(true) {
+            return Vec::new();
+        }
+        let Ok(path) = self.current(key) else { return Vec::new() };
+        let Ok(around) = self.current(path.flow_scope_key()) else { return Vec::new() };
+        let output = ad_hoc_of(&around).ok().and_then(|ad_hoc| output_of(ad_hoc, &path));
+        let names = output.into_iter().flat_map(|output| output.element.variables());
+        names.map(ToString::to_string).collect()
+    }
+
+    pub(crate) fn set_variables(
+        &mut self,
+        value: &VariableDocumentRecord,
+        entries: Vec<(String, Bytes)>,
+    ) {
+        if value.update_semantics == UpdateSemantics::Local as i32 {
+            self.set_local_all(value.scope_key, entries);
+        } else {
+            self.merge(value.scope_key, entries);
+        }
     }
 }
 

@@ -2,43 +2,39 @@
 
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, AdHocSubProcessInstructionRecord, Command, ElementType,
-    NO_KEY, Payload, RejectionType,
+    Payload,
 };
 
+use super::rejection::{Verdict, invalid_argument, invalid_state, missing_target, not_found};
 use crate::context::Context;
+use crate::state::step::Step;
+use crate::state::target;
 
 pub(super) fn activate(
     context: &mut Context<'_>,
     command: &Command,
     value: &AdHocSubProcessInstructionRecord,
-) {
-    let key = match command.key {
-        NO_KEY => value.ad_hoc_sub_process_instance_key,
-        key => key,
-    };
+) -> Verdict {
+    let key = target::key(command);
     let expected = format!("Expected to activate elements of ad-hoc sub-process '{key}'");
     let found = context
         .current(key)
         .ok()
         .filter(|current| current.instance.record.element_type() == ElementType::AdHocSubProcess);
-    let Some(current) = found else {
-        let reason = format!("{expected}, but no such ad-hoc sub-process is active");
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
+    let current = found.ok_or_else(|| missing_target(command))?;
     if !current.instance.runs() || current.instance.is_done {
-        let reason = format!("{expected}, but it is already ending or not yet activated");
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "{expected}, but it is already ending or not yet activated"
+        )));
     }
     if value.activate_elements.is_empty() && !value.cancel_remaining_instances {
-        let reason = format!("{expected}, but no element is given");
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(format!("{expected}, but no element is given")));
     }
     let mut ids: Vec<&str> =
         value.activate_elements.iter().map(|element| &*element.element_id).collect();
     ids.sort_unstable();
     if let Some([twice, _]) = ids.array_windows().find(|[one, other]| one == other) {
-        let reason = format!("{expected}, but '{twice}' is listed twice");
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(format!("{expected}, but '{twice}' is listed twice")));
     }
     let running =
         if value.cancel_remaining_instances { context.state.children_of(key) } else { Vec::new() };
@@ -47,9 +43,9 @@ pub(super) fn activate(
         &value.activate_elements,
         value.cancel_remaining_instances,
     ) {
-        let reason =
-            format!("{expected}, but '{id}' is not a direct child without incoming sequence flows");
-        return context.reject(command, RejectionType::NotFound, reason);
+        return Err(not_found(format!(
+            "{expected}, but '{id}' is not a direct child without incoming sequence flows"
+        )));
     }
     let record = AdHocSubProcessInstructionRecord {
         ad_hoc_sub_process_instance_key: key,
@@ -58,9 +54,9 @@ pub(super) fn activate(
     };
     let done =
         Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activated, record);
-    context.event(key, done.clone());
-    context.respond_accepted(key, done);
+    context.accept(key, done);
     for key in running {
-        context.step(crate::step::Step::Terminate { key });
+        context.step(Step::Terminate { key });
     }
+    Ok(())
 }

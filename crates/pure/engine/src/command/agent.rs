@@ -8,46 +8,27 @@ use skep_protocol::{
     AgentRole, AgentStatus, Command, Key, Payload, Rejection, RejectionType,
 };
 
+use super::rejection::{Verdict, already_exists, invalid_argument, missing_target, not_found};
 use crate::context::Context;
 use crate::limits::{AGENT_HISTORY_BYTES_MAX, AGENT_HISTORY_ITEMS_MAX, AGENT_PENDING_ITEMS_MAX};
 use crate::state::{AgentInstance, JobState, State};
-
-/// The reason for an unknown key. A key of another tenant gets the same.
-pub(crate) fn not_found(intent: Intent, key: Key) -> String {
-    match intent {
-        Intent::Create => format!(
-            "Expected to create an agent instance for element instance '{key}', but no such element instance is active"
-        ),
-        _ => format!(
-            "Expected to update agent instance '{key}', but no such agent instance is active. It completes with \
-             its process instance"
-        ),
-    }
-}
 
 pub(super) fn report(
     context: &mut Context<'_>,
     command: &Command,
     intent: Intent,
     value: &AgentInstanceRecord,
-) {
+) -> Verdict {
     let (state, is_new) = (&*context.state, intent == Intent::Create);
-    let agent =
-        if is_new { new_agent(state, command.key) } else { agent(state, command.key, value) };
-    let checked = agent.and_then(|mut agent| {
-        check_lease(state, agent.record.element_instance_key, value)?;
-        let first = state.pending_history(value.job_key, 1).pop();
-        let is_superseded = first.is_some_and(|it| it.lease_token != value.lease_token);
-        if is_superseded {
-            (agent.items, agent.pending) = (agent.items - agent.pending, 0);
-        }
-        check_limits(state, &agent, value, is_superseded)?;
-        Ok((agent.record, is_superseded))
-    });
-    let (mut record, is_superseded) = match checked {
-        Ok(checked) => checked,
-        Err(rejection) => return context.reject(command, rejection.kind, rejection.reason),
-    };
+    let mut agent = if is_new { new_agent(state, command)? } else { agent(state, command, value)? };
+    check_lease(state, agent.record.element_instance_key, value)?;
+    let first = state.pending_history(value.job_key, 1).pop();
+    let is_superseded = first.is_some_and(|it| it.lease_token != value.lease_token);
+    if is_superseded {
+        (agent.items, agent.pending) = (agent.items - agent.pending, 0);
+    }
+    check_limits(state, &agent, value, is_superseded)?;
+    let mut record = agent.record;
     if is_superseded {
         context.settle_history(value.job_key, None);
     }
@@ -67,30 +48,27 @@ pub(super) fn report(
     let history = value.history.iter().map(|item| append(context, &record, value, item)).collect();
     let answer = AgentInstanceRecord { history, configuration: None, ..record };
     context.respond_accepted(key, Payload::AgentInstance(done, Box::new(answer)));
+    Ok(())
 }
 
-fn new_agent(state: &State, element_key: Key) -> Result<AgentInstance, Rejection> {
-    let Some(element) = state.element_instances.get(&element_key) else {
-        return Err(Rejection::new(
-            RejectionType::NotFound,
-            not_found(Intent::Create, element_key),
-        ));
-    };
+fn new_agent(state: &State, command: &Command) -> Result<AgentInstance, Rejection> {
+    let element_key = command.key;
+    let element =
+        state.element_instances.get(&element_key).ok_or_else(|| missing_target(command))?;
     let expected =
         format!("Expected to create an agent instance for element instance '{element_key}'");
     if let Some(key) = state.agents_by_element.get(&element_key) {
-        let reason =
-            format!("{expected}, but it already has the agent instance '{key}'. Update that one");
-        return Err(Rejection::new(RejectionType::AlreadyExists, reason));
+        return Err(already_exists(format!(
+            "{expected}, but it already has the agent instance '{key}'. Update that one"
+        )));
     }
     let element = &*element.record;
     let id = &element.element_id;
     let Some(agent_definition_key) = state.agent_definition_key(element.process_definition_key, id)
     else {
-        let reason = format!(
+        return Err(invalid_argument(format!(
             "{expected}, but the element '{id}' is no agent. Add zeebe:agentDefinition to it, and deploy it again"
-        );
-        return Err(Rejection::new(RejectionType::InvalidArgument, reason));
+        )));
     };
     let record = AgentInstanceRecord {
         agent_definition_key,
@@ -108,10 +86,13 @@ fn new_agent(state: &State, element_key: Key) -> Result<AgentInstance, Rejection
 }
 
 /// The agent of an UPDATE, with the element instance that reports.
-fn agent(state: &State, key: Key, value: &AgentInstanceRecord) -> Result<AgentInstance, Rejection> {
-    let Some(mut agent) = state.agent_instances.get(&key) else {
-        return Err(Rejection::new(RejectionType::NotFound, not_found(Intent::Update, key)));
-    };
+fn agent(
+    state: &State,
+    command: &Command,
+    value: &AgentInstanceRecord,
+) -> Result<AgentInstance, Rejection> {
+    let key = command.key;
+    let mut agent = state.agent_instances.get(&key).ok_or_else(|| missing_target(command))?;
     let (record, element_key) = (&mut agent.record, value.element_instance_key);
     let rejection = |kind, cause: String| {
         let reason = format!(
@@ -164,10 +145,9 @@ fn check_lease(
         }
         Some(_) => return Ok(()),
     };
-    let reason = format!(
+    Err(not_found(format!(
         "Expected a report from the holder of job '{job_key}' of element instance '{element_key}', but {cause}"
-    );
-    Err(Rejection::new(RejectionType::NotFound, reason))
+    )))
 }
 
 /// The items of a command that are no duplicates, in their order. `without_pending`: pending ones will be discarded.
@@ -218,12 +198,9 @@ fn check_limits(
     ];
     match limits.into_iter().find(|(used, limit, ..)| count > 0 && used > limit) {
         None => Ok(()),
-        Some((used, limit, what, remedy)) => {
-            let reason = format!(
-                "Expected an agent instance to have at most {limit} {what}, but it would have {used}. {remedy}"
-            );
-            Err(Rejection::new(RejectionType::InvalidArgument, reason))
-        }
+        Some((used, limit, what, remedy)) => Err(invalid_argument(format!(
+            "Expected an agent instance to have at most {limit} {what}, but it would have {used}. {remedy}"
+        ))),
     }
 }
 

@@ -1,43 +1,32 @@
 //! PROCESS_INSTANCE_BATCH CONTINUE: takes up steps that did not fit an earlier slice.
 
-use skep_protocol::{
-    Command, ElementType, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, RejectionType,
-};
+use skep_protocol::{Command, ElementType, Key, NO_KEY, Payload, ProcessInstanceBatchIntent};
 
+use super::rejection::{Verdict, not_found};
 use crate::context::Context;
-use crate::problem::Problem;
-use crate::step::{Queued, Step};
+use crate::model::problem::Problem;
+use crate::state::step::{Queued, Step};
 
-pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
+pub(super) fn resume(context: &mut Context<'_>, command: &Command) -> Verdict {
     let Some(mut record) = context.state.batches.get(&command.key) else {
-        let reason =
-            format!("Expected to continue batch '{}', but it is already completed", command.key);
-        context.reject(command, RejectionType::NotFound, reason);
-        return;
+        return Err(not_found(format!(
+            "Expected to continue batch '{}', but it is already completed",
+            command.key
+        )));
     };
-    queue_steps(context, command.key, std::mem::take(&mut record.steps));
+    context.queue_steps(command.key, std::mem::take(&mut record.steps));
     context.event(
         command.key,
         Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record),
     );
-}
-
-/// Adds the encoded steps of a batch to those of this command.
-pub(crate) fn queue_steps(context: &mut Context<'_>, key: Key, steps: Vec<bytes::Bytes>) {
-    for step in steps {
-        // Without it the instance would stand still and nobody would know: the failure becomes its incident.
-        let queued = Queued::decode(step).unwrap_or_else(|| {
-            panic!("a step of batch {key} cannot be read: the state is corrupt, or a newer release wrote it")
-        });
-        context.steps.push_back(queued);
-    }
+    Ok(())
 }
 
 /// The element instance that gets the incident of a failed batch: a multi-instance body that cannot complete, so that moving
 /// its token ends the incident, or else the process instance.
 pub(crate) fn incident_holder(context: &Context<'_>, key: Key) -> Key {
     let Some(batch) = context.state.batches.get(&key) else { return NO_KEY };
-    let type_of = |key| context.state.element_instances.read(&key, |it| it.record.element_type());
+    let type_of = |key| context.state.type_of(key);
     match batch.steps.first().cloned().and_then(Step::decode) {
         Some(Step::Complete { key, .. })
             if type_of(key) == Some(ElementType::MultiInstanceBody) =>

@@ -2,39 +2,46 @@
 //! own keys, some at a time, and remembers what became of each.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
+use skep_protocol::key::partition_of;
 use skep_protocol::{
-    BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,
-    BatchOperationRecord, BatchOperationType, Command, HistoryDeletionIntent,
-    HistoryDeletionRecord, HistoryType, IncidentIntent, IncidentRecord, JobIntent, JobRecord, Key,
-    MoveInstruction, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
-    ProcessInstanceMigrationRecord, ProcessInstanceModificationIntent,
-    ProcessInstanceModificationRecord, ProcessInstanceRecord, RejectionType, key::partition_of,
+    BatchOperationCreationIntent, BatchOperationExecutionIntent,
+    BatchOperationLifecycleIntent as Intent, BatchOperationRecord, BatchOperationType, Command,
+    HistoryDeletionIntent, HistoryDeletionRecord, HistoryType, IncidentIntent, IncidentRecord,
+    JobIntent, JobRecord, Key, MoveInstruction, NO_KEY, Payload, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceMigrationRecord,
+    ProcessInstanceModificationIntent, ProcessInstanceModificationRecord, ProcessInstanceRecord,
 };
 
-use super::definition_history;
+use super::audit::ItemEntry;
 use super::history_deletion::still_runs;
-use crate::audit::ItemEntry;
+use super::rejection::{Verdict, invalid_argument, invalid_state, not_a_command, not_found};
+use crate::behavior::{definition_history, distribute};
 use crate::context::Context;
-use crate::distribute;
 use crate::limits::{BATCH_ITEMS_MAX, BATCH_OPERATION_ITEMS_MAX};
-use crate::state::{BatchOperation, BatchState};
+use crate::model::navigation::instances_of;
+use crate::state::{BatchOperation, BatchState, Rows, target};
 
-pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &BatchOperationRecord) {
+pub(super) fn create(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &BatchOperationRecord,
+) -> Verdict {
     if command.key != NO_KEY {
-        return distribute::receive(context, command, |context| {
+        distribute::receive(context, command, |context| {
             begin(context, value);
             complete_if_done(context, value.batch_operation_key);
         });
+        return Ok(());
     }
     if let Some(reason) = refusal(value) {
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(reason));
     }
     let created = start(context, value);
     let key = created.batch_operation_key;
     let answer = Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, created);
     context.respond_accepted(key, answer);
+    Ok(())
 }
 
 /// Creates an operation on all partitions. Returns it without its items.
@@ -101,13 +108,14 @@ fn begin(context: &mut Context<'_>, value: &BatchOperationRecord) {
     context.event(key, Payload::BatchOperationCreation(intent, value));
 }
 
-/// The next items have their turn.
-pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
+/// Executes the next slice of items.
+pub(super) fn execute(context: &mut Context<'_>, command: &Command) -> Verdict {
     let key = command.key;
     let operation = context.state.batch_operations.get(&key);
     let Some(operation) = operation.filter(|operation| operation.is(BatchState::Active)) else {
-        let reason = format!("Expected batch operation '{key}' to be active, but it is not");
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "Expected batch operation '{key}' to be active, but it is not"
+        )));
     };
     let items = next_items(context, key, &operation);
     let executing =
@@ -118,9 +126,10 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
     );
     for item in items {
         let refused = execute_item(context, &operation.record, item);
-        had_its_turn(context, &operation, item, refused.unwrap_or_default());
+        finish_item(context, &operation, item, refused.unwrap_or_default());
     }
     complete_if_done(context, key);
+    Ok(())
 }
 
 /// Executes and audits one item. Returns why it failed, if it did.
@@ -139,7 +148,7 @@ fn execute_item(
         BatchOperationType::DeleteProcessInstance => still_runs(context, item),
         BatchOperationType::DeleteDecisionInstance => None,
         BatchOperationType::ModifyProcessInstance => modify(context, command),
-        _ => context.process_inside(&command),
+        _ => process_item(context, &command),
     };
     entry.write(context, refused.as_deref());
     refused
@@ -155,12 +164,12 @@ pub(crate) fn complete_if_done(context: &mut Context<'_>, key: Key) {
     if let Some(definition) = context.state.batch_operations.read(&key, is_done).flatten()
         && !context.state.distributions.contains(&key)
     {
-        write_change(context, key, BatchOperationLifecycleIntent::Completed);
+        write_change(context, key, Intent::Completed);
         definition_history::confirm_if_unused(context, definition);
     }
 }
 
-fn had_its_turn(
+fn finish_item(
     context: &mut Context<'_>,
     operation: &BatchOperation,
     item: Key,
@@ -172,8 +181,8 @@ fn had_its_turn(
     context.event(key, payload);
 }
 
-/// The items of a turn could not be done together: they have one turn each, and the one that fails alone is refused.
-pub(crate) fn turn_failed(context: &mut Context<'_>, key: Key, reason: &str) {
+/// A slice of items has failed: they are executed one by one, and one that fails alone is rejected.
+pub(crate) fn slice_failed(context: &mut Context<'_>, key: Key, reason: &str) {
     let Some(operation) = context.state.batch_operations.get(&key) else { return };
     let item_keys =
         if operation.one_by_one { next_items(context, key, &operation) } else { Vec::new() };
@@ -187,7 +196,7 @@ pub(crate) fn turn_failed(context: &mut Context<'_>, key: Key, reason: &str) {
     for item in item_keys {
         let command = command_for(&operation.record, item);
         ItemEntry::begin(context, &operation.record, &command).write(context, Some(reason));
-        had_its_turn(context, &operation, item, reason.to_owned());
+        finish_item(context, &operation, item, reason.to_owned());
     }
     complete_if_done(context, key);
 }
@@ -201,13 +210,15 @@ fn modify(context: &mut Context<'_>, mut command: Command) -> Option<String> {
         let process = &root.definition.process;
         let applies = |one: &MoveInstruction| {
             let source = one.source.as_ref().and_then(|source| process.find(&source.element_id));
-            source.is_none_or(|(index, _)| !context.instances_of(process, item, index).is_empty())
+            source.is_none_or(|(index, _)| {
+                !instances_of(&context.state, process, item, index).is_empty()
+            })
         };
         if plan.move_instructions.iter().any(applies) {
             plan.move_instructions.retain(applies);
         }
     }
-    context.process_inside(&command)
+    process_item(context, &command)
 }
 
 /// An incident, or all that a process instance has.
@@ -220,7 +231,7 @@ fn resolve_all(
         return resolve(context, operation, item);
     }
     let mut refused = None;
-    for incident in context.incidents_inside(item) {
+    for incident in context.state.incidents_inside(item) {
         // A called instance that is an item itself is retried once, as that item.
         let owner =
             context.state.incidents.read(&incident, |it| it.process_instance_key).unwrap_or(item);
@@ -246,7 +257,7 @@ fn resolve(
 ) -> Option<String> {
     let command = command_for(operation, incident);
     let entry = ItemEntry::begin(context, operation, &command);
-    let refused = add_retries(context, incident).or_else(|| context.process_inside(&command));
+    let refused = add_retries(context, incident).or_else(|| process_item(context, &command));
     entry.write(context, refused.as_deref());
     refused
 }
@@ -255,7 +266,7 @@ fn add_retries(context: &mut Context<'_>, incident: Key) -> Option<String> {
     let job = context.state.incidents.get(&incident).map_or(NO_KEY, |it| it.job_key);
     context.state.jobs.get(&job).filter(|job| job.record.retries <= 0)?;
     let record = JobRecord { changes_retries: true, retries: RETRIES, ..JobRecord::default() };
-    context.process_inside(&Command::new(job, Payload::Job(JobIntent::UpdateRetries, record)))
+    process_item(context, &Command::new(job, Payload::Job(JobIntent::UpdateRetries, record)))
 }
 
 fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Vec<Key> {
@@ -267,13 +278,8 @@ fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Ve
     } else {
         usize::try_from(rate * own / total).unwrap_or(most).clamp(1, most)
     };
-    let mut items = Vec::new();
     let (from, to) = ((key, operation.next_item), (key + 1, NO_KEY));
-    context.state.batch_operation_items.scan(&from, Some(&to), &mut |(_, item), _| {
-        items.push(*item);
-        if items.len() < count { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    });
-    items
+    context.state.batch_operation_items.between(from, to).take(count).map(|(_, item), _| *item)
 }
 
 /// What the records about an operation that goes on say.
@@ -337,49 +343,38 @@ fn command_for(operation: &BatchOperationRecord, item: Key) -> Command {
 pub(super) fn change(
     context: &mut Context<'_>,
     command: &Command,
-    intent: BatchOperationLifecycleIntent,
+    intent: Intent,
     value: &BatchOperationRecord,
-) {
+) -> Verdict {
     let key = value.batch_operation_key;
     let is_distributed =
         command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id;
     if is_distributed {
-        return distribute::receive(context, command, |context| {
+        distribute::receive(context, command, |context| {
             // This partition may be done with its items.
             if let Some(done) = follows(context, key, intent) {
                 write_change(context, key, done);
             }
         });
+        return Ok(());
     }
     let (verb, done) = match intent {
-        BatchOperationLifecycleIntent::Cancel => {
-            ("cancel", BatchOperationLifecycleIntent::Canceled)
-        }
-        BatchOperationLifecycleIntent::Suspend => {
-            ("suspend", BatchOperationLifecycleIntent::Suspended)
-        }
-        BatchOperationLifecycleIntent::Resume => ("resume", BatchOperationLifecycleIntent::Resumed),
-        _ => {
-            let reason = format!(
-                "Expected a command, but BATCH_OPERATION_LIFECYCLE_MANAGEMENT {} is not one",
-                intent.name()
-            );
-            return context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        Intent::Cancel => ("cancel", Intent::Canceled),
+        Intent::Suspend => ("suspend", Intent::Suspended),
+        Intent::Resume => ("resume", Intent::Resumed),
+        _ => return Err(not_a_command(command)),
     };
     if !context.state.batch_operations.contains(&key) {
-        let reason = format!(
+        return Err(not_found(format!(
             "Expected to {verb} batch operation '{key}', but no such batch operation was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        )));
     }
     // Other states may differ between partitions; a cancellation holds for all.
     let is_canceled = context.state.batch_operations.read(&key, |it| it.is(BatchState::Canceled));
-    if is_canceled == Some(true) && intent != BatchOperationLifecycleIntent::Cancel {
-        let reason = format!(
+    if is_canceled == Some(true) && intent != Intent::Cancel {
+        return Err(invalid_state(format!(
             "Expected to {verb} batch operation '{key}', but it is canceled. Create a new one for the remaining items"
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     if follows(context, key, intent).is_some() {
         write_change(context, key, done);
@@ -388,7 +383,8 @@ pub(super) fn change(
         BatchOperationRecord { batch_operation_key: key, ..BatchOperationRecord::default() };
     let answer = Payload::BatchOperationLifecycle(done, record.clone());
     if context.others().is_empty() {
-        return context.respond_accepted(key, answer);
+        context.respond_accepted(key, answer);
+        return Ok(());
     }
     let distribution = context.next_key();
     distribute::to_all(
@@ -397,33 +393,31 @@ pub(super) fn change(
         &Payload::BatchOperationLifecycle(intent, record),
         (key, answer),
     );
+    Ok(())
 }
 
 /// The event that a change leads to here, unless the operation is in no state for it.
-fn follows(
-    context: &Context<'_>,
-    key: Key,
-    intent: BatchOperationLifecycleIntent,
-) -> Option<BatchOperationLifecycleIntent> {
+fn follows(context: &Context<'_>, key: Key, intent: Intent) -> Option<Intent> {
     let operation = context.state.batch_operations.get(&key)?;
     let (active, suspended) =
         (operation.is(BatchState::Active), operation.is(BatchState::Suspended));
     match intent {
-        BatchOperationLifecycleIntent::Cancel if active || suspended => {
-            Some(BatchOperationLifecycleIntent::Canceled)
-        }
-        BatchOperationLifecycleIntent::Suspend if active => {
-            Some(BatchOperationLifecycleIntent::Suspended)
-        }
-        BatchOperationLifecycleIntent::Resume if suspended => {
-            Some(BatchOperationLifecycleIntent::Resumed)
-        }
+        Intent::Cancel if active || suspended => Some(Intent::Canceled),
+        Intent::Suspend if active => Some(Intent::Suspended),
+        Intent::Resume if suspended => Some(Intent::Resumed),
         _ => None,
     }
 }
 
-fn write_change(context: &mut Context<'_>, key: Key, intent: BatchOperationLifecycleIntent) {
+fn write_change(context: &mut Context<'_>, key: Key, intent: Intent) {
     let record =
         BatchOperationRecord { batch_operation_key: key, ..BatchOperationRecord::default() };
     context.event(key, Payload::BatchOperationLifecycle(intent, record));
+}
+
+/// Processes the command of an item. Returns the reason if it was rejected.
+fn process_item(context: &mut Context<'_>, command: &Command) -> Option<String> {
+    let mut command = command.clone();
+    target::inherit_tenant(&context.state, &mut command);
+    context.nested(|context| super::process(context, &command))
 }

@@ -8,9 +8,8 @@
 
 use skep_protocol::{CheckpointIntent, CheckpointRecord, Command, NO_KEY, Payload};
 
-use crate::checkpoint_order::is_after;
-use crate::context::Context;
-use crate::outcome::Effect;
+use crate::context::{Context, Effect};
+use crate::state::checkpoint_order::is_after;
 
 pub(super) fn create(context: &mut Context<'_>, value: &CheckpointRecord) {
     let (last, position) =
@@ -23,9 +22,7 @@ pub(super) fn create(context: &mut Context<'_>, value: &CheckpointRecord) {
     };
     let record = CheckpointRecord { checkpoint_id: id, checkpoint_position: position };
     let intent = if is_new { CheckpointIntent::Created } else { CheckpointIntent::Ignored };
-    let payload = Payload::Checkpoint(intent, record);
-    context.event(NO_KEY, payload.clone());
-    context.respond_accepted(NO_KEY, payload);
+    context.accept(NO_KEY, Payload::Checkpoint(intent, record));
     if id == value.checkpoint_id && id != 0 {
         context.effect(Effect::CheckpointCreated { id, position });
     }

@@ -1,43 +1,38 @@
 //! CONDITIONAL_EVALUATION EVALUATE: starts the processes whose conditional start event holds for given variables.
 
-use std::ops::ControlFlow;
-
 use skep_bpmn::model::EventDefinition;
 use skep_protocol::{
-    Command, ConditionalEvaluationIntent, ConditionalEvaluationRecord,
-    ConditionalSubscriptionRecord, Key, NO_KEY, Payload, RejectionType, StartedInstance,
+    Command, ConditionalEvaluationIntent, ConditionalEvaluationRecord, NO_KEY, Payload,
+    StartedInstance,
 };
 
+use super::authorization::authorize_starts;
 use super::decision_evaluation::{Document, read};
-use crate::authorization::authorize_starts;
-use crate::behavior::creation::NewInstance;
+use super::rejection::{Verdict, entries_of, invalid_argument, not_found};
 use crate::context::Context;
-use crate::document;
+use crate::execution::creation::NewInstance;
+use crate::state::Rows;
 
 pub(super) fn evaluate(
     context: &mut Context<'_>,
     command: &Command,
     value: &ConditionalEvaluationRecord,
-) {
-    let Some(variables) = document::entries(&value.variables) else {
-        let reason = "Expected the variables to be one MessagePack map, but they are not";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
-    };
+) -> Verdict {
+    let variables = entries_of(&value.variables)?;
     let wanted = value.process_definition_key;
     if wanted != NO_KEY && context.deployed_definition(&value.tenant_id, wanted).is_none() {
-        let reason = format!(
+        return Err(not_found(format!(
             "Expected to evaluate conditional start events of process definition '{wanted}', but no such process \
              definition was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        )));
     }
     let Some(given) = read(&value.variables) else {
         let reason = "Expected the variables to be a valid document, but they are corrupt";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(reason));
     };
     let mut starts = Vec::new();
     let candidates = match wanted {
-        NO_KEY => who_waits(context),
+        NO_KEY => context.state.conditional_subscriptions.under(NO_KEY).entries(),
         _ => context.state.start_event_rows(&context.state.conditional_subscriptions, wanted),
     };
     for (_, waiting) in candidates {
@@ -53,13 +48,11 @@ pub(super) fn evaluate(
         let seen =
             Document { variables: &given, state: &context.state, tenant_id: &value.tenant_id };
         // One that knows nothing of these variables does not hold.
-        if context.evaluate_boolean_over(&event.condition, &seen, NO_KEY) == Ok(true) {
+        if context.feel().boolean_over(&event.condition, &seen, NO_KEY) == Ok(true) {
             starts.push((definition, start));
         }
     }
-    if let Err(denial) = authorize_starts(command, starts.iter().map(|(it, _)| &**it)) {
-        return context.reject(command, denial.kind, denial.reason);
-    }
+    authorize_starts(command, starts.iter().map(|(it, _)| &**it))?;
     let mut started = Vec::new();
     for (definition, start) in starts {
         let key = context.next_key();
@@ -77,21 +70,6 @@ pub(super) fn evaluate(
     let key = context.next_key();
     let done = ConditionalEvaluationRecord { started, ..value.clone() };
     let done = Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluated, done);
-    context.event(key, done.clone());
-    context.respond_accepted(key, done);
-}
-
-/// Start events: those that wait without a process instance.
-fn who_waits(context: &Context<'_>) -> Vec<(Key, ConditionalSubscriptionRecord)> {
-    let mut found = Vec::new();
-    let to: (Key, Key) = (NO_KEY + 1, NO_KEY);
-    context.state.conditional_subscriptions.scan(
-        &(NO_KEY, NO_KEY),
-        Some(&to),
-        &mut |(_, key), record| {
-            found.push((*key, record.clone()));
-            ControlFlow::Continue(())
-        },
-    );
-    found
+    context.accept(key, done);
+    Ok(())
 }

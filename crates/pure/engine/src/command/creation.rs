@@ -4,28 +4,27 @@ use std::sync::Arc;
 
 use skep_bpmn::model::{Binding, ElementIndex};
 use skep_protocol::{
-    Command, Feature, Key, NO_KEY, Payload, ProcessInstanceCreationIntent,
-    ProcessInstanceCreationRecord, Rejection, RejectionType, fnv,
+    Command, Feature, Key, NO_KEY, Payload, ProcessInstanceCreationIntent as Intent,
+    ProcessInstanceCreationRecord, Rejection, fnv,
 };
 
-use crate::behavior::creation::{NewInstance, none_start};
-use crate::behavior::tree::way;
+use super::rejection::{
+    Verdict, already_exists, entries_of, invalid_argument, invalid_state, not_found,
+};
 use crate::context::{AwaitedResult, Context};
-use crate::definitions::Definition;
-use crate::document;
-use crate::element::{closed_between, startable};
+use crate::execution::creation::NewInstance;
+use crate::model::definitions::Definition;
+use crate::model::navigation::{closed_between, startable, way};
+use crate::model::start_events::none_start;
 use crate::state::{DefinitionKind, TenantName};
 
 pub(super) fn create(
     context: &mut Context<'_>,
     command: &Command,
-    intent: ProcessInstanceCreationIntent,
+    intent: Intent,
     value: &ProcessInstanceCreationRecord,
-) {
-    let definition = match find_definition(context, value) {
-        Ok(definition) => definition,
-        Err(rejection) => return context.reject(command, rejection.kind, rejection.reason),
-    };
+) -> Verdict {
+    let definition = find_definition(context, value)?;
     let fingerprint = if command.operation_reference == 0 { 0 } else { fingerprint(value) };
     let before = created_before(context, &definition, fingerprint);
     #[cfg(feature = "mutation")]
@@ -37,27 +36,20 @@ pub(super) fn create(
             command.operation_reference, created.process_instance_key
         );
         // The result of an instance that ended is not kept: nobody may wait for it.
-        let is_awaited = intent == ProcessInstanceCreationIntent::CreateWithAwaitingResult;
+        let is_awaited = intent == Intent::CreateWithAwaitingResult;
         if !is_awaited || context.state.element_instances.contains(&created.process_instance_key) {
             answer(context, intent, value, created);
         }
-        context.reject(command, RejectionType::AlreadyExists, reason);
-        return;
+        return Err(already_exists(reason));
     }
-    let begins_at = match check(context, &definition, value) {
-        Ok(begins_at) => begins_at,
-        Err(rejection) => return context.reject(command, rejection.kind, rejection.reason),
-    };
-    let Some(variables) = document::entries(&value.variables) else {
-        let reason = "Expected the variables to be one MessagePack map, but they are not";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
-    };
+    let begins_at = check(context, &definition, value)?;
+    let variables = entries_of(&value.variables)?;
     let process_instance_key = context.next_key();
     let mut created = created_record(value, &definition, process_instance_key);
     created.request_fingerprint = fingerprint;
     context.event(
         process_instance_key,
-        Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Created, created.clone()),
+        Payload::ProcessInstanceCreation(Intent::Created, created.clone()),
     );
     answer(context, intent, value, created);
     let new = NewInstance {
@@ -68,6 +60,7 @@ pub(super) fn create(
         ..NewInstance::default()
     };
     context.create_instance(process_instance_key, &definition, new);
+    Ok(())
 }
 
 /// By id and version or tag, by id, or by key; the id has priority.
@@ -87,14 +80,14 @@ fn find_definition(
                 context.state.bound_version(DefinitionKind::Process, &name(), &binding, NO_KEY)
             }
             Some(version) => context.state.process_versions.get(&(name(), version)),
-            None => context.latest_definition_key(&name()),
+            None => context.state.latest_definition_key(&name()),
         };
         key.and_then(|key| context.definition(key))
     } else if key != NO_KEY {
         context.deployed_definition(&value.tenant_id, key)
     } else {
         let reason = "Expected at least a bpmnProcessId or a key greater than -1, but none given";
-        return Err(Rejection::new(RejectionType::InvalidArgument, reason));
+        return Err(invalid_argument(reason));
     };
     found.ok_or_else(|| {
         let wanted = match version {
@@ -103,8 +96,7 @@ fn find_definition(
             Some(version) => format!("process ID '{id}' and version '{version}'"),
             None => format!("process ID '{id}'"),
         };
-        let reason = format!("Expected to find process definition with {wanted}, but none found");
-        Rejection::new(RejectionType::NotFound, reason)
+        not_found(format!("Expected to find process definition with {wanted}, but none found"))
     })
 }
 
@@ -116,7 +108,7 @@ fn check(
     let begins_at = begins_at(definition, value)?;
     if begins_at.is_empty() && none_start(definition).is_none() {
         let reason = "Expected to create instance of process with none start event, but there is no such event";
-        return Err(Rejection::new(RejectionType::InvalidState, reason));
+        return Err(invalid_state(reason));
     }
     if !value.business_id.is_empty() && context.are_business_ids_unique() {
         let id = (definition.id(), value.business_id.clone());
@@ -130,7 +122,7 @@ fn check(
                 let cause = Feature::SHARED_BUSINESS_ID.unavailable_at(context.feature_level);
                 reason = format!("{reason}; {}", cause.unwrap_or_default());
             }
-            return Err(Rejection::new(RejectionType::AlreadyExists, reason));
+            return Err(already_exists(reason));
         }
     }
     Ok(begins_at)
@@ -143,9 +135,9 @@ fn begins_at(
 ) -> Result<Vec<ElementIndex>, Rejection> {
     let process = &definition.process;
     let refused = |reason: String| {
-        let reason =
-            format!("Expected to create instance of process at given elements, but {reason}");
-        Rejection::new(RejectionType::InvalidArgument, reason)
+        invalid_argument(format!(
+            "Expected to create instance of process at given elements, but {reason}"
+        ))
     };
     for id in &value.terminate_after_element_ids {
         if process.find(id).is_none() {
@@ -209,12 +201,12 @@ fn created_before(
 /// Answers at once, or remembers who awaits the result of an instance that still runs.
 fn answer(
     context: &mut Context<'_>,
-    intent: ProcessInstanceCreationIntent,
+    intent: Intent,
     value: &ProcessInstanceCreationRecord,
     created: ProcessInstanceCreationRecord,
 ) {
     let key = created.process_instance_key;
-    if intent == ProcessInstanceCreationIntent::CreateWithAwaitingResult
+    if intent == Intent::CreateWithAwaitingResult
         && let Some(request) = context.request.take()
     {
         let awaited = AwaitedResult {
@@ -225,10 +217,7 @@ fn answer(
         context.waiting.await_result(key, awaited);
         return;
     }
-    context.respond_accepted(
-        key,
-        Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Created, created),
-    );
+    context.respond_accepted(key, Payload::ProcessInstanceCreation(Intent::Created, created));
 }
 
 /// FNV-1a over what makes a request: a retry is byte for byte the same.

@@ -4,10 +4,11 @@
 use bytes::Bytes;
 use skep_feel::{Context as FeelContext, Value, Variables};
 use skep_protocol::{
-    Command, DecisionEvaluationIntent, DecisionEvaluationRecord, DecisionRecord, NO_KEY, Payload,
+    DecisionEvaluationIntent, DecisionEvaluationRecord, DecisionRecord, NO_KEY, Payload, Rejection,
     RejectionType,
 };
 
+use super::rejection::{Verdict, invalid_argument, not_found};
 use crate::context::Context;
 use crate::state::{State, TenantName};
 
@@ -26,18 +27,11 @@ impl Variables for Document<'_> {
     }
 }
 
-pub(super) fn evaluate(
-    context: &mut Context<'_>,
-    command: &Command,
-    value: &DecisionEvaluationRecord,
-) {
-    let decision = match asked(context, value) {
-        Ok(decision) => decision,
-        Err((kind, reason)) => return context.reject(command, kind, reason),
-    };
+pub(super) fn evaluate(context: &mut Context<'_>, value: &DecisionEvaluationRecord) -> Verdict {
+    let decision = asked(context, value)?;
     let Some(variables) = read(&value.variables) else {
         let reason = "Expected the variables to be a valid document, but they are corrupt";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(reason));
     };
     let record = context.decision_graph(&decision).and_then(|graph| {
         let seen = Document {
@@ -52,7 +46,7 @@ pub(super) fn evaluate(
             "Expected to evaluate version {} of the decision '{}', but its model cannot be read; deploy it again",
             decision.version, decision.decision_id
         );
-        return context.reject(command, RejectionType::ProcessingError, reason);
+        return Err(Rejection::new(RejectionType::ProcessingError, reason));
     };
     let record = DecisionEvaluationRecord { variables: value.variables.clone(), ..record };
     let intent = if record.failed_decision_id.is_empty() {
@@ -62,13 +56,14 @@ pub(super) fn evaluate(
     };
     let key = context.write_evaluation(record.clone());
     context.respond_accepted(key, Payload::DecisionEvaluation(intent, record));
+    Ok(())
 }
 
 /// The decision that a command names: by key, or the latest with an id.
 fn asked(
     context: &Context<'_>,
     value: &DecisionEvaluationRecord,
-) -> Result<DecisionRecord, (RejectionType, String)> {
+) -> Result<DecisionRecord, Rejection> {
     let (id, key) = (&value.decision_id, value.decision_key);
     let decisions = &context.state.decisions;
     if key != NO_KEY {
@@ -77,23 +72,22 @@ fn asked(
             decision.tenant_id == value.tenant_id && (id.is_empty() || decision.decision_id == *id)
         };
         return decisions.get(&key).filter(fits).ok_or_else(|| {
-            let reason = format!(
+            not_found(format!(
                 "Expected to evaluate decision '{key}', but no decision found for key '{key}'"
-            );
-            (RejectionType::NotFound, reason)
+            ))
         });
     }
     if id.is_empty() {
         let reason =
             "Expected either a decision id or a valid decision key, but none provided".to_owned();
-        return Err((RejectionType::InvalidArgument, reason));
+        return Err(invalid_argument(reason));
     }
     let name = TenantName::new(&value.tenant_id, id);
     let latest = context.state.latest_decision(&name).and_then(|key| decisions.get(&key));
     latest.ok_or_else(|| {
-        let reason =
-            format!("Expected to evaluate decision '{id}', but no decision found for id '{id}'");
-        (RejectionType::NotFound, reason)
+        not_found(format!(
+            "Expected to evaluate decision '{id}', but no decision found for id '{id}'"
+        ))
     })
 }
 

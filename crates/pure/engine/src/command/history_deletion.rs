@@ -1,12 +1,11 @@
 //! HISTORY_DELETION DELETE: deletes an ended process instance or a decision evaluation. The state has neither, so the
 //! event is only for the view and exporters.
 
-use skep_protocol::{
-    Command, HistoryDeletionIntent, HistoryDeletionRecord, Key, Payload, RejectionType,
-    key::counter_of,
-};
+use skep_protocol::key::counter_of;
+use skep_protocol::{Command, HistoryDeletionIntent, HistoryDeletionRecord, Key, Payload};
 
-use super::definition_history;
+use super::rejection::{Verdict, invalid_state, missing_target};
+use crate::behavior::definition_history;
 use crate::context::Context;
 
 pub(super) fn process(
@@ -14,26 +13,24 @@ pub(super) fn process(
     command: &Command,
     intent: HistoryDeletionIntent,
     value: &HistoryDeletionRecord,
-) {
+) -> Verdict {
     if intent == HistoryDeletionIntent::Confirm {
         definition_history::receive_confirmation(context, command, value);
     } else if value.is_of_definition() {
         definition_history::receive_deletion(context, command, value);
     } else {
-        delete(context, command, value);
+        delete(context, command, value)?;
     }
+    Ok(())
 }
 
-fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionRecord) {
+fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionRecord) -> Verdict {
     let key = command.key;
     if let Some(reason) = still_runs(context, key) {
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(reason));
     }
     if counter_of(key) > context.state.meta.key_counter {
-        let reason = format!(
-            "Expected to delete process instance '{key}', but no such process instance was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        return Err(missing_target(command));
     }
     let record = HistoryDeletionRecord {
         resource_key: key,
@@ -43,14 +40,14 @@ fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionR
         ..HistoryDeletionRecord::default()
     };
     let payload = Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, record);
-    context.event(key, payload.clone());
-    context.respond_accepted(key, payload);
+    context.accept(key, payload);
+    Ok(())
 }
 
 /// Why the past of an instance cannot be deleted: it is not over.
 pub(super) fn still_runs(context: &Context<'_>, key: Key) -> Option<String> {
     context.state.element_instances.contains(&key).then(|| {
-        let cause = context.termination_status(key);
+        let cause = context.state.termination_status(key);
         let cause = cause.as_deref().unwrap_or("it is active: cancel it first");
         format!("Expected to delete process instance '{key}', but {cause}")
     })

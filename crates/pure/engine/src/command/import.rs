@@ -3,20 +3,19 @@
 //! The start events open first, because a resumed instance may signal them.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use skep_protocol::hierarchy::Hierarchy;
 use skep_protocol::limits::SOURCE_KEY_BYTES_MAX;
 use skep_protocol::{
     Command, Key, NO_KEY, Payload, ProcessInstanceImportIntent as Intent,
-    ProcessInstanceImportRecord, ProcessInstanceIntent, Rejection, RejectionType,
+    ProcessInstanceImportRecord, ProcessInstanceIntent, Rejection,
 };
 
 use super::deployment::hold;
-use crate::context::Context;
+use super::rejection::{Verdict, already_exists, invalid_argument, unknown_command};
+use crate::context::{Context, Effect};
 use crate::limits::IMPORTS_RESUMED_MAX;
-use crate::outcome::Effect;
-use crate::state::TenantName;
+use crate::state::{Rows, TenantName};
 
 type Import = ProcessInstanceImportRecord;
 
@@ -27,30 +26,33 @@ fn payload(intent: Intent, value: Import) -> Payload {
     Payload::ProcessInstanceImport(intent, Box::new(value))
 }
 
-pub(super) fn process(context: &mut Context<'_>, command: &Command) {
+pub(super) fn process(context: &mut Context<'_>, command: &Command) -> Verdict {
     let Payload::ProcessInstanceImport(intent @ (Intent::Import | Intent::Resume), value) =
         &command.payload
     else {
-        return super::unknown(context, command, &command.payload);
+        return Err(unknown_command(command));
     };
     if value.source.trim().is_empty() || value.source.len() > SOURCE_KEY_BYTES_MAX {
-        let reason = format!("Expected the name of a source, of 1 to {SOURCE_KEY_BYTES_MAX} bytes");
-        context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(format!(
+            "Expected the name of a source, of 1 to {SOURCE_KEY_BYTES_MAX} bytes"
+        )));
     } else if *intent == Intent::Import {
-        import(context, command, value);
+        import(context, command, value)?;
     } else {
         let released_keys = hold::release(context, &value.tenant_id, &value.source);
         if released_keys.is_empty() {
-            return resume(context, value);
+            resume(context, value);
+            return Ok(());
         }
         context.respond_accepted(
             NO_KEY,
             payload(Intent::Resumed, Import { released_keys, ..(**value).clone() }),
         );
     }
+    Ok(())
 }
 
-fn import(context: &mut Context<'_>, command: &Command, value: &Import) {
+fn import(context: &mut Context<'_>, command: &Command, value: &Import) -> Verdict {
     let effects = context.outcome.effects.len();
     let outcome = install_once(context, value);
     let is_imported = outcome.as_ref().is_ok_and(|it| !it.is_duplicate) && !value.is_dry_run;
@@ -72,16 +74,18 @@ fn import(context: &mut Context<'_>, command: &Command, value: &Import) {
             let reason =
                 format!("Expected to import process instance '{}', but {reason}", value.source_key);
             if value.is_dry_run {
-                return context.respond_rejected(Rejection::new(kind, reason));
+                context.respond_rejected(Rejection::new(kind, reason));
+                return Ok(());
             }
             context.begin(command);
-            context.reject(command, kind, reason);
+            return Err(Rejection::new(kind, reason));
         }
     }
+    Ok(())
 }
 
 fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rejection> {
-    let invalid = |reason: &str| Rejection::new(RejectionType::InvalidArgument, reason);
+    let invalid = |reason: &str| invalid_argument(reason);
     let hierarchy = Hierarchy::from_bytes(&value.hierarchy);
     let hierarchy = hierarchy.ok_or_else(|| invalid("its hierarchy cannot be read"))?;
     if hierarchy.root_key() != value.source_key || value.source_key.len() > SOURCE_KEY_BYTES_MAX {
@@ -104,12 +108,11 @@ fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rej
         None
     };
     if let Some(difference) = difference {
-        let reason = format!(
+        return Err(already_exists(format!(
             "an instance with this key and {difference} was imported from '{}' as '{}'. Give each source a \
              name of its own",
             value.source, earlier.process_instance_key
-        );
-        return Err(Rejection::new(RejectionType::AlreadyExists, reason));
+        )));
     }
     Ok(Import {
         source: value.source.clone(),
@@ -125,16 +128,13 @@ fn install_once(context: &mut Context<'_>, value: &Import) -> Result<Import, Rej
 /// Resumes whole hierarchies, the oldest first, and responds with their roots. None means that none is left.
 fn resume(context: &mut Context<'_>, value: &Import) {
     let source = TenantName::new(&value.tenant_id, &value.source);
-    let mut waiting = Vec::new();
     let (from, to) = ((source.clone(), NO_KEY), (source, Key::MAX));
-    context.state.imports_waiting.scan(&from, Some(&to), &mut |(_, root), row| {
-        waiting.push((*root, row.resumed_keys.clone()));
-        if waiting.len() < IMPORTS_RESUMED_MAX {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    });
+    let waiting = context
+        .state
+        .imports_waiting
+        .between(from, to)
+        .take(IMPORTS_RESUMED_MAX)
+        .map(|(_, root), row| (*root, row.resumed_keys.clone()));
     let of_source = Import {
         source: value.source.clone(),
         tenant_id: value.tenant_id.clone(),
@@ -154,7 +154,7 @@ fn resume(context: &mut Context<'_>, value: &Import) {
             let record = instance.record.into_owned();
             context.event(key, Payload::ProcessInstance(ProcessInstanceIntent::Resumed, record));
             context.resume_step_backlog(key);
-            job_types.extend(context.jobs_inside(key).unwrap_or_default());
+            job_types.extend(context.state.jobs_inside(key).unwrap_or_default());
         }
         let origin = context.state.import_origins.get(&(root, root)).unwrap_or_default();
         let resumed = Import {

@@ -1,23 +1,21 @@
 //! INCIDENT RESOLVE: sets the variables of the command, and repeats exactly the step that failed.
 
 use skep_protocol::{
-    Command, ErrorType, IncidentIntent, IncidentRecord, NO_KEY, Payload, RejectionType,
+    Command, ErrorType, IncidentIntent, IncidentRecord, NO_KEY, Payload, Rejection, RejectionType,
 };
 
-use crate::context::Context;
-use crate::document;
-use crate::outcome::Effect;
+use super::rejection::{Verdict, entries_of, invalid_argument, invalid_state, missing_target};
+use crate::context::{Context, Effect};
+use crate::state::step::Step;
 use crate::state::{JobState, Lifecycle};
-use crate::step::Step;
 
-pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &IncidentRecord) {
+pub(super) fn resolve(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &IncidentRecord,
+) -> Verdict {
     let key = command.key;
-    let Some(incident) = context.state.incidents.get(&key) else {
-        let reason = format!(
-            "Expected to resolve incident with key '{key}', but no such incident was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
+    let incident = context.state.incidents.get(&key).ok_or_else(|| missing_target(command))?;
     let needs_retries = matches!(
         incident.error_type(),
         ErrorType::JobNoRetries
@@ -28,12 +26,11 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &Inci
     if incident.job_key != NO_KEY && needs_retries {
         let retries = context.state.jobs.get(&incident.job_key).map_or(0, |job| job.record.retries);
         if retries <= 0 {
-            let reason = format!(
+            return Err(invalid_state(format!(
                 "Expected to resolve incident with key '{key}', but job with key '{}' has no retries left. \
                  Update its retries first.",
                 incident.job_key
-            );
-            return context.reject(command, RejectionType::InvalidState, reason);
+            )));
         }
     }
     let step = Step::decode(incident.retry_step.clone());
@@ -45,27 +42,22 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &Inci
              or cancel the process instance with key '{}'.",
             incident.process_instance_key
         );
-        return context.reject(command, RejectionType::ProcessingError, reason);
+        return Err(Rejection::new(RejectionType::ProcessingError, reason));
     }
-    let Some(variables) = document::entries(&value.variables) else {
-        let reason = "Expected the variables to be one MessagePack map, but they are not";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
-    };
+    let variables = entries_of(&value.variables)?;
     if !variables.is_empty() {
         let scopes = [incident.variable_scope_key, incident.element_instance_key];
         let Some(scope) =
             scopes.into_iter().find(|it| context.state.element_instances.contains(it))
         else {
-            let reason = format!(
+            return Err(invalid_argument(format!(
                 "Expected to set variables for incident with key '{key}', but it belongs to no process instance. \
                  Resolve it without variables."
-            );
-            return context.reject(command, RejectionType::InvalidArgument, reason);
+            )));
         };
         context.merge(scope, variables);
     }
-    context.event(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
-    context.respond_accepted(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
+    context.accept(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
     match step {
         Some(Step::ThrowError { job_key, .. }) if job_key != NO_KEY => context.replace_job(job_key),
         Some(step) => context.step(step),
@@ -74,6 +66,7 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &Inci
         }
         None => repeat(context, &incident),
     }
+    Ok(())
 }
 
 /// Repeats what the state of the element or job says.

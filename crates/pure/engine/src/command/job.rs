@@ -2,86 +2,71 @@
 
 use skep_protocol::{
     Command, ErrorType, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload,
-    RejectionType,
 };
 
 use super::business_id;
+use super::rejection::{
+    Verdict, invalid_argument, invalid_state, job_verb, missing_target, not_found,
+};
+use crate::behavior::user_task::check_dates;
 use crate::behavior::{precondition, variables};
-use crate::context::Context;
-use crate::document;
-use crate::element::check_dates;
+use crate::context::{Context, Effect};
+use crate::execution::error::{Thrown, unhandled};
 use crate::limits::ERROR_MESSAGE_CHARS_MAX;
-use crate::outcome::Effect;
+use crate::model::problem::Problem;
+use crate::state::step::Step;
 use crate::state::{Job, JobState};
-use crate::step::Step;
-use crate::trigger::{Thrown, unhandled};
+use crate::value::document;
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
     intent: JobIntent,
     value: &JobRecord,
-) {
-    let verb = match intent {
-        JobIntent::Complete => "complete",
-        JobIntent::Fail => "fail",
-        JobIntent::ThrowError => "throw an error for",
-        JobIntent::UpdateRetries | JobIntent::UpdateTimeout | JobIntent::Update => "update",
-        JobIntent::TimeOut => "time out",
-        JobIntent::RecurAfterBackoff => "recur",
-        JobIntent::Yield => "yield",
-        _ => {
-            let reason = format!("Expected a job command, but JOB {} is not one", intent.name());
-            return context.reject(command, RejectionType::InvalidArgument, reason);
-        }
-    };
+) -> Verdict {
+    let verb = job_verb(intent).ok_or_else(|| {
+        invalid_argument(format!("Expected a job command, but JOB {} is not one", intent.name()))
+    })?;
     let key = command.key;
     let strings = &mut context.outcome.strings;
     let job = context
         .state
         .jobs
         .read(&key, |job| Job { record: strings.copy_job(&job.record), state: job.state });
-    let Some(job) = job else {
-        // Clients look for these words.
-        let what = if intent == JobIntent::UpdateTimeout { "job deadline" } else { "job" };
-        let reason =
-            format!("Expected to {verb} {what} with key '{key}', but no such job was found");
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
+    let job = job.ok_or_else(|| missing_target(command))?;
     if !document::is_valid(&value.variables) {
-        let reason = format!(
+        return Err(invalid_argument(format!(
             "Expected to {verb} job with key '{key}', but its variables are not one MessagePack map"
-        );
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        )));
     }
     if let Some(state) = forbidden_state(intent, &job, value) {
-        let reason =
-            format!("Expected to {verb} job with key '{key}', but it is in state '{state}'");
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "Expected to {verb} job with key '{key}', but it is in state '{state}'"
+        )));
     }
     let token = &job.record.lease_token;
     let answers = matches!(intent, JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError);
     let is_stale = answers && !token.is_empty() && *token != value.lease_token
         || !value.lease_token.is_empty() && *token != value.lease_token;
     if is_stale {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to {verb} job with key '{key}', but the lease token is missing or stale: another worker may \
              hold the lease"
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     match intent {
-        JobIntent::Complete => complete(context, command, job, value),
+        JobIntent::Complete => complete(context, command, job, value)?,
         JobIntent::Fail => fail(context, command, job, value),
-        JobIntent::ThrowError => throw_error(context, command, job, value),
+        JobIntent::ThrowError => throw_error(context, command, job, value)?,
         JobIntent::UpdateRetries | JobIntent::UpdateTimeout | JobIntent::Update => {
-            update(context, command, intent, job, value);
+            update(context, command, intent, job, value)?;
         }
         JobIntent::Yield if !value.error_message.is_empty() => {
             undeliverable(context, command, job, value);
         }
-        _ => offer_again(context, command, intent, job),
+        _ => offer_again(context, command, intent, job)?,
     }
+    Ok(())
 }
 
 /// The state's name when the job is in one that does not allow the command.
@@ -111,40 +96,31 @@ fn forbidden_state(intent: JobIntent, job: &Job, value: &JobRecord) -> Option<&'
     }
 }
 
-fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
+fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) -> Verdict {
     let key = job.record.element_instance_key;
     let kind = job.record.kind();
     let (event, number) = (job.record.listener_event, job.record.listener_index);
-    if let Err(reason) = check_result(&job.record, value) {
-        return context.reject(command, RejectionType::InvalidArgument, reason);
-    }
+    check_result(&job.record, value).map_err(invalid_argument)?;
     let subject = || format!("job with key '{}'", command.key);
-    if let Err(rejection) =
-        precondition::check(&context.state, key, value.precondition.as_deref(), subject)
-    {
-        return context.reject(command, rejection.kind, rejection.reason);
-    }
+    precondition::check(&context.state, key, value.precondition.as_deref(), subject)?;
     if corrects_modeled_assignee(context, &job.record, value) {
         let reason = "Expected a creating listener to correct the assignee only when the model sets none, but it sets \
                       one. Correct it in an assigning listener";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(reason));
     }
     if kind == JobKind::AdHocSubProcess
         && let Some(id) =
             value.result.as_deref().and_then(|result| context.unknown_choice(key, result))
     {
-        let reason = format!(
+        return Err(not_found(format!(
             "Expected to activate elements of the ad-hoc sub-process without incoming flows, but '{id}' is not \
              one. Choose from adHocSubProcessElements"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        )));
     }
     if !value.business_id.is_empty() {
         let instance = job.record.process_instance_key;
-        match business_id::assignment(context, instance, &value.business_id) {
-            Ok(assigned) => context.event(instance, assigned),
-            Err(rejection) => return context.reject(command, rejection.kind, rejection.reason),
-        }
+        let assigned = business_id::assignment(context, instance, &value.business_id)?;
+        context.event(instance, assigned);
     }
     context.settle_history(command.key, Some(&job.record.lease_token));
     let process_instance_key = job.record.process_instance_key;
@@ -158,7 +134,7 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
     match kind {
         JobKind::BpmnElement => context.step(Step::Complete { key, variables }),
         JobKind::ExecutionListener => {
-            context.take_from_listener(key, event, &variables);
+            take_from_listener(context, key, event, &variables);
             context.step(Step::Listened { key, event, next: number + 1 });
         }
         JobKind::TaskListener => context.task_listener_done(key, number, value.result.as_deref()),
@@ -167,6 +143,7 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
             context.ad_hoc_decided(key, &result, &variables);
         }
     }
+    Ok(())
 }
 
 fn corrects_modeled_assignee(context: &Context<'_>, job: &JobRecord, value: &JobRecord) -> bool {
@@ -229,24 +206,6 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     Ok(())
 }
 
-impl Context<'_> {
-    /// Variables of a listener's worker: those before an element stay with it, those behind it go outward.
-    fn take_from_listener(&mut self, key: Key, event: i32, document: &bytes::Bytes) {
-        let Ok(entries) = variables::entries(document) else { return };
-        let around = self.state.element_instances.read(&key, |it| {
-            // An iteration holds the variable of its output element itself.
-            if it.record.loop_counter > 0 { key } else { it.record.flow_scope_key }
-        });
-        match around {
-            Some(around) if event == ListenerEvent::End as i32 && around != NO_KEY => {
-                self.merge(around, entries);
-            }
-            Some(_) => self.set_local_all(key, entries),
-            None => {}
-        }
-    }
-}
-
 fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
     let mut record = job.record;
     record.retries = value.retries;
@@ -258,8 +217,7 @@ fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecor
         0
     };
     context.settle_history(command.key, None);
-    context.event(command.key, Payload::Job(JobIntent::Failed, record.clone()));
-    context.respond_accepted(command.key, Payload::Job(JobIntent::Failed, record.clone()));
+    context.accept(command.key, Payload::Job(JobIntent::Failed, record.clone()));
     if let Ok(entries) = variables::entries(&value.variables) {
         context.set_local_all(record.element_instance_key, entries);
     }
@@ -269,26 +227,29 @@ fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecor
         } else {
             record.error_message.clone()
         };
-        let job = Job { record, state: JobState::Failed as i32 };
-        let error_type = match job.record.kind() {
+        let error_type = match record.kind() {
             JobKind::BpmnElement => ErrorType::JobNoRetries,
             JobKind::ExecutionListener => ErrorType::ExecutionListenerNoRetries,
             JobKind::TaskListener => ErrorType::TaskListenerNoRetries,
             JobKind::AdHocSubProcess => ErrorType::AdHocSubProcessNoRetries,
         };
-        context.raise_for_job(command.key, &job, error_type, message);
+        context.raise_for_job(command.key, &record, Problem::new(error_type, message));
     } else if record.recurring_time_ms == 0 {
         context.effect(Effect::JobsAvailable { job_type: record.job_type });
     }
 }
 
-fn throw_error(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
+fn throw_error(
+    context: &mut Context<'_>,
+    command: &Command,
+    job: Job,
+    value: &JobRecord,
+) -> Verdict {
     if matches!(job.record.kind(), JobKind::ExecutionListener | JobKind::TaskListener) {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to throw an error for job with key '{}', but listener jobs cannot throw errors. Fail the job instead.",
             command.key
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     let mut record = job.record;
     record.error_code.clone_from(&value.error_code);
@@ -296,8 +257,7 @@ fn throw_error(context: &mut Context<'_>, command: &Command, job: Job, value: &J
     let key = record.element_instance_key;
     let caught = context.find_catch(key, Thrown::Error(&record.error_code));
     context.settle_history(command.key, None);
-    context.event(command.key, Payload::Job(JobIntent::ErrorThrown, record.clone()));
-    context.respond_accepted(command.key, Payload::Job(JobIntent::ErrorThrown, record.clone()));
+    context.accept(command.key, Payload::Job(JobIntent::ErrorThrown, record.clone()));
     let throw = Step::ThrowError {
         key,
         job_key: command.key,
@@ -310,6 +270,7 @@ fn throw_error(context: &mut Context<'_>, command: &Command, job: Job, value: &J
             .stop_job_at(command.key, unhandled(&record.error_code, &known).retry_with(throw)),
         _ => context.step(throw),
     }
+    Ok(())
 }
 
 fn update(
@@ -318,22 +279,20 @@ fn update(
     intent: JobIntent,
     job: Job,
     value: &JobRecord,
-) {
+) -> Verdict {
     let key = command.key;
     let changes_retries = intent == JobIntent::UpdateRetries || value.changes_retries;
     let changes_timeout = intent == JobIntent::UpdateTimeout || value.changes_timeout;
     if changes_retries && value.retries < 1 {
-        let reason = format!(
+        return Err(invalid_argument(format!(
             "Expected to update retries for job with key '{key}' with a positive amount of retries, but the amount given was '{}'",
             value.retries
-        );
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        )));
     }
     if changes_timeout && !job.is(JobState::Activated) {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to update the timeout of job with key '{key}', but it has no deadline: it is not activated"
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     let mut record = job.record;
     record.changes_priority = value.changes_priority;
@@ -354,12 +313,17 @@ fn update(
         JobIntent::UpdateTimeout => JobIntent::TimeoutUpdated,
         _ => JobIntent::Updated,
     };
-    context.event(key, Payload::Job(done, record.clone()));
-    context.respond_accepted(key, Payload::Job(done, record));
+    context.accept(key, Payload::Job(done, record));
+    Ok(())
 }
 
 /// The activation or back-off ended, or the job could not be delivered: anybody may have it.
-fn offer_again(context: &mut Context<'_>, command: &Command, intent: JobIntent, job: Job) {
+fn offer_again(
+    context: &mut Context<'_>,
+    command: &Command,
+    intent: JobIntent,
+    job: Job,
+) -> Verdict {
     let too_early = match intent {
         JobIntent::TimeOut => job.record.deadline_ms > context.now_ms,
         JobIntent::RecurAfterBackoff => {
@@ -368,8 +332,10 @@ fn offer_again(context: &mut Context<'_>, command: &Command, intent: JobIntent, 
         _ => false,
     };
     if too_early {
-        let reason = format!("Expected job with key '{}' to be due, but it is not", command.key);
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "Expected job with key '{}' to be due, but it is not",
+            command.key
+        )));
     }
     let done = match intent {
         JobIntent::TimeOut => JobIntent::TimedOut,
@@ -377,9 +343,9 @@ fn offer_again(context: &mut Context<'_>, command: &Command, intent: JobIntent, 
         _ => JobIntent::Yielded,
     };
     let job_type = job.record.job_type.clone();
-    context.event(command.key, Payload::Job(done, job.record.clone()));
-    context.respond_accepted(command.key, Payload::Job(done, job.record));
+    context.accept(command.key, Payload::Job(done, job.record));
     context.effect(Effect::JobsAvailable { job_type });
+    Ok(())
 }
 
 /// The gateway cannot put the secrets into the job. Its retries stay: no worker has seen it.
@@ -390,10 +356,30 @@ fn undeliverable(context: &mut Context<'_>, command: &Command, job: Job, value: 
         ErrorType::SecretResolutionError
     };
     context.event(command.key, Payload::Job(JobIntent::Yielded, job.record.clone()));
-    context.raise_for_job(command.key, &job, error_type, shorten(&value.error_message));
+    context.raise_for_job(
+        command.key,
+        &job.record,
+        Problem::new(error_type, shorten(&value.error_message)),
+    );
     context.respond_accepted(command.key, Payload::Job(JobIntent::Yielded, job.record));
 }
 
 fn shorten(message: &str) -> String {
     message.chars().take(ERROR_MESSAGE_CHARS_MAX).collect()
+}
+
+/// Variables of a listener's worker: those before an element stay with it, those behind it go outward.
+fn take_from_listener(context: &mut Context<'_>, key: Key, event: i32, document: &bytes::Bytes) {
+    let Ok(entries) = variables::entries(document) else { return };
+    let around = context.state.element_instances.read(&key, |it| {
+        // An iteration holds the variable of its output element itself.
+        if it.record.loop_counter > 0 { key } else { it.record.flow_scope_key }
+    });
+    match around {
+        Some(around) if event == ListenerEvent::End as i32 && around != NO_KEY => {
+            context.merge(around, entries);
+        }
+        Some(_) => context.set_local_all(key, entries),
+        None => {}
+    }
 }

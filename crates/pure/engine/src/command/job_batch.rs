@@ -3,24 +3,30 @@
 use bytes::Bytes;
 use skep_protocol::{
     Command, ErrorType, Feature, JobBatchIntent, JobBatchRecord, JobKind, JobRecord, Key, NO_KEY,
-    Payload, RejectionType, UserTaskRecord,
+    Payload, UserTaskRecord,
 };
 
 use super::job_permit;
 use super::job_selection::select;
+use super::rejection::{Verdict, invalid_argument};
 use crate::apply::lease_token;
-use crate::behavior::{secrets, variables};
-use crate::buffers::refill;
-use crate::context::Context;
-use crate::json_length::{json_length, json_length_max, length_without_variables};
+use crate::behavior::secrets::locate_secrets;
+use crate::context::{ActivatedJob, Context, Response};
 use crate::limits::{JOBS_RESPONSE_BYTES_MAX, JOBS_TOO_LARGE_MAX};
-use crate::outcome::{ActivatedJob, Response};
+use crate::model::problem::Problem;
 use crate::state::{ElementInstance, Job};
+use crate::value::buffers::refill;
+use crate::value::job::length_without_variables;
+use crate::value::json_length::{json_length, json_length_max};
 
-pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &JobBatchRecord) {
+pub(super) fn activate(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &JobBatchRecord,
+) -> Verdict {
     if value.job_type.trim().is_empty() || value.timeout_ms < 1 || value.jobs_max < 1 {
         let reason = "Expected to activate jobs with a type, a timeout and a maximum greater than zero, but one of them is not";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        return Err(invalid_argument(reason));
     }
     let limit = match usize::try_from(value.response_bytes_max) {
         Ok(0) | Err(_) => JOBS_RESPONSE_BYTES_MAX,
@@ -32,7 +38,8 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
         // Nothing happened: not worth a record, which a thousand idle workers would write each second.
         context.forget_command();
         let truncated = batch.truncated;
-        return context.respond(Response::Jobs { jobs: Vec::new(), truncated });
+        context.respond(Response::Jobs { jobs: Vec::new(), truncated });
+        return Ok(());
     }
     for (key, job, bytes) in &batch.too_large {
         let message = format!(
@@ -40,10 +47,18 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
              message size (per default is 4 MB). Try to reduce the size by reducing the number of fetched variables \
              or modifying the variable values."
         );
-        context.raise_for_job(*key, job, ErrorType::MessageSizeExceeded, message);
+        context.raise_for_job(
+            *key,
+            &job.record,
+            Problem::new(ErrorType::MessageSizeExceeded, message),
+        );
     }
     for (key, job, message) in batch.unresolvable {
-        context.raise_for_job(key, &job, ErrorType::SecretResolutionError, message);
+        context.raise_for_job(
+            key,
+            &job.record,
+            Problem::new(ErrorType::SecretResolutionError, message),
+        );
     }
     let key = context.next_key();
     let has_lease_id = value.with_lease && context.feature_level >= Feature::LEASE_ID.level;
@@ -59,6 +74,7 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
     }
     context.event(key, Payload::JobBatch(JobBatchIntent::Activated, record));
     context.respond(Response::Jobs { jobs: batch.jobs, truncated: batch.truncated });
+    Ok(())
 }
 
 /// Jobs for which a batch reserves memory at once: the size limit of the response may admit few of those selected.
@@ -152,13 +168,12 @@ fn collect(
         let user_task = user_task_of(context, &job.record);
         // A listener decides about variables that are not there yet.
         let coming = user_task.as_ref().map(|task| task.variables.clone()).unwrap_or_default();
-        let variables = variables::visible_behind(
+        let variables = context.state.visible_variables_behind(
             &coming,
-            &context.state,
             job.record.element_instance_key,
             &value.fetch_variables,
         );
-        if let Err(message) = secrets::locate(&context.state, &mut job.record, &variables) {
+        if let Err(message) = locate_secrets(&context.state, &mut job.record, &variables) {
             batch.truncated = true;
             batch.unresolvable.push((key, job, message));
             if batch.unresolvable.len() == JOBS_TOO_LARGE_MAX {

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use skep_protocol::{
     Command, Feature, JobLimitIntent as Intent, JobLimitRecord, NO_KEY, PartitionId, Payload,
-    Rejection, RejectionType, tenant_or_default,
+    Rejection, tenant_or_default,
 };
 
-use super::job_permit::{self, COORDINATOR};
-use crate::context::Context;
-use crate::distribute;
+use super::job_permit;
+use super::rejection::{Verdict, invalid_argument, not_found};
+use crate::behavior::distribute;
+use crate::context::{Context, DEPLOYMENT_PARTITION};
 use crate::limits::{JOB_LIMIT_NAME_CHARS_MAX, JOB_LIMITS_MAX, JOB_RATE_PERIOD_MS_MAX};
 use crate::state::{State, TenantName};
 
@@ -18,15 +19,12 @@ pub(super) fn process(
     command: &Command,
     intent: Intent,
     value: &JobLimitRecord,
-) {
+) -> Verdict {
     let is_received = distribute::is_received(context, command);
-    let is_request = !is_received && context.settings.partition_id == COORDINATOR;
+    let is_request = !is_received && context.settings.partition_id == DEPLOYMENT_PARTITION;
     match intent {
         Intent::Update | Intent::Delete | Intent::Pause | Intent::Resume if is_request => {
-            match decide(&context.state, intent, value) {
-                Ok(record) => change(context, record),
-                Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
-            }
+            change(context, decide(&context.state, intent, value)?);
         }
         Intent::Distribute if is_received => distribute::receive(context, command, |context| {
             context.event(value.revision, event_of(value.clone()));
@@ -36,14 +34,14 @@ pub(super) fn process(
             replace_all(context, command, &value.limits);
         }),
         _ => {
-            let reason = format!(
-                "Expected a change of a job limit on partition '{COORDINATOR}', but got {} on partition '{}'",
+            return Err(invalid_argument(format!(
+                "Expected a change of a job limit on partition '{DEPLOYMENT_PARTITION}', but got {} on partition '{}'",
                 intent.name(),
                 context.settings.partition_id
-            );
-            context.reject(command, RejectionType::InvalidArgument, reason);
+            )));
         }
     }
+    Ok(())
 }
 
 fn name_of(record: &JobLimitRecord) -> TenantName {
@@ -67,23 +65,21 @@ fn decide(
     intent: Intent,
     request: &JobLimitRecord,
 ) -> Result<JobLimitRecord, Rejection> {
-    check(intent, request).map_err(|it| Rejection::new(RejectionType::InvalidArgument, it))?;
+    check(intent, request).map_err(invalid_argument)?;
     let stored = match (state.job_limit(&name_of(request)), intent) {
         (Some(limit), _) => limit.record,
         (None, Intent::Delete | Intent::Resume) => {
-            let reason = format!(
+            return Err(not_found(format!(
                 "Expected a limit or a pause of job type '{}' in tenant '{}', but there is none",
                 request.job_type,
                 tenant_or_default(&request.tenant_id)
-            );
-            return Err(Rejection::new(RejectionType::NotFound, reason));
+            )));
         }
         (None, _) if state.all_job_limits().len() >= JOB_LIMITS_MAX => {
-            let reason = format!(
+            return Err(invalid_argument(format!(
                 "Expected at most {JOB_LIMITS_MAX} limited or paused job types, but the cluster has as many \
                  already: delete a limit"
-            );
-            return Err(Rejection::new(RejectionType::InvalidArgument, reason));
+            )));
         }
         (None, _) => deletion_of(request),
     };

@@ -9,31 +9,27 @@ use skep_protocol::access::{Ids, Rights};
 use skep_protocol::{
     Command, DEFAULT_TENANT, Feature, JobBatchRecord, JobLimitRecord, JobPermitGrant,
     JobPermitIntent as Intent, JobPermitRecord, JobPoolReport, Key, NO_KEY, PartitionId, Payload,
-    RejectionType,
 };
 
+use super::authorization::UPDATE;
 use super::job_pool;
-use crate::authorization::UPDATE;
-use crate::context::Context;
-use crate::distribute;
+use super::rejection::{Verdict, not_a_command};
+use crate::behavior::distribute;
+use crate::context::{Context, DEPLOYMENT_PARTITION, Effect};
 use crate::limits::{
     JOB_PERMIT_FIRST_SLICE, JOB_PERMIT_RETRY_MS, JOB_PERMIT_SLICE, JOB_PERMIT_UNUSED_MS,
     JOB_PERMITS_REVOKED_MAX,
 };
-use crate::outcome::Effect;
-use crate::state::job_limits::{JobLimit, LimitPhase, first_pool, keys_in, name_after};
+use crate::state::job_limits::{JobLimit, LimitPhase, first_pool, name_after};
 use crate::state::job_permits::DUE_AT_ONCE;
-use crate::state::{Eligibility, Job, JobQueue, TenantName};
-
-/// The partition that decides about limits and has the ledger of their permits.
-pub(super) const COORDINATOR: PartitionId = 1;
+use crate::state::{Eligibility, Job, JobQueue, Rows, TenantName};
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
     intent: Intent,
     value: &JobPermitRecord,
-) {
+) -> Verdict {
     let name = TenantName::new(&value.tenant_id, &value.job_type);
     let is_received = distribute::is_received(context, command);
     match intent {
@@ -47,11 +43,9 @@ pub(super) fn process(
         Intent::Grant if is_received => distribute::receive(context, command, |context| {
             admit(context, &name, value.revision, value.grants.clone());
         }),
-        _ => {
-            let reason = format!("Expected a command, but JOB_PERMIT {} is not one", intent.name());
-            context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        _ => return Err(not_a_command(command)),
     }
+    Ok(())
 }
 
 /// Begins to enforce a new revision. A backlog of jobs is left to SETTLE, so a change costs the same on any state.
@@ -100,7 +94,7 @@ pub(super) fn before_activation(
             let eligibility = Eligibility { processes, takes_leased: request.with_lease };
             revoke_unused(context, &limit.record, eligibility);
         }
-        if context.settings.partition_id == COORDINATOR {
+        if context.settings.partition_id == DEPLOYMENT_PARTITION {
             report(context, &name, JOB_PERMIT_SLICE);
         }
         limits.push(limit);
@@ -140,7 +134,7 @@ fn reindex(context: &mut Context<'_>, limit: &JobLimit, slice: usize) {
     if job_keys.len() < slice && record.is_restrictive() {
         // Active jobs have no index by type. One whose deadline moves meanwhile enters its pool then.
         let (from, end) = ((limit.next_ms, limit.next_key), (i64::MAX, Key::MAX));
-        let mut deadlines = keys_in(&state.job_deadlines, &from, &end, slice + 1);
+        let mut deadlines = state.job_deadlines.between(from, end).take(slice + 1).keys();
         next = if deadlines.len() > slice { deadlines.pop() } else { None };
         let is_limited = |job: &Job| {
             job.record.job_type == record.job_type && job.record.tenant_id == record.tenant_id
@@ -172,7 +166,7 @@ fn report(context: &mut Context<'_>, name: &TenantName, slice: usize) {
     let evaluates = job_pool::evaluates(context);
     let state = &context.state;
     let (from, to) = (first_pool(name, ""), first_pool(&name_after(name), ""));
-    let mut pools = keys_in(&state.job_pools_unreported, &from, &to, JOB_PERMIT_SLICE);
+    let mut pools = state.job_pools_unreported.between(from, to).take(JOB_PERMIT_SLICE).keys();
     let is_complete = limit.is(LimitPhase::Reporting) && pools.len() < JOB_PERMIT_SLICE;
     let is_unevaluated = |value: &str| evaluates && value.starts_with('=');
     // It stays unreported, and so due.
@@ -194,10 +188,10 @@ fn report(context: &mut Context<'_>, name: &TenantName, slice: usize) {
         ..about(context, &limit.record)
     };
     context.event(NO_KEY, Payload::JobPermit(Intent::Reported, value.clone()));
-    if context.settings.partition_id == COORDINATOR {
+    if context.settings.partition_id == DEPLOYMENT_PARTITION {
         record(context, name, &value);
     } else {
-        send(context, COORDINATOR, Intent::Report, value);
+        send(context, DEPLOYMENT_PARTITION, Intent::Report, value);
     }
 }
 
@@ -236,7 +230,7 @@ fn allocate<'a>(
         let Some(ledger) = ledger.filter(|it| it.is_due(now_ms)) else { continue };
         let mut demands = ledger.demands();
         // An unreachable partition could neither use nor return a permit.
-        demands.retain(|(id, _)| *id == COORDINATOR || !context.receivers.is_away(*id));
+        demands.retain(|(id, _)| *id == DEPLOYMENT_PARTITION || !context.receivers.is_away(*id));
         let available = ledger.available(&limit, now_ms).min(budget);
         for (partition_id, permits) in round_robin(demands, available) {
             budget -= permits;
@@ -255,7 +249,7 @@ fn allocate<'a>(
     }
     context.event(NO_KEY, Payload::JobPermit(Intent::Granted, event));
     for (partition, grants) in by_partition {
-        if partition == COORDINATOR {
+        if partition == DEPLOYMENT_PARTITION {
             admit(context, name, limit.revision, grants);
         } else {
             let value = JobPermitRecord { grants, ..about(context, &limit) };

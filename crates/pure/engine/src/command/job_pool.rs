@@ -9,11 +9,12 @@ use skep_protocol::{
     JobRecord, Key, NO_KEY, Payload,
 };
 
+use super::authorization::UPDATE;
 use super::job_permit::about;
 use super::job_selection::select;
-use crate::authorization::UPDATE;
 use crate::context::Context;
 use crate::limits::{JOB_PERMIT_SLICE, JOB_POOLS_MAX};
+use crate::model::problem::Problem;
 use crate::state::job_limits::{JobLimit, LimitedJob, PoolKey, header_value, pool_name};
 use crate::state::{Eligibility, JobState, TenantName, job_position};
 
@@ -48,8 +49,11 @@ impl<'a> Evaluator<'a> {
             .or_insert_with(parse)
             .as_ref()
             .map_err(Clone::clone)?;
-        let value =
-            context.evaluate(expression, job.element_instance_key, ErrorType::ExtractValueError);
+        let value = context.feel().evaluate(
+            expression,
+            job.element_instance_key,
+            ErrorType::ExtractValueError,
+        );
         let value = match value.map_err(|problem| problem.message)? {
             // Quoted, because a pool whose name begins so has unevaluated jobs.
             Value::String(text) if text.starts_with('=') => format!("\"{text}\""),
@@ -111,7 +115,11 @@ pub(super) fn evaluate_held(
                  then resolve this incident.",
                 limit.record.job_type
             );
-            context.raise_for_job(key, &job, ErrorType::ExtractValueError, message);
+            context.raise_for_job(
+                key,
+                &job.record,
+                Problem::new(ErrorType::ExtractValueError, message),
+            );
         }
     }
     evaluator.write(context);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use skep_protocol::access::{Ids, Rights};
 use skep_protocol::{DEFAULT_TENANT, JobBatchRecord, Key, fnv};
 
-use crate::authorization::UPDATE;
+use super::authorization::UPDATE;
 use crate::limits::JOBS_INDEXED_MAX;
 use crate::state::{Eligibility, JobQueue, State};
 

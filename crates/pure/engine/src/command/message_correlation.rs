@@ -1,39 +1,33 @@
 //! MESSAGE_CORRELATION CORRELATE: publishes without buffering and answers who took it.
 
 use skep_protocol::{
-    Command, Key, MessageCorrelationIntent, MessageCorrelationRecord, MessageRecord, Payload,
-    Rejection, RejectionType,
+    Key, MessageCorrelationIntent, MessageCorrelationRecord, MessageRecord, Payload, Rejection,
 };
 
-use crate::behavior::message::RunningInstance;
+use super::message::{expire_at_once, publish_message};
+use super::rejection::{Verdict, check_variables, not_found};
 use crate::context::Context;
-use crate::document;
-use crate::outcome::{Effect, Response};
+use crate::state::RunningInstance;
 
-pub(super) fn correlate(
-    context: &mut Context<'_>,
-    command: &Command,
-    value: &MessageCorrelationRecord,
-) {
-    if !document::is_valid(&value.variables) {
-        let reason = "Expected the variables to be one MessagePack map, but they are not";
-        return context.reject(command, RejectionType::InvalidArgument, reason);
-    }
-    let (key, record) = context.publish_message(MessageRecord {
-        name: value.name.clone(),
-        correlation_key: value.correlation_key.clone(),
-        variables: value.variables.clone(),
-        tenant_id: value.tenant_id.clone(),
-        business_id: value.business_id.clone(),
-        ..MessageRecord::default()
-    });
+pub(super) fn correlate(context: &mut Context<'_>, value: &MessageCorrelationRecord) -> Verdict {
+    check_variables(&value.variables)?;
+    let (key, record) = publish_message(
+        context,
+        MessageRecord {
+            name: value.name.clone(),
+            correlation_key: value.correlation_key.clone(),
+            variables: value.variables.clone(),
+            tenant_id: value.tenant_id.clone(),
+            business_id: value.business_id.clone(),
+            ..MessageRecord::default()
+        },
+    );
     let correlated = context.correlate_message(key, &record);
     if let Some(process_instance_key) = correlated.started_instance_key {
         let value =
             MessageCorrelationRecord { message_key: key, process_instance_key, ..value.clone() };
         let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlated, value);
-        context.event(key, payload.clone());
-        context.respond_accepted(key, payload);
+        context.accept(key, payload);
     } else if correlated.subscriptions > 0 || correlated.has_claims {
         if let Some(request) = context.request.take() {
             context.waiting.correlations.insert(key, request);
@@ -55,7 +49,8 @@ pub(super) fn correlate(
         }
         context.respond_rejected(rejection);
     }
-    context.expire_at_once(key, record);
+    expire_at_once(context, key, record);
+    Ok(())
 }
 
 fn not_correlated(
@@ -74,51 +69,37 @@ fn not_correlated(
              instance when that one ends."
         );
     }
-    Rejection::new(RejectionType::NotFound, reason)
+    not_found(reason)
 }
 
-impl Context<'_> {
-    /// An instance took a message: whoever awaits that hears of it.
-    pub(super) fn answer_correlation(&mut self, message_key: Key, value: MessageCorrelationRecord) {
-        let Some(request) = self.waiting.correlations.remove(&message_key) else { return };
-        let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlated, value);
-        self.event(message_key, payload.clone());
-        let position = self.state.meta.last_position;
-        let response =
-            Response::Accepted { key: message_key, position, payload: Box::new(payload) };
-        self.effect(Effect::Respond { request, response });
-    }
+/// Responds to the request that awaits the correlation of a message.
+pub(super) fn answer_correlation(
+    context: &mut Context<'_>,
+    message_key: Key,
+    value: MessageCorrelationRecord,
+) {
+    let Some(request) = context.waiting.correlations.remove(&message_key) else { return };
+    let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlated, value);
+    context.event(message_key, payload.clone());
+    context.accept_request(request, message_key, payload);
+}
 
-    /// No subscription took a message after all.
-    pub(super) fn answer_no_correlation(
-        &mut self,
-        message_key: Key,
-        name: &str,
-        correlation_key: &str,
-    ) {
-        self.reject_correlation(message_key, name, correlation_key, None);
+/// Tells whoever awaits a message that nothing took it, unless one of its claims may still start an instance.
+pub(super) fn reject_correlation(
+    context: &mut Context<'_>,
+    message_key: Key,
+    name: &str,
+    correlation_key: &str,
+    running: Option<&RunningInstance>,
+) {
+    if context.waiting.correlations.contains_key(&message_key)
+        && !context.state.claims_of(message_key).is_empty()
+    {
+        context.waiting.claimed.insert(message_key);
+        return;
     }
-
-    /// Tells whoever awaits a message that nothing took it, unless one of its claims may still start an instance.
-    pub(super) fn reject_correlation(
-        &mut self,
-        message_key: Key,
-        name: &str,
-        correlation_key: &str,
-        running: Option<&RunningInstance>,
-    ) {
-        if self.waiting.correlations.contains_key(&message_key)
-            && !self.state.claims_of(message_key).is_empty()
-        {
-            self.waiting.claimed.insert(message_key);
-            return;
-        }
-        let Some(request) = self.waiting.correlations.remove(&message_key) else { return };
-        let rejection = not_correlated(name, correlation_key, running);
-        let intent = MessageCorrelationIntent::Correlate.name();
-        self.effect(Effect::Respond {
-            request,
-            response: Response::Rejected { intent, rejection },
-        });
-    }
+    let Some(request) = context.waiting.correlations.remove(&message_key) else { return };
+    let rejection = not_correlated(name, correlation_key, running);
+    let intent = MessageCorrelationIntent::Correlate.name();
+    context.reject_request(request, intent, rejection);
 }

@@ -8,13 +8,18 @@ use skep_protocol::{
     Payload, Rejection, RejectionType,
 };
 
+use super::rejection::Verdict;
 use crate::context::Context;
-use crate::document;
 use crate::state::TenantName;
+use crate::value::document;
 
 const EXPIRED: &str = "the message has expired, so it is left out";
 
-pub(super) fn import(context: &mut Context<'_>, command: &Command, value: &MessageImportRecord) {
+pub(super) fn import(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &MessageImportRecord,
+) -> Verdict {
     let effects = context.outcome.effects.len();
     let outcome = buffer_once(context, value);
     let is_written = outcome.as_ref().is_ok_and(|(_, it)| !it.is_duplicate) && !value.is_dry_run;
@@ -29,9 +34,10 @@ pub(super) fn import(context: &mut Context<'_>, command: &Command, value: &Messa
         Err(rejection) if value.is_dry_run => context.respond_rejected(rejection),
         Err(rejection) => {
             context.begin(command);
-            context.reject(command, rejection.kind, rejection.reason);
+            return Err(rejection);
         }
     }
+    Ok(())
 }
 
 fn payload(value: MessageImportRecord) -> Payload {
@@ -97,9 +103,7 @@ fn buffer_once(
             tenant_id: value.tenant_id.clone(),
             ..message.clone()
         };
-        let key = context.next_key();
-        context.event(key, Payload::Message(MessageIntent::Published, record));
-        key
+        context.new_event(Payload::Message(MessageIntent::Published, record))
     };
     if !imported.is_duplicate {
         context.event(key, payload(imported.clone()));

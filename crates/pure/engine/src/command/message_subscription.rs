@@ -1,34 +1,32 @@
 //! MESSAGE_SUBSCRIPTION commands: what the instance's side asks of the message's side.
 
+use skep_protocol::key::partition_of;
 use skep_protocol::{
-    Command, Key, MessageCorrelationRecord, MessageSubscriptionIntent, MessageSubscriptionRecord,
-    NO_KEY, Payload, ProcessMessageSubscriptionIntent, RejectionType, key::partition_of,
+    Command, Key, MessageCorrelationRecord, MessageSubscriptionIntent as Intent,
+    MessageSubscriptionRecord, NO_KEY, Payload, ProcessMessageSubscriptionIntent,
 };
 
+use super::message_correlation::{answer_correlation, reject_correlation};
+use super::rejection::{Verdict, already_exists, invalid_state, not_a_command, not_found};
 use crate::context::Context;
 use crate::state::MessageSubscription;
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
-    intent: MessageSubscriptionIntent,
+    intent: Intent,
     value: &MessageSubscriptionRecord,
-) {
+) -> Verdict {
     let found = find(context, value);
     match intent {
-        MessageSubscriptionIntent::Create => create(context, command, value, found),
-        MessageSubscriptionIntent::Correlate => correlated(context, command, value, found),
-        MessageSubscriptionIntent::Reject => rejected(context, command, value, found),
-        MessageSubscriptionIntent::Migrate => migrate(context, command, value, found),
-        MessageSubscriptionIntent::Delete => delete(context, command, value, found),
-        _ => {
-            let reason = format!(
-                "Expected a command, but MESSAGE_SUBSCRIPTION {} is not one",
-                intent.name()
-            );
-            context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        Intent::Create => create(context, value, found)?,
+        Intent::Correlate => correlated(context, command, value, found),
+        Intent::Reject => rejected(context, value, found)?,
+        Intent::Migrate => migrate(context, command, value, found),
+        Intent::Delete => delete(context, command, value, found),
+        _ => return Err(not_a_command(command)),
     }
+    Ok(())
 }
 
 /// The subscription that the command means: opened by the same subscription of the instance's side.
@@ -48,33 +46,27 @@ fn is_correlating(row: &MessageSubscription, message_key: Key) -> bool {
 
 fn create(
     context: &mut Context<'_>,
-    command: &Command,
     value: &MessageSubscriptionRecord,
     found: Option<(Key, MessageSubscription)>,
-) {
+) -> Verdict {
     if found.is_some() {
         context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::Create);
-        let reason = format!(
+        return Err(already_exists(format!(
             "Expected to open a subscription for element with key '{}', but it is already open",
             value.element_instance_key
-        );
-        return context.reject(command, RejectionType::AlreadyExists, reason);
+        )));
     }
     if context.state.message_subscriptions_closed.contains(&value.subscription_key) {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to open a subscription for element with key '{}', but it is already closed",
             value.element_instance_key
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
-    let key = context.next_key();
-    context.event(
-        key,
-        Payload::MessageSubscription(MessageSubscriptionIntent::Created, value.clone()),
-    );
+    let key = context.new_event(Payload::MessageSubscription(Intent::Created, value.clone()));
     if !context.correlate_buffered(key, value) {
         context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::Create);
     }
+    Ok(())
 }
 
 /// The instance has moved to another process id.
@@ -90,7 +82,7 @@ fn migrate(
         let reason = format!(
             "Expected to migrate the subscription of element with key '{element}', but there is none"
         );
-        return context.reject(command, RejectionType::NotFound, reason);
+        return context.reject(command, not_found(reason));
     };
     if value.generation > row.record.generation {
         let record = MessageSubscriptionRecord {
@@ -98,13 +90,12 @@ fn migrate(
             generation: value.generation,
             ..row.record.into_owned()
         };
-        context
-            .event(key, Payload::MessageSubscription(MessageSubscriptionIntent::Migrated, record));
+        context.event(key, Payload::MessageSubscription(Intent::Migrated, record));
     } else {
         let reason = format!(
             "Expected to migrate the subscription of element with key '{element}', but it is already migrated"
         );
-        context.reject(command, RejectionType::InvalidState, reason);
+        context.reject(command, invalid_state(reason));
     }
     context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::ConfirmMigration);
 }
@@ -118,11 +109,9 @@ fn correlated(
 ) {
     let known = found.as_ref().filter(|(_, row)| is_correlating(row, value.message_key));
     if let Some((key, row)) = known {
-        context.event(
-            *key,
-            Payload::MessageSubscription(MessageSubscriptionIntent::Correlated, value.clone()),
-        );
-        context.answer_correlation(
+        context.event(*key, Payload::MessageSubscription(Intent::Correlated, value.clone()));
+        answer_correlation(
+            context,
             value.message_key,
             MessageCorrelationRecord {
                 name: value.message_name.clone(),
@@ -145,7 +134,7 @@ fn correlated(
             "Expected to record a correlation of message '{}', but it is already recorded",
             value.message_key
         );
-        context.reject(command, RejectionType::InvalidState, reason);
+        context.reject(command, invalid_state(reason));
     }
     if partition_of(value.process_instance_key) != context.settings.partition_id {
         context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::Acknowledge);
@@ -155,27 +144,22 @@ fn correlated(
 /// The instance did not take the message: another subscription of the process may.
 fn rejected(
     context: &mut Context<'_>,
-    command: &Command,
     value: &MessageSubscriptionRecord,
     found: Option<(Key, MessageSubscription)>,
-) {
+) -> Verdict {
     // Only once: the message may be on its way to another subscription already.
     let Some((key, row)) = found.filter(|(_, row)| is_correlating(row, value.message_key)) else {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected message '{}' to be correlating to the subscription, but it is not",
             value.message_key
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     };
     // A migration may have changed the process id while the message was in flight.
     let value = &MessageSubscriptionRecord {
         bpmn_process_id: row.record.bpmn_process_id.clone(),
         ..value.clone()
     };
-    context.event(
-        key,
-        Payload::MessageSubscription(MessageSubscriptionIntent::Rejected, value.clone()),
-    );
+    context.event(key, Payload::MessageSubscription(Intent::Rejected, value.clone()));
     context.resume_backlog(key, &row.record);
     let is_overdue = context.state.messages_postponed.contains(&value.message_key);
     let message = context.state.messages.get(&value.message_key).filter(|_| !is_overdue);
@@ -184,12 +168,15 @@ fn rejected(
         (Some((key, row)), Some(message)) => {
             context.correlate_to_subscription(key, &row.record, value.message_key, &message);
         }
-        _ => context.answer_no_correlation(
+        _ => reject_correlation(
+            context,
             value.message_key,
             &value.message_name,
             &value.correlation_key,
+            None,
         ),
     }
+    Ok(())
 }
 
 fn delete(
@@ -207,32 +194,24 @@ fn delete(
                 "Expected to close the subscription of element with key '{}', but a message is being correlated to it",
                 value.element_instance_key
             );
-            return context.reject(command, RejectionType::InvalidState, reason);
+            return context.reject(command, invalid_state(reason));
         }
         Some((key, row)) => {
-            context.event(
-                key,
-                Payload::MessageSubscription(
-                    MessageSubscriptionIntent::Deleted,
-                    row.record.into_owned(),
-                ),
-            );
+            context
+                .event(key, Payload::MessageSubscription(Intent::Deleted, row.record.into_owned()));
         }
         // Closed before it was opened: the request to open it comes too late.
         None if is_elsewhere
             && !context.state.message_subscriptions_closed.contains(&value.subscription_key) =>
         {
-            context.event(
-                NO_KEY,
-                Payload::MessageSubscription(MessageSubscriptionIntent::Deleted, value.clone()),
-            );
+            context.event(NO_KEY, Payload::MessageSubscription(Intent::Deleted, value.clone()));
         }
         None => {
             let reason = format!(
                 "Expected to close the subscription of element with key '{}', but there is none",
                 value.element_instance_key
             );
-            context.reject(command, RejectionType::NotFound, reason);
+            context.reject(command, not_found(reason));
         }
     }
     context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::Delete);

@@ -1,13 +1,14 @@
 //! PROCESS_INSTANCE CANCEL.
 
-use skep_protocol::{Command, NO_KEY, Payload, ProcessInstanceIntent, RejectionType};
+use skep_protocol::{Command, NO_KEY, Payload, ProcessInstanceIntent};
 
+use super::rejection::{Verdict, invalid_state, missing_target};
 use crate::context::Context;
-use crate::step::Step;
+use crate::state::step::Step;
 
-pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
+pub(super) fn cancel(context: &mut Context<'_>, command: &Command) -> Verdict {
     let key = command.key;
-    let Some(instance) = context.process_instance(key) else {
+    let Some(instance) = context.state.process_instance(key) else {
         let terminating = context
             .state
             .element_instances
@@ -20,27 +21,26 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
                 ProcessInstanceIntent::Cancel,
                 instance.record.into_owned(),
             );
-            return context.respond_accepted(key, payload);
+            context.respond_accepted(key, payload);
+            return Ok(());
         }
-        let cause = context.termination_status(key);
-        let kind =
-            if cause.is_some() { RejectionType::InvalidState } else { RejectionType::NotFound };
-        let cause =
-            cause.as_deref().unwrap_or("no such process was found. It may have ended already.");
-        let reason = format!("Expected to cancel a process instance with key '{key}', but {cause}");
-        return context.reject(command, kind, reason);
+        let status =
+            context.state.termination_status(key).ok_or_else(|| missing_target(command))?;
+        return Err(invalid_state(format!(
+            "Expected to cancel a process instance with key '{key}', but {status}"
+        )));
     };
     if instance.record.parent_process_instance_key != NO_KEY {
         let root = context.state.root_process_instance_key(key);
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to cancel a process instance with key '{key}', but it is created by a parent process instance. \
              Cancel the root process instance '{root}' instead."
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     context.step(Step::Terminate { key });
     context.respond_accepted(
         key,
         Payload::ProcessInstance(ProcessInstanceIntent::Cancel, instance.record.into_owned()),
     );
+    Ok(())
 }

@@ -1,21 +1,23 @@
 //! PROCESS_MESSAGE_SUBSCRIPTION commands: what the message's side tells the instance's side.
 
+use skep_protocol::key::partition_of_correlation_key;
 use skep_protocol::{
-    Command, MessageSubscriptionIntent, NO_KEY, Payload, ProcessMessageSubscriptionIntent,
-    ProcessMessageSubscriptionRecord, RejectionType, key::partition_of_correlation_key,
+    Command, MessageSubscriptionIntent, NO_KEY, Payload,
+    ProcessMessageSubscriptionIntent as Intent, ProcessMessageSubscriptionRecord,
 };
 
+use super::rejection::{Verdict, invalid_state, not_a_command};
+use crate::behavior::message::to_message_side;
 use crate::context::Context;
+use crate::state::step::Step;
 use crate::state::{ProcessMessageSubscription, SubscriptionState};
-use crate::step::Step;
-use crate::trigger::to_message_side;
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
-    intent: ProcessMessageSubscriptionIntent,
+    intent: Intent,
     value: &ProcessMessageSubscriptionRecord,
-) {
+) -> Verdict {
     let id = (value.element_instance_key, value.message_name.clone());
     let found = context
         .state
@@ -23,29 +25,21 @@ pub(super) fn process(
         .get(&id)
         .filter(|row| row.record.subscription_key == value.subscription_key);
     match intent {
-        ProcessMessageSubscriptionIntent::Create => opened(context, command, value, found),
-        ProcessMessageSubscriptionIntent::Correlate => correlate(context, command, value, found),
-        ProcessMessageSubscriptionIntent::Delete => deleted(context, command, found),
-        ProcessMessageSubscriptionIntent::ConfirmMigration => {
+        Intent::Create => opened(context, command, value, found),
+        Intent::Correlate => correlate(context, command, value, found),
+        Intent::Delete => deleted(context, command, found),
+        Intent::ConfirmMigration => {
             migration_confirmed(context, command, value, found);
         }
-        ProcessMessageSubscriptionIntent::Acknowledge => {
+        Intent::Acknowledge => {
             context.event(
                 value.subscription_key,
-                Payload::ProcessMessageSubscription(
-                    ProcessMessageSubscriptionIntent::Acknowledged,
-                    without_variables(value),
-                ),
+                Payload::ProcessMessageSubscription(Intent::Acknowledged, without_variables(value)),
             );
         }
-        _ => {
-            let reason = format!(
-                "Expected a command, but PROCESS_MESSAGE_SUBSCRIPTION {} is not one",
-                intent.name()
-            );
-            context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        _ => return Err(not_a_command(command)),
     }
+    Ok(())
 }
 
 fn without_variables(value: &ProcessMessageSubscriptionRecord) -> ProcessMessageSubscriptionRecord {
@@ -54,7 +48,7 @@ fn without_variables(value: &ProcessMessageSubscriptionRecord) -> ProcessMessage
 
 fn already(context: &mut Context<'_>, command: &Command, what: &str) {
     let reason = format!("Expected a subscription that is {what}, but there is none");
-    context.reject(command, RejectionType::InvalidState, reason);
+    context.reject(command, invalid_state(reason));
 }
 
 fn opened(
@@ -66,10 +60,7 @@ fn opened(
     match found {
         Some(row) if row.state == SubscriptionState::Opening as i32 => context.event(
             row.record.subscription_key,
-            Payload::ProcessMessageSubscription(
-                ProcessMessageSubscriptionIntent::Created,
-                row.record.into_owned(),
-            ),
+            Payload::ProcessMessageSubscription(Intent::Created, row.record.into_owned()),
         ),
         Some(_) => already(context, command, "opening"),
         None => {
@@ -92,7 +83,7 @@ fn migration_confirmed(
             && row.record.generation == value.generation
     });
     let Some(row) = awaited else { return already(context, command, "migrating") };
-    let intent = ProcessMessageSubscriptionIntent::MigrationConfirmed;
+    let intent = Intent::MigrationConfirmed;
     let key = row.record.subscription_key;
     context.event(key, Payload::ProcessMessageSubscription(intent, row.record.into_owned()));
 }
@@ -106,7 +97,7 @@ fn close_again(context: &mut Context<'_>, value: &ProcessMessageSubscriptionReco
             ProcessMessageSubscriptionRecord { message_key: NO_KEY, ..without_variables(value) };
         context.event(
             record.subscription_key,
-            Payload::ProcessMessageSubscription(ProcessMessageSubscriptionIntent::Deleting, record),
+            Payload::ProcessMessageSubscription(Intent::Deleting, record),
         );
     }
     context.send_to_message_side(value, MessageSubscriptionIntent::Delete);
@@ -123,10 +114,7 @@ fn deleted(
                 ProcessMessageSubscriptionRecord { message_key: NO_KEY, ..row.record.into_owned() };
             context.event(
                 record.subscription_key,
-                Payload::ProcessMessageSubscription(
-                    ProcessMessageSubscriptionIntent::Deleted,
-                    record,
-                ),
+                Payload::ProcessMessageSubscription(Intent::Deleted, record),
             );
         }
         None => already(context, command, "closing"),
@@ -157,7 +145,7 @@ fn correlate(
     let taken = open.filter(|row| {
         context
             .current(value.element_instance_key)
-            .is_ok_and(|current| context.takes_trigger(&current, &row.record.element_id))
+            .is_ok_and(|current| current.takes_trigger(&context.state, &row.record.element_id))
     });
     let Some(row) = taken else {
         context.send_to_message_side(value, MessageSubscriptionIntent::Reject);
@@ -178,7 +166,7 @@ fn correlate(
     let answer = to_message_side(&record, MessageSubscriptionIntent::Correlate);
     context.event(
         record.subscription_key,
-        Payload::ProcessMessageSubscription(ProcessMessageSubscriptionIntent::Correlated, record),
+        Payload::ProcessMessageSubscription(Intent::Correlated, record),
     );
     let (key, element_id) = (row.record.element_instance_key, &row.record.element_id);
     let variables = value.variables.clone();

@@ -5,25 +5,24 @@
 //! data of before a purge arrives after it, and no data of after it is deleted by it.
 
 use skep_protocol::{
-    Command, Key, NO_KEY, PartitionId, Payload, PurgeIntent, PurgeRecord, Rejection, RejectionType,
-    ScaleIntent, ScaleRecord,
+    Command, Key, NO_KEY, Payload, PurgeIntent, PurgeRecord, ScaleIntent, ScaleRecord,
 };
 
-use crate::context::{Context, Waiting};
-use crate::distribute::{self, DistributionWaiter, Receivers};
+use super::rejection::{Verdict, invalid_argument, not_found};
+use crate::behavior::distribute;
+use crate::context::receivers::Receivers;
+use crate::context::{
+    Context, DEPLOYMENT_PARTITION, DistributionWaiter, Effect, Response, Waiting,
+};
 use crate::limits::PURGE_ANSWER_WAIT_MS;
-use crate::outcome::{Effect, Response};
-
-/// The partition that numbers purges and distributes them.
-const DECIDING_PARTITION: PartitionId = 1;
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
     intent: PurgeIntent,
     value: &PurgeRecord,
-) {
-    let is_deciding = context.settings.partition_id == DECIDING_PARTITION;
+) -> Verdict {
+    let is_deciding = context.settings.partition_id == DEPLOYMENT_PARTITION;
     match intent {
         // The command carries the purge's own number, so `catch_up` has deleted the data already.
         PurgeIntent::Distribute => distribute::receive(context, command, |context| {
@@ -36,14 +35,14 @@ pub(super) fn process(
             context.respond_accepted(NO_KEY, payload);
         }
         _ => {
-            let reason = format!(
-                "Expected PURGE or STATUS on partition '{DECIDING_PARTITION}', but got {} on partition '{}'",
+            return Err(invalid_argument(format!(
+                "Expected PURGE or STATUS on partition '{DEPLOYMENT_PARTITION}', but got {} on partition '{}'",
                 intent.name(),
                 context.settings.partition_id
-            );
-            context.reject(command, RejectionType::InvalidArgument, reason);
+            )));
         }
     }
+    Ok(())
 }
 
 /// Purges, unless this purge or a later one was done: the command is idempotent.
@@ -119,11 +118,8 @@ fn purge(context: &mut Context<'_>, key: Key, purge_id: u64) {
     let user_tasks = user_tasks.into_values().map(|request| ("UPDATE", request));
     for (intent, request) in results.chain(correlations).chain(user_tasks) {
         let reason = "Expected to finish the request, but the cluster was purged in the meantime";
-        let rejection = Rejection::new(RejectionType::NotFound, reason);
-        context.effect(Effect::Respond {
-            request,
-            response: Response::Rejected { intent, rejection },
-        });
+        let rejection = not_found(reason);
+        context.reject_request(request, intent, rejection);
     }
 }
 
@@ -143,23 +139,10 @@ pub(crate) fn catch_up(context: &mut Context<'_>, command: &Command) -> bool {
             | Payload::BusinessIdClaim(..)
             | Payload::CommandDistribution(..)
     );
-    if is_of_partition && is_outdated(context, command) {
+    if is_of_partition && distribute::is_outdated(context, command) {
         context.begin(command);
-        reject_outdated(context, command);
+        distribute::reject_outdated(context, command);
         return false;
     }
     true
-}
-
-/// Whether another partition sent this command before the last purge.
-pub(crate) fn is_outdated(context: &Context<'_>, command: &Command) -> bool {
-    command.purge_id < context.state.purge_id()
-}
-
-pub(crate) fn reject_outdated(context: &mut Context<'_>, command: &Command) {
-    let reason = format!(
-        "Expected a command that was sent after purge '{}', but it was sent before",
-        context.state.purge_id()
-    );
-    context.reject(command, RejectionType::InvalidState, reason);
 }

@@ -2,28 +2,32 @@
 //! ended; a decision requirements graph is gone at once, with its
 //! decisions, and so are forms and other files.
 
-use std::ops::ControlFlow;
-
+use skep_protocol::key::partition_of;
 use skep_protocol::{
     BatchOperationRecord, Command, DecisionIntent, DecisionRequirementsIntent,
-    DeployedResourceRecord, FormIntent, FormRecord, HistoryDeletionRecord, HistoryType, Key,
+    DefinitionDrainIntent as Intent, DefinitionDrainRecord, DeployedResourceRecord, FormIntent,
+    FormRecord, HistoryDeletionRecord, HistoryType, Key,
     MessageStartEventSubscriptionRecord as StartSubscription, NO_KEY, Payload, ProcessIntent,
-    RejectionType, ResourceDeletionIntent, ResourceDeletionRecord, ResourceIntent,
-    key::partition_of,
+    ResourceDeletionIntent, ResourceDeletionRecord, ResourceIntent,
 };
 
-use super::{batch_operation, definition_history, deployment, drain};
+use super::rejection::{Verdict, missing_target};
+use super::{batch_operation, deployment};
+use crate::behavior::{definition_history, distribute, drain};
 use crate::context::Context;
-use crate::decision_graphs::decisions_of;
-use crate::distribute;
-use crate::state::TenantName;
+use crate::state::{TenantName, decisions_of};
 
-pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &ResourceDeletionRecord) {
+pub(super) fn delete(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &ResourceDeletionRecord,
+) -> Verdict {
     if command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id {
-        return distribute::receive(context, command, |context| {
+        distribute::receive(context, command, |context| {
             delete_resource(context, value.resource_key, &value.start_subscriptions);
             delete_history(context, value);
         });
+        return Ok(());
     }
     let key = value.resource_key;
     let state = &context.state;
@@ -38,8 +42,7 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
     let is_file = is_graph || state.forms.contains(&key) || state.resources.contains(&key);
     // A definition that drains can be deleted again.
     if is_deployed.is_none() && !is_file && history_type.is_none() {
-        let reason = format!("Expected to delete resource but no resource found with key '{key}'");
-        return context.reject(command, RejectionType::NotFound, reason);
+        return Err(missing_target(command));
     }
     // The instances of a definition that drains are not known yet.
     let operation = value
@@ -72,12 +75,13 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
     let response = (deletion_key, event(ResourceDeletionIntent::Deleted));
     // An earlier version may be the latest now.
     let latest = process_id.filter(|_| context.partition_count() > 1);
-    let latest = latest.and_then(|id| context.latest_definition_key(&id));
+    let latest = latest.and_then(|id| context.state.latest_definition_key(&id));
     let start_subscriptions = deployment::start_subscriptions(context, latest);
     let delete = ResourceDeletionRecord { start_subscriptions, ..value };
     let delete = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, delete);
     distribute::to_all(context, deletion_key, &delete, response);
     drain::request(context, key);
+    Ok(())
 }
 
 fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
@@ -127,42 +131,37 @@ fn delete_definition(context: &mut Context<'_>, key: Key, starts: &[StartSubscri
     let Some(mut process) = process.filter(|it| context.state.is_deployed(it)) else { return };
     process.resource = bytes::Bytes::new();
     let id = TenantName::new(&process.tenant_id, &process.bpmn_process_id);
-    let was_latest = context.latest_definition_key(&id) == Some(key);
+    let was_latest = context.state.latest_definition_key(&id) == Some(key);
     if was_latest {
         deployment::close_start_events(context, key);
     }
     context.event(key, Payload::Process(ProcessIntent::Deleting, process.clone()));
-    if was_latest && let Some(previous) = context.latest_definition_key(&id) {
+    if was_latest && let Some(previous) = context.state.latest_definition_key(&id) {
         deployment::open_start_events(context, previous, starts, None);
     }
     context.forget_drained_definition(key);
 }
 
-impl Context<'_> {
-    /// Removes a definition that is being deleted when its last instance is gone.
-    pub(crate) fn forget_drained_definition(&mut self, key: Key) {
-        // Every completed instance comes here: the look at the others, which may have to pass many
-        // that ended since the last checkpoint, is only for definitions on their way out.
-        if self.is_alive(key) {
-            return;
+/// AWAIT from the deployment partition, or CONFIRM from another partition.
+pub(crate) fn receive_drain(
+    context: &mut Context<'_>,
+    command: &Command,
+    intent: Intent,
+    value: &DefinitionDrainRecord,
+) {
+    let (definition, own) = (value.process_definition_key, context.settings.partition_id);
+    distribute::receive(context, command, |context| {
+        if intent == Intent::Await {
+            // The deletion has come first, unless it was lost.
+            delete_resource(context, definition, &[]);
+            context.event(definition, drain::payload(Intent::Awaiting, definition, own));
+            drain::confirm_if_drained(context, definition);
+        } else if context.state.definition_drains.contains(&(definition, value.partition_id)) {
+            context.event(
+                definition,
+                drain::payload(Intent::Confirmed, definition, value.partition_id),
+            );
+            context.forget_drained_definition(definition);
         }
-        let Some(mut process) = self.state.processes.get(&key) else { return };
-        if self.state.is_deployed(&process) {
-            return;
-        }
-        let mut in_use = false;
-        let to = (key + 1, NO_KEY);
-        self.state.process_instances_by_definition.scan(&(key, NO_KEY), Some(&to), &mut |_, ()| {
-            in_use = true;
-            ControlFlow::Break(())
-        });
-        if in_use || drain::runs_elsewhere(self, key) {
-            return;
-        }
-        process.resource = bytes::Bytes::new();
-        self.event(key, Payload::Process(ProcessIntent::Deleted, process));
-        self.definitions.forget(key);
-        drain::confirm_if_drained(self, key);
-        definition_history::confirm_if_unused(self, key);
-    }
+    });
 }

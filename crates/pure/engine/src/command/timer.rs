@@ -3,71 +3,53 @@
 //! A client changes only one firing. A cycle keeps its schedule, and continues after the original due date (ADR 63).
 
 use bytes::Bytes;
-use skep_protocol::{
-    Command, Key, NO_KEY, Payload, Rejection, RejectionType, TimerIntent, TimerRecord,
-};
+use skep_protocol::{Command, Key, NO_KEY, Payload, Rejection, TimerIntent, TimerRecord};
 
-use crate::behavior::creation::NewInstance;
+use super::rejection::{Verdict, invalid_state, missing_target, not_found, unknown_command};
 use crate::context::Context;
+use crate::state::State;
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
     intent: TimerIntent,
     value: &TimerRecord,
-) {
-    let result = match intent {
+) -> Verdict {
+    let key = command.key;
+    let event = match intent {
         TimerIntent::Trigger => return trigger(context, command, value),
-        TimerIntent::Update => update(context, command.key, value),
-        TimerIntent::Fire => fire_now(context, command.key, value),
-        _ => return super::unknown(context, command, &command.payload),
+        TimerIntent::Update => {
+            let timer = pending(&context.state, command, value)?;
+            Payload::Timer(TimerIntent::Updated, reschedule(context, key, timer, value.due_date_ms))
+        }
+        TimerIntent::Fire => fire_now(context, command, value)?,
+        _ => return Err(unknown_command(command)),
     };
-    match result {
-        Ok(event) => context.respond_accepted(command.key, event),
-        Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
-    }
+    context.respond_accepted(key, event);
+    Ok(())
 }
 
-fn expected(intent: TimerIntent, key: Key) -> String {
-    format!("Expected to {} timer with key '{key}'", intent.name().to_lowercase())
-}
-
-/// The reason of a client's command whose key is unknown.
-pub(crate) fn not_found(intent: TimerIntent, key: Key) -> String {
-    format!(
-        "{}, but no such timer is pending. It may have fired or been canceled; each repetition of a cycle has a new key.",
-        expected(intent, key)
-    )
-}
-
-fn conflict(intent: TimerIntent, key: Key, cause: &str) -> Rejection {
-    Rejection::new(RejectionType::InvalidState, format!("{}, but {cause}", expected(intent, key)))
+fn conflict(command: &Command, cause: &str) -> Rejection {
+    let (verb, key) = (command.payload.intent_name().to_lowercase(), command.key);
+    invalid_state(format!("Expected to {verb} timer with key '{key}', but {cause}"))
 }
 
 /// The timer that a client's command names.
 fn pending(
-    context: &Context<'_>,
-    intent: TimerIntent,
-    key: Key,
+    state: &State,
+    command: &Command,
     value: &TimerRecord,
 ) -> Result<TimerRecord, Rejection> {
-    let Some(timer) = context.state.timers.get(&(value.element_instance_key, key)) else {
-        return Err(Rejection::new(RejectionType::NotFound, not_found(intent, key)));
-    };
+    let timer = state.timers.get(&(value.element_instance_key, command.key));
+    let timer = timer.ok_or_else(|| missing_target(command))?;
     if timer.incident_key != NO_KEY {
         let cause = format!(
             "its start event has no next due date. Resolve incident '{}' first.",
             timer.incident_key
         );
-        return Err(conflict(intent, key, &cause));
+        return Err(conflict(command, &cause));
     }
     Ok(timer)
-}
-
-fn update(context: &mut Context<'_>, key: Key, value: &TimerRecord) -> Result<Payload, Rejection> {
-    let timer = pending(context, TimerIntent::Update, key, value)?;
-    let timer = reschedule(context, key, timer, value.due_date_ms);
-    Ok(Payload::Timer(TimerIntent::Updated, timer))
 }
 
 /// Writes TIMER UPDATED.
@@ -87,12 +69,12 @@ fn reschedule(
 /// The response of a start event's timer has the key of the new instance.
 fn fire_now(
     context: &mut Context<'_>,
-    key: Key,
+    command: &Command,
     value: &TimerRecord,
 ) -> Result<Payload, Rejection> {
-    let mut timer = pending(context, TimerIntent::Fire, key, value)?;
+    let (key, mut timer) = (command.key, pending(&context.state, command, value)?);
     if let Some(cause) = obstacle(context, &timer) {
-        return Err(conflict(TimerIntent::Fire, key, &cause));
+        return Err(conflict(command, &cause));
     }
     // Readers of the log never see a timer fire before its due date.
     let now_ms = context.now_ms;
@@ -116,27 +98,31 @@ fn obstacle(context: &mut Context<'_>, timer: &TimerRecord) -> Option<String> {
         return Some(format!("process instance '{instance}' is suspended. Resume it first."));
     }
     let current = context.current(timer.element_instance_key);
-    let is_awaited = current.is_ok_and(|it| context.takes_trigger(&it, &timer.target_element_id));
+    let is_awaited =
+        current.is_ok_and(|it| it.takes_trigger(&context.state, &timer.target_element_id));
     (!is_awaited).then(|| "its element is ending, and no longer waits for it.".to_owned())
 }
 
-fn trigger(context: &mut Context<'_>, command: &Command, value: &TimerRecord) {
+fn trigger(context: &mut Context<'_>, command: &Command, value: &TimerRecord) -> Verdict {
     let id = (value.element_instance_key, command.key);
     let Some(timer) = context.state.timers.get(&id) else {
-        let reason = format!(
+        return Err(not_found(format!(
             "Expected to trigger timer with key '{}', but no such timer was found",
             command.key
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        )));
     };
     if timer.due_date_ms > context.now_ms {
-        let reason = format!("Expected timer with key '{}' to be due, but it is not", command.key);
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "Expected timer with key '{}' to be due, but it is not",
+            command.key
+        )));
     }
     if timer.incident_key != NO_KEY {
-        return context.retry_start_timer(command.key, &timer);
+        context.retry_start_timer(command.key, &timer);
+        return Ok(());
     }
     fire(context, command.key, timer);
+    Ok(())
 }
 
 /// Fires a timer that is due. Returns the process instance that it starts, if any.
@@ -146,7 +132,7 @@ fn fire(context: &mut Context<'_>, key: Key, mut timer: TimerRecord) -> Option<K
         timer.due_date_ms = original_ms;
     }
     // All times of a cycle during a suspension fire once, as one repetition.
-    let is_held = context.holds_firing_of(&timer);
+    let is_held = context.state.holds_firing_of(&timer);
     if is_held && timer.repetitions > 0 {
         timer.repetitions = timer.repetitions.saturating_add(1);
     }
@@ -158,23 +144,11 @@ fn fire(context: &mut Context<'_>, key: Key, mut timer: TimerRecord) -> Option<K
         }
     }
     if timer.element_instance_key == NO_KEY {
-        return start_instance(context, &timer);
+        let (definition, event) = (timer.process_definition_key, &timer.target_element_id);
+        return context.start_at(&timer.tenant_id, definition, event, Bytes::new());
     }
     if !is_held {
         context.trigger(timer.element_instance_key, &timer.target_element_id, Bytes::new());
     }
     None
-}
-
-fn start_instance(context: &mut Context<'_>, timer: &TimerRecord) -> Option<Key> {
-    // Earlier releases deleted tenants with start timers. The cycle goes on, in case the tenant is created again.
-    if context.state.is_tenant_deleted(&timer.tenant_id) {
-        return None;
-    }
-    let definition = context.definition(timer.process_definition_key)?;
-    let (start, _) = definition.process.find(&timer.target_element_id)?;
-    let key = context.next_key();
-    let new = NewInstance { start: Some((start, Bytes::new())), ..NewInstance::default() };
-    context.create_instance(key, &definition, new);
-    Some(key)
 }

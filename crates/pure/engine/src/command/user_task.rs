@@ -1,10 +1,12 @@
 //! Commands on one user task.
 
-use skep_protocol::{Command, Rejection, RejectionType, UserTaskIntent, UserTaskRecord};
+use skep_protocol::{Command, Rejection, UserTaskIntent, UserTaskRecord};
 
+use super::rejection::{
+    Verdict, check_variables, invalid_argument, invalid_state, missing_target, not_a_command,
+};
+use crate::behavior::user_task::{check_dates, check_task_precondition, copy_attributes};
 use crate::context::Context;
-use crate::document;
-use crate::element::{check_dates, copy_attributes};
 use crate::state::{UserTask, UserTaskState};
 
 pub(super) fn process(
@@ -12,37 +14,28 @@ pub(super) fn process(
     command: &Command,
     intent: UserTaskIntent,
     value: &UserTaskRecord,
-) {
+) -> Verdict {
     let key = command.key;
     let change = match intent {
         UserTaskIntent::Complete => complete,
         UserTaskIntent::Assign => assign,
         UserTaskIntent::Claim => claim,
         UserTaskIntent::Update => update,
-        _ => {
-            let reason = format!("Expected a command, but USER_TASK {} is not one", intent.name());
-            return context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        _ => return Err(not_a_command(command)),
     };
     let verb = intent.name().to_lowercase();
-    let Some(task) = context.state.user_tasks.get(&key) else {
-        let reason = format!(
-            "Expected to {verb} user task with key '{key}', but no such user task was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
+    let task = context.state.user_tasks.get(&key).ok_or_else(|| missing_target(command))?;
     if context.state.is_suspended(task.record.process_instance_key) {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to {verb} user task with key '{key}', but its process instance '{}' is suspended. Resume it first.",
             task.record.process_instance_key
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
     if !task.is(UserTaskState::Created) {
         let state = task.state_name();
-        let reason =
-            format!("Expected to {verb} user task with key '{key}', but it is in state '{state}'");
-        return context.reject(command, RejectionType::InvalidState, reason);
+        return Err(invalid_state(format!(
+            "Expected to {verb} user task with key '{key}', but it is in state '{state}'"
+        )));
     }
     if let Some(expected) =
         value.expected_assignee.as_ref().filter(|it| **it != task.record.assignee)
@@ -53,31 +46,16 @@ pub(super) fn process(
         } else {
             format!("assigned to '{expected}'")
         };
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected user task with key '{key}' to be {expected}, but its assignee has changed. Reload the task."
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
+        )));
     }
-    if let Err(rejection) = context.check_task_precondition(&task.record, value) {
-        return context.reject(command, rejection.kind, rejection.reason);
-    }
-    match change(&task, value) {
-        Ok((intent, next)) => {
-            // The answer waits for the listeners of the task.
-            context.await_user_task(key);
-            context.change_user_task(key, intent, next);
-        }
-        Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
-    }
-}
-
-impl Context<'_> {
-    /// Whoever sent the command hears of it when the listeners of the task have.
-    pub(super) fn await_user_task(&mut self, key: u64) {
-        if let Some(request) = self.request.take() {
-            self.waiting.user_tasks.insert(key, request);
-        }
-    }
+    check_task_precondition(&context.state, &task.record, value)?;
+    let (intent, next) = change(&task, value)?;
+    // The response waits for the listeners of the task.
+    await_user_task(context, key);
+    context.change_user_task(key, intent, next);
+    Ok(())
 }
 
 type Change = Result<(UserTaskIntent, UserTaskRecord), Rejection>;
@@ -92,10 +70,7 @@ fn with_action(task: &UserTask, value: &UserTaskRecord, default: &str) -> UserTa
 }
 
 fn complete(task: &UserTask, value: &UserTaskRecord) -> Change {
-    if !document::is_valid(&value.variables) {
-        let reason = "Expected the variables to be one MessagePack map, but they are not";
-        return Err(Rejection::new(RejectionType::InvalidArgument, reason));
-    }
+    check_variables(&value.variables)?;
     let (variables, precondition) = (value.variables.clone(), value.precondition.clone());
     let next = UserTaskRecord { variables, precondition, ..with_action(task, value, "complete") };
     Ok((UserTaskIntent::Completing, next))
@@ -111,15 +86,14 @@ fn assign(task: &UserTask, value: &UserTaskRecord) -> Change {
 fn claim(task: &UserTask, value: &UserTaskRecord) -> Change {
     let key = task.record.user_task_key;
     if value.assignee.is_empty() {
-        let reason =
-            format!("Expected to claim user task with key '{key}', but provided assignee is empty");
-        return Err(Rejection::new(RejectionType::InvalidState, reason));
+        return Err(invalid_state(format!(
+            "Expected to claim user task with key '{key}', but provided assignee is empty"
+        )));
     }
     if !task.record.assignee.is_empty() && task.record.assignee != value.assignee {
-        let reason = format!(
+        return Err(invalid_state(format!(
             "Expected to claim user task with key '{key}', but it has already been assigned"
-        );
-        return Err(Rejection::new(RejectionType::InvalidState, reason));
+        )));
     }
     let mut next = with_action(task, value, "claim");
     copy_attributes(&mut next, &["assignee".to_owned()], value);
@@ -127,9 +101,15 @@ fn claim(task: &UserTask, value: &UserTaskRecord) -> Change {
 }
 
 fn update(task: &UserTask, value: &UserTaskRecord) -> Change {
-    check_dates(&value.due_date, &value.follow_up_date)
-        .map_err(|reason| Rejection::new(RejectionType::InvalidArgument, reason))?;
+    check_dates(&value.due_date, &value.follow_up_date).map_err(invalid_argument)?;
     let mut next = with_action(task, value, "update");
     copy_attributes(&mut next, &value.changed_attributes, value);
     Ok((UserTaskIntent::Updating, next))
+}
+
+/// Defers the response until the task's listeners are done.
+pub(super) fn await_user_task(context: &mut Context<'_>, key: u64) {
+    if let Some(request) = context.request.take() {
+        context.waiting.user_tasks.insert(key, request);
+    }
 }

@@ -15,15 +15,17 @@ impl Engine {
     /// Estimated bytes of state in memory that no checkpoint holds yet.
     #[must_use]
     pub fn dirty_bytes(&self) -> usize {
-        self.state.recent_bytes()
+        self.partition.state.recent_bytes()
     }
 
     /// Freezes what changed since the last checkpoint; `None` while one is under way or nothing changed.
     pub fn begin_checkpoint(&mut self) -> Option<Arc<Checkpoint>> {
-        if self.checkpoint.is_some() || self.state.meta.last_position == self.stored_position {
+        if self.checkpoint.is_some()
+            || self.partition.state.meta.last_position == self.stored_position
+        {
             return None;
         }
-        let checkpoint = Arc::new(self.state.freeze());
+        let checkpoint = Arc::new(self.partition.state.freeze());
         self.checkpoint = Some(Arc::clone(&checkpoint));
         Some(checkpoint)
     }
@@ -34,7 +36,7 @@ impl Engine {
     /// When the backing cannot be read.
     pub fn end_checkpoint(&mut self) -> Result<(), BackingError> {
         if let Some(checkpoint) = self.checkpoint.take() {
-            self.state.thaw()?;
+            self.partition.state.thaw()?;
             self.stored_position = checkpoint.position();
         }
         Ok(())
@@ -45,7 +47,7 @@ impl Engine {
     pub fn abandon_checkpoint(&mut self) {
         if let Some(checkpoint) = self.checkpoint.take() {
             drop(checkpoint);
-            self.state.unfreeze();
+            self.partition.state.unfreeze();
         }
     }
 }

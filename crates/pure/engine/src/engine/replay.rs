@@ -60,27 +60,27 @@ impl Engine {
                 current = Some(Label::of(record));
                 self.replay_one(record, &mut batcher)
             });
-            batcher.flush(&mut self.state);
+            batcher.flush(&mut self.partition.state);
             replayed
         }));
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(false);
-        let replayed = match (self.state.take_failure(), replayed) {
+        let replayed = match (self.partition.state.take_failure(), replayed) {
             // A row that could not be read looks as if it were missing.
             (Some(failure), _) => Err(ReplayError(failure.to_string())),
             (None, Ok(replayed)) => replayed,
             (None, Err(panic)) => Err(unfit(current, &panic_message(panic.as_ref()))),
         };
         if replayed.is_ok() {
-            self.state.commit();
+            self.partition.state.commit();
         } else {
-            self.state.rollback();
+            self.partition.state.rollback();
         }
         replayed
     }
 
     fn replay_one(&mut self, record: &Record, batcher: &mut Batcher) -> Result<(), ReplayError> {
-        let last = self.state.meta.last_position;
+        let last = self.partition.state.meta.last_position;
         if record.position <= self.stored_position && record.position <= last {
             return Ok(());
         }
@@ -94,17 +94,19 @@ impl Engine {
         if record.record_type == RecordType::Event {
             self.forget_parsed(&record.payload);
         }
-        batcher.apply(&mut self.state, self.settings.partition_id, record);
+        batcher.apply(&mut self.partition.state, self.partition.settings.partition_id, record);
         Ok(())
     }
 
     fn forget_parsed(&mut self, payload: &Payload) {
         match payload {
-            Payload::Process(_, process) => self.definitions.forget(process.process_definition_key),
-            Payload::DecisionRequirements(_, graph) => {
-                self.definitions.graphs.forget(graph.decision_requirements_key);
+            Payload::Process(_, process) => {
+                self.partition.definitions.forget(process.process_definition_key)
             }
-            Payload::Purge(PurgeIntent::Purged, _) => self.definitions.clear(),
+            Payload::DecisionRequirements(_, graph) => {
+                self.partition.definitions.graphs.forget(graph.decision_requirements_key);
+            }
+            Payload::Purge(PurgeIntent::Purged, _) => self.partition.definitions.clear(),
             _ => {}
         }
     }

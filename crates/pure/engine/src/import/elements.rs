@@ -11,7 +11,7 @@ use skep_protocol::{
 use super::place::Role;
 use super::plan::Node;
 use super::{Checked, Installer};
-use crate::element::{AD_HOC_PATH, Current};
+use crate::model::current::{AD_HOC_PATH, Current};
 
 impl Installer<'_, '_> {
     pub(super) fn install_element(&mut self, node: &Node<'_>) -> Checked {

@@ -8,7 +8,9 @@ use super::place::Work;
 use super::plan::Node;
 use super::{Checked, Installer, check_name, sort_by_source_key};
 use crate::behavior::job::{JobProperties, headers};
-use crate::element::{Current, event_of, seen_by_listener, work_headers};
+use crate::behavior::user_task::seen_by_listener;
+use crate::model::current::Current;
+use crate::model::types::{event_of, work_headers};
 
 /// Whether a header has the key of a form, a resource or a user task. Such a key is valid in one cluster only, so the header
 /// is never exported, and an import regenerates it.
@@ -164,7 +166,7 @@ impl Installer<'_, '_> {
         let listeners: Vec<JobTask> = global(false).chain(modeled).chain(global(true)).collect();
         let index = given.listener_index.or_else(|| {
             let has_type = |listener: &JobTask| {
-                let job_type = self.context.evaluate_string(&listener.job_type, current.key);
+                let job_type = self.context.feel().string(&listener.job_type, current.key);
                 given.job_type.is_none() || job_type.ok() == given.job_type
             };
             let mut matches = (0..).zip(&listeners).filter(|(_, it)| has_type(it));

@@ -25,14 +25,14 @@ use skep_protocol::{
     ProcessInstanceImportRecord, ProcessInstanceIntent, Rejection, RejectionType,
 };
 
+use self::plan::{Node, Plan};
 use crate::context::Context;
-use crate::element::Current;
 use crate::limits::IMPORTED_FIRINGS_MAX;
+use crate::model::current::Current;
 use crate::state::TenantName;
-use crate::step::Step;
+use crate::state::step::Step;
 
 pub use jobs::has_local_key;
-use plan::{Node, Plan};
 
 /// The reason of a rejection continues "Expected to import the instance, but".
 type Checked<T = ()> = Result<T, Rejection>;

@@ -11,10 +11,10 @@ use skep_protocol::{MultiInstanceIntent, MultiInstanceRecord, Payload};
 
 use super::plan::Node;
 use super::{Checked, Installer};
-use crate::behavior::{expression, variables};
-use crate::document::{self, DEPTH_MAX};
 use crate::limits::TOKENS_MAX;
-use crate::step::Step;
+use crate::model::expression;
+use crate::state::step::Step;
+use crate::value::document::{self, DEPTH_MAX};
 
 /// The length of a well-formed list.
 fn length(list: &[u8]) -> Option<u32> {
@@ -88,7 +88,7 @@ impl Installer<'_, '_> {
         started: Option<u32>,
     ) -> Checked<Bytes> {
         self.note_derived("input collection", &node.element().id);
-        let evaluated = self.context.evaluate_list(&marker.input_collection, self.key(node));
+        let evaluated = self.context.feel().list(&marker.input_collection, self.key(node));
         let is_all_started = |count: &u32| started.is_none_or(|it| it == *count);
         // Items that have not started look like those that were added to the variable later.
         if let (Ok(list), None, Some(started)) = (&evaluated, count, started)
@@ -179,8 +179,7 @@ impl Installer<'_, '_> {
             (Some(_), Some(outputs)) => outputs.clone(),
             (Some(output), None) if completed > 0 => {
                 self.note_derived("output collection", &node.element().id);
-                let variable =
-                    variables::get(&self.context.state, self.key(node), &output.collection);
+                let variable = self.context.state.variable(self.key(node), &output.collection);
                 variable.map(|it| it.value).ok_or_else(|| {
                     node.invalid(format!(
                         "has completed instances, but neither outputs nor the local variable '{}'",
@@ -204,7 +203,7 @@ impl Installer<'_, '_> {
         };
         let (key, body_key) = (self.key(node), self.key(self.plan.node(body)));
         let mut missing = self.context.instance_variables(body_key, marker, node.loop_counter);
-        missing.retain(|(name, _)| variables::get(&self.context.state, key, name).is_none());
+        missing.retain(|(name, _)| self.context.state.variable(key, name).is_none());
         for (name, _) in &missing {
             self.note_derived(&format!("variable '{name}'"), &node.element().id);
         }

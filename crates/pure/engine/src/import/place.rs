@@ -6,7 +6,7 @@ use skep_bpmn::model::{
 };
 use skep_protocol::{ElementType, ProcessInstanceRecord};
 
-use crate::element::AD_HOC_PATH;
+use crate::model::current::AD_HOC_PATH;
 
 /// Which of the instances that an element can have it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

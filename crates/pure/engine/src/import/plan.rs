@@ -16,12 +16,12 @@ use skep_protocol::{ErrorType, Rejection, RejectionType};
 use super::place::{Event, Place, Role};
 use super::{Checked, invalid, rules};
 use crate::context::Context;
-use crate::definitions::Definition;
-use crate::document;
-use crate::element::LOOP_COUNTER;
+use crate::execution::multi_instance::LOOP_COUNTER;
 use crate::limits::{SCOPE_DEPTH_MAX, SUSPENDED_ELEMENTS_MAX};
-use crate::problem::Problem;
+use crate::model::definitions::Definition;
+use crate::model::problem::Problem;
 use crate::state::TenantName;
+use crate::value::document;
 
 pub(super) struct Plan<'a> {
     /// In the order of the hierarchy, which is never empty.
@@ -228,7 +228,7 @@ fn definition(
     }
     let name = TenantName::new(tenant_id, id);
     let key = match *version {
-        0 => context.latest_definition_key(&name),
+        0 => context.state.latest_definition_key(&name),
         version => context.state.process_versions.get(&(name, version)),
     };
     key.and_then(|key| context.definition(key)).ok_or_else(|| {

@@ -11,9 +11,8 @@ use skep_protocol::hierarchy::{ElementState, Process, Step, StepKind, TaskTransi
 use super::place::{Event, Relation, Role};
 use super::plan::{Node, Plan};
 use super::{Checked, check_name};
-use crate::behavior::creation::none_start;
-use crate::behavior::tree::way;
-use crate::element::{closed_between, startable};
+use crate::model::navigation::{closed_between, startable, way};
+use crate::model::start_events::none_start;
 
 pub(super) fn check(plan: &Plan<'_>, node: &Node<'_>) -> Checked {
     check_parts(node)?;

@@ -6,9 +6,9 @@ use skep_protocol::{ImportedKind, ListenerEvent, NO_KEY};
 
 use super::plan::Node;
 use super::{Checked, Installer, sort_by_source_key};
-use crate::element::event_of;
-use crate::problem::Problem;
-use crate::step::Step;
+use crate::model::problem::Problem;
+use crate::model::types::event_of;
+use crate::state::step::Step;
 
 impl Installer<'_, '_> {
     pub(super) fn install_incidents(&mut self) -> Checked {

@@ -16,9 +16,9 @@ use super::place::{Event, Relation};
 use super::plan::Node;
 use super::{Checked, Installer, check_name, invalid, sort_by_source_key};
 use crate::context::Context;
-use crate::element::Current;
 use crate::limits::IMPORTED_FIRINGS_MAX;
-use crate::problem::{Outcome, Problem};
+use crate::model::current::Current;
+use crate::model::problem::{Outcome, Problem};
 
 /// A subscription that is to be opened.
 struct Open<'a> {
@@ -153,11 +153,11 @@ impl Installer<'_, '_> {
     ) -> Checked {
         let scope_key = name_scope(current, &open.event);
         let name = self.name(open, "message name", &given.name, |it| {
-            it.evaluate_string(&message.name, scope_key)
+            it.feel().string(&message.name, scope_key)
         })?;
         let correlation_key = self.name(open, "correlation key", &given.correlation_key, |it| {
             let expression = message.correlation_key.as_ref();
-            expression.map_or(Ok(String::new()), |key| it.evaluate_correlation_key(key, scope_key))
+            expression.map_or(Ok(String::new()), |key| it.feel().correlation_key(key, scope_key))
         })?;
         if !names.insert((current.key, name.clone())) {
             return Err(open
@@ -174,7 +174,7 @@ impl Installer<'_, '_> {
         let id = open.event.id;
         if open.given.is_none() {
             self.note_derived("subscription", id);
-            let holds = || self.context.evaluate_boolean(&event.condition, current.key) == Ok(true);
+            let holds = || self.context.feel().boolean(&event.condition, current.key) == Ok(true);
             if open.event.interrupting && holds() {
                 self.warnings.insert(format!(
                     "the condition of '{id}' holds, but it fires only at the next change of its variables"
@@ -276,7 +276,7 @@ impl Installer<'_, '_> {
                     "has timers with more than {IMPORTED_FIRINGS_MAX} firings; give the due date of '{id}'"
                 ))
             })?;
-            let text = self.context.evaluate_temporal_text(&event.value, key.into(), since_ms);
+            let text = self.context.feel().temporal_text(&event.value, key.into(), since_ms);
             let cycle = Cycle::parse(&text.map_err(failed)?)
                 .map_err(|error| node.invalid(format!("has an invalid timer '{id}': {error}")))?;
             let zone = TimeZone::UTC;

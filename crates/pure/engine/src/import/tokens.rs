@@ -7,10 +7,10 @@ use skep_protocol::{Payload, ProcessInstanceIntent};
 
 use super::plan::Node;
 use super::{Checked, Installer};
-use crate::behavior::flow::token;
-use crate::element::leading_to;
+use crate::execution::flow::token;
 use crate::limits::SUSPENDED_ELEMENTS_MAX;
-use crate::step::Step;
+use crate::model::navigation::leading_to;
+use crate::state::step::Step;
 
 /// The tokens at one gateway.
 #[derive(Default)]

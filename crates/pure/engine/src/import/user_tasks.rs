@@ -8,7 +8,7 @@ use skep_protocol::{
 
 use super::plan::Node;
 use super::{Checked, Installer, check_name, sort_by_source_key};
-use crate::element::{PRIORITY_MAX, check_dates, date_for_clients};
+use crate::behavior::user_task::{PRIORITY_MAX, check_dates, date_for_clients};
 use crate::state::DefinitionKind;
 
 /// The model of a node that has a user task, given or not.

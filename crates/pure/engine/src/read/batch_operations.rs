@@ -109,7 +109,7 @@ impl Entity for BatchOperation {
     }
 
     /// There are few: all are completed to be compared.
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match BatchOperationField::try_from(field) {
             Ok(BatchOperationField::BatchOperationKey) => IndexHint::Key,
             _ => IndexHint::Added,

@@ -82,7 +82,7 @@ impl Entity for BufferedMessage {
         rights.has_tenant(&stored.tenant_id) && rights.allows(READ_MESSAGE, &stored.name)
     }
 
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match BufferedMessageField::try_from(field) {
             Ok(BufferedMessageField::MessageKey) => IndexHint::Key,
             Ok(

@@ -2,10 +2,11 @@
 
 use prost::Message;
 use skep_bpmn::model::{Form, Value};
-use skep_protocol::{FormRecord, Key};
+use skep_protocol::{DeployedResourceRecord, FormRecord, Key};
 
+use super::access::{READ_DEFINITION, READ_RESOURCE};
 use super::lookup::Lookup;
-use crate::state::{DefinitionKind, State, TenantName};
+use crate::state::{DefinitionKind, TenantName};
 
 /// A form, whatever its version.
 #[derive(Clone, PartialEq, Message)]
@@ -18,9 +19,22 @@ pub struct FormId {
     pub form_id: String,
 }
 
-/// Without a key when there is none.
-pub(super) fn latest_form(state: &State, id: &FormId) -> FormRecord {
-    state.latest_form(&TenantName::new(&id.tenant_id, &id.form_id)).unwrap_or_default()
+/// The result has no key if there is no such form.
+pub(super) fn latest_form(lookup: &mut Lookup<'_>, id: &FormId) -> FormRecord {
+    let is_permitted = lookup.permits(READ_RESOURCE, &id.tenant_id, &id.form_id);
+    let form = lookup.state.latest_form(&TenantName::new(&id.tenant_id, &id.form_id));
+    form.filter(|_| is_permitted).unwrap_or_default()
+}
+
+pub(super) fn form(lookup: &mut Lookup<'_>, key: &Key) -> FormRecord {
+    let form = lookup.state.forms.get(key);
+    form.filter(|it| lookup.permits(READ_RESOURCE, &it.tenant_id, &it.form_id)).unwrap_or_default()
+}
+
+pub(super) fn resource(lookup: &mut Lookup<'_>, key: &Key) -> DeployedResourceRecord {
+    let file = lookup.state.resources.get(key);
+    file.filter(|it| lookup.permits(READ_RESOURCE, &it.tenant_id, &it.resource_id))
+        .unwrap_or_default()
 }
 
 /// What people fill in to start a process.
@@ -38,10 +52,11 @@ pub struct StartForm {
 }
 
 /// The form of the start event of a process.
-pub(super) fn start_form(lookup: &mut Lookup<'_>, process_definition_key: Key) -> StartForm {
-    let Some(definition) = lookup.definition(process_definition_key) else {
-        return StartForm::default();
-    };
+pub(super) fn start_form(lookup: &mut Lookup<'_>, &process_definition_key: &Key) -> StartForm {
+    let definition = lookup.definition(process_definition_key);
+    let definition =
+        definition.filter(|it| lookup.permits(READ_DEFINITION, &it.tenant_id, &it.process.id));
+    let Some(definition) = definition else { return StartForm::default() };
     let Some(Form::Deployed { id: Value::Static(id), binding }) = &definition.process.start_form
     else {
         return StartForm { process_definition_key, ..StartForm::default() };

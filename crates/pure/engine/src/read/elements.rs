@@ -99,7 +99,7 @@ impl Entity for Element {
         &state.element_instances
     }
 
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match ElementField::try_from(field) {
             Ok(ElementField::ElementInstanceKey) => IndexHint::Key,
             Ok(ElementField::ProcessInstanceKey) => IndexHint::Instance,

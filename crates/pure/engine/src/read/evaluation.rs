@@ -9,11 +9,11 @@ use skep_bpmn::secrets::{ROOT, names_in};
 use skep_feel::{Environment, Expression, Value, Variables};
 use skep_protocol::{ErrorType, Key, NO_KEY};
 
-use crate::behavior::expression::{Evaluating, ScopeVariables, encode, evaluate};
-use crate::behavior::secrets::{Tracing, reads_root};
-use crate::document;
+use super::lookup::Lookup;
 use crate::limits::DOCUMENT_BYTES_MAX;
-use crate::state::State;
+use crate::model::expression::{Evaluating, ScopeVariables, encode, evaluate};
+use crate::model::secrets::{Tracing, reads_root};
+use crate::value::document;
 
 /// An expression to evaluate. One takes up to the budget of any expression, and nothing of it is kept.
 #[derive(Clone, PartialEq, Message)]
@@ -73,10 +73,11 @@ impl Variables for Seen<'_> {
     }
 }
 
-pub(super) fn run(state: &State, evaluation: &Evaluation) -> Evaluated {
-    let scope_key = evaluation.scope_key;
+pub(super) fn run(lookup: &mut Lookup<'_>, evaluation: &Evaluation) -> Evaluated {
+    let (state, scope_key) = (lookup.state, evaluation.scope_key);
     let mut evaluated = Evaluated {
-        has_scope: scope_key == NO_KEY || state.element_instances.contains(&scope_key),
+        has_scope: scope_key == NO_KEY
+            || state.element_instances.contains(&scope_key) && lookup.permits_scope(scope_key),
         ..Evaluated::default()
     };
     if !evaluated.has_scope {

@@ -1,11 +1,11 @@
 //! Searches in the task listeners of all processes.
 
-use std::ops::ControlFlow;
-
 use prost::Message;
 use skep_protocol::GlobalListenerRecord;
+use skep_protocol::access::Ids;
 use skep_search::{Cell, Row, Search};
 
+use super::access::READ_LISTENER;
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
 
@@ -58,19 +58,15 @@ impl Listeners {
 
     /// Goes on for a slice; gives the page when it is complete.
     pub(super) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<Page<GlobalListener>> {
+        lookup.is_forbidden = lookup.rights.is_some_and(|it| *it.ids(READ_LISTENER) != Ids::All);
         let Some(first) = self.next.take() else { return self.draft.complete(lookup, |_, _| {}) };
         let state = lookup.state;
-        state.global_listeners.scan(&first, None, &mut |id, listener| {
-            if lookup.is_over() {
-                self.next = Some(id.clone());
-                return ControlFlow::Break(());
-            }
+        self.next = lookup.scan(&state.global_listeners, &first, None, |lookup, _, listener| {
             lookup.spend(1);
             let listener = GlobalListener { record: listener.clone() };
             if self.draft.search.matches(&listener) {
                 self.draft.offer(&listener, || listener.clone());
             }
-            ControlFlow::Continue(())
         });
         if self.next.is_none() {
             self.draft.finish();

@@ -81,7 +81,7 @@ impl Entity for Incident {
         &state.incidents
     }
 
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match IncidentField::try_from(field) {
             Ok(IncidentField::IncidentKey) => IndexHint::Key,
             Ok(IncidentField::ProcessInstanceKey) => IndexHint::Instance,

@@ -1,7 +1,6 @@
 //! Job limits, with the counts of a partition's jobs under them.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use prost::Message;
 use skep_protocol::JobLimitRecord;
@@ -106,14 +105,9 @@ impl Scan {
             }
         };
         let to = only.map(|name| first_pool(&name_after(&name), ""));
-        state.job_pools.scan(&from, to.as_ref(), &mut |key, pool| {
-            if lookup.is_over() {
-                self.next = Some(key.clone());
-                return ControlFlow::Break(());
-            }
+        self.next = lookup.scan(&state.job_pools, &from, to.as_ref(), |lookup, key, pool| {
             lookup.spend(1);
             self.count(key, pool);
-            ControlFlow::Continue(())
         });
         self.next.is_none().then(|| JobLimitUsages {
             limits: std::mem::take(&mut self.limits).into_values().collect(),

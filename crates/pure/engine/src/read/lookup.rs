@@ -1,19 +1,25 @@
-//! What rows are completed with, and how long that takes.
+//! One slice of a query: its access to the state and the models, and its budget.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use skep_protocol::access::Rights;
+use skep_protocol::access::{Permission, Rights};
 use skep_protocol::{Key, NO_KEY};
 
-use crate::definitions::{Definition, Definitions};
-use crate::state::State;
+use super::access::READ_INSTANCE;
+use crate::context::{Partition, Waiting};
+use crate::model::definitions::{Definition, Definitions};
+use crate::state::{Rows, State, TableKey};
 
-/// A slice of a reading: what it reads from, and what it has done.
+/// One slice of a query.
 pub(super) struct Lookup<'a> {
     pub(super) state: &'a State,
+    pub(super) waiting: &'a Waiting,
     definitions: &'a mut Definitions,
     /// `None` if the query is unrestricted.
     pub(super) rights: Option<&'a Rights>,
+    /// The caller lacks a permission, so the result is withheld.
+    pub(super) is_forbidden: bool,
     /// Work so far, in looks at a row.
     spent: usize,
     rows_max: usize,
@@ -21,15 +27,32 @@ pub(super) struct Lookup<'a> {
 
 impl<'a> Lookup<'a> {
     pub(super) fn new(
-        state: &'a State,
-        definitions: &'a mut Definitions,
+        partition: &'a mut Partition,
         rights: Option<&'a Rights>,
         rows_max: usize,
     ) -> Self {
-        Self { state, definitions, rights, spent: 0, rows_max }
+        let Partition { state, definitions, waiting, .. } = partition;
+        Self { state, waiting, definitions, rights, is_forbidden: false, spent: 0, rows_max }
     }
 
-    /// So much was done.
+    /// Whether the caller may read an entity. One of another tenant counts as missing; a lacking permission forbids the
+    /// query.
+    pub(super) fn permits(&mut self, permission: Permission, tenant_id: &str, id: &str) -> bool {
+        let Some(rights) = self.rights else { return true };
+        let is_member = rights.has_tenant(tenant_id);
+        self.is_forbidden |= is_member && !rights.allows(permission, id);
+        is_member && !self.is_forbidden
+    }
+
+    /// The same for the process instance of an element. A missing element is permitted.
+    pub(super) fn permits_scope(&mut self, key: Key) -> bool {
+        let scope = self.rights.and_then(|_| self.state.element_instances.get(&key));
+        scope.is_none_or(|it| {
+            self.permits(READ_INSTANCE, &it.record.tenant_id, &it.record.bpmn_process_id)
+        })
+    }
+
+    /// Charges work, in rows.
     pub(super) fn spend(&mut self, rows: usize) {
         self.spent = self.spent.saturating_add(rows);
     }
@@ -75,5 +98,25 @@ impl<'a> Lookup<'a> {
             NO_KEY => self.state.root_process_instance_key(process_instance_key),
             root => root,
         }
+    }
+
+    /// Visits the rows in `from..to` until the slice is over. Returns the key at which the next slice resumes.
+    pub(super) fn scan<K: TableKey, V>(
+        &mut self,
+        table: &impl Rows<K, V>,
+        from: &K,
+        to: Option<&K>,
+        mut visit: impl FnMut(&mut Self, &K, &V),
+    ) -> Option<K> {
+        let mut next = None;
+        table.scan(from, to, &mut |key, row| {
+            if self.is_over() {
+                next = Some(key.clone());
+                return ControlFlow::Break(());
+            }
+            visit(self, key, row);
+            ControlFlow::Continue(())
+        });
+        next
     }
 }

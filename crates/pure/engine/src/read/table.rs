@@ -7,15 +7,13 @@ use std::ops::ControlFlow;
 use prost::Message;
 use skep_protocol::access::Rights;
 use skep_protocol::{Key, NO_KEY};
+use skep_search::{Cell, Condition, Kind, Row, Search, Test};
 
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
 use super::walk::Walk;
-use crate::behavior::variables;
 use crate::limits::LIKE_BYTES_PER_ROW;
 use crate::state::{ElementInstance, Rows, State, TableValue};
-use skep_search::{Cell, Kind};
-use skep_search::{Condition, Row, Search, Test};
 
 /// Rows of a table that can be searched, as they are found.
 pub(super) trait Entity: Row + Message + Default + Debug + Clone {
@@ -29,7 +27,7 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
     fn is_readable(stored: &Self::Stored, rights: &Rights) -> bool;
 
     /// What a field says about the place of a row.
-    fn tells(field: i32) -> IndexHint;
+    fn index_hint(field: i32) -> IndexHint;
 
     /// What a row holds in a field that is not [`IndexHint::Added`].
     fn stored_cell(key: Key, stored: &Self::Stored, field: i32) -> Cell<'_>;
@@ -93,7 +91,7 @@ struct Seen<'a, T: Entity>(Key, &'a T::Stored);
 
 impl<T: Entity> Row for Seen<'_, T> {
     fn cell(&self, field: i32) -> Cell<'_> {
-        match T::tells(field) {
+        match T::index_hint(field) {
             IndexHint::Added => Cell::Missing,
             _ => T::stored_cell(self.0, self.1, field),
         }
@@ -130,10 +128,10 @@ impl<T: Entity> Searching<T> {
         let by_key = search
             .order
             .first()
-            .is_some_and(|first| T::tells(first.field) == IndexHint::Key && !first.descending);
+            .is_some_and(|first| T::index_hint(first.field) == IndexHint::Key && !first.descending);
         let in_order = by_key && matches!(source, Source::Table { .. });
         let needs_complete =
-            T::IS_PART || search.fields().any(|field| T::tells(field) == IndexHint::Added);
+            T::IS_PART || search.fields().any(|field| T::index_hint(field) == IndexHint::Added);
         Self {
             source,
             draft: Draft::new(search, in_order),
@@ -217,7 +215,8 @@ impl<T: Entity> Searching<T> {
         if lookup.rights.is_some_and(|rights| !T::is_readable(stored, rights)) {
             return;
         }
-        let mut told = search.conditions.iter().filter(|it| T::tells(it.field) != IndexHint::Added);
+        let mut told =
+            search.conditions.iter().filter(|it| T::index_hint(it.field) != IndexHint::Added);
         if !T::is_one(stored) || !told.all(|condition| condition.holds(row.cell(condition.field))) {
             return;
         }
@@ -248,7 +247,7 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
         return condition.holds(row.cell(condition.field));
     }
     let is_match = condition.variable_names().any(|name| {
-        let Some(variable) = variables::get(lookup.state, row.scope(condition.field), name) else {
+        let Some(variable) = lookup.state.variable(row.scope(condition.field), name) else {
             return false;
         };
         let value = skep_feel::Value::from_msgpack_shared(variable.value)
@@ -271,7 +270,7 @@ pub(super) fn work(search: &Search, row: &impl Row) -> usize {
 fn source<T: Entity>(search: &Search) -> Source {
     let (mut first, mut end) = (NO_KEY, None);
     for condition in search.conditions.iter().filter(|condition| condition.test() == Test::In) {
-        match (T::tells(condition.field), T::OF_ELEMENT) {
+        match (T::index_hint(condition.field), T::OF_ELEMENT) {
             (IndexHint::Key, _) => {
                 first = first.max(keys(condition).min().unwrap_or_default());
                 let last = keys(condition).max().map_or(NO_KEY, |last| last.saturating_add(1));

@@ -144,7 +144,7 @@ impl Entity for UserTask {
         &state.user_tasks
     }
 
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match UserTaskField::try_from(field) {
             Ok(UserTaskField::UserTaskKey) => IndexHint::Key,
             Ok(UserTaskField::ProcessInstanceKey) => IndexHint::Instance,

@@ -6,6 +6,7 @@ use prost::Message;
 use skep_bpmn::model::EventDefinition;
 use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, ProcessInstanceRecord};
+use skep_search::{Cell, Row};
 
 use super::access::may_read;
 use super::joins::joins_of;
@@ -13,10 +14,8 @@ use super::lookup::Lookup;
 use super::table::{Entity, IndexHint};
 use super::waits::{Wait, WaitKind, waits_of};
 use super::walk::Walk;
-use crate::element::types;
+use crate::model::types;
 use crate::state::{ElementInstance, Rows, State};
-use skep_search::Cell;
-use skep_search::Row;
 
 /// Fields of a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -92,7 +91,7 @@ impl Entity for WaitState {
         &state.element_instances
     }
 
-    fn tells(field: i32) -> IndexHint {
+    fn index_hint(field: i32) -> IndexHint {
         match WaitStateField::try_from(field) {
             Ok(WaitStateField::ElementInstanceKey) => IndexHint::Key,
             Ok(WaitStateField::ProcessInstanceKey) => IndexHint::Instance,
@@ -173,17 +172,25 @@ pub struct WaitCounts {
 
 /// The counting of those, under way.
 pub(super) struct Counting {
+    process_instance_key: Key,
     walk: Walk,
     counts: BTreeMap<String, u64>,
 }
 
 impl Counting {
     pub(super) fn new(process_instance_key: Key) -> Self {
-        Self { walk: Walk::through([process_instance_key]), counts: BTreeMap::new() }
+        Self {
+            process_instance_key,
+            walk: Walk::through([process_instance_key]),
+            counts: BTreeMap::new(),
+        }
     }
 
     /// Goes on for a slice; gives the counts when they are complete.
     pub(super) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<WaitCounts> {
+        if !lookup.permits_scope(self.process_instance_key) {
+            return Some(WaitCounts::default());
+        }
         let elements = self.walk.next(lookup.state, lookup.left());
         if elements.is_empty() {
             let counts = std::mem::take(&mut self.counts).into_iter();

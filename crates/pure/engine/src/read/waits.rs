@@ -1,11 +1,9 @@
 //! What element instances wait for.
 
-use std::ops::ControlFlow;
-
 use prost::Message;
 use skep_protocol::{JobKind, Key, ListenerEvent, NO_KEY};
 
-use crate::state::State;
+use crate::state::{Rows, State};
 
 /// What can be waited for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -126,10 +124,7 @@ pub(super) fn waits_of(state: &State, key: Key) -> Vec<Wait> {
     if called_instance_key != NO_KEY {
         waits.push(Wait { key: called_instance_key, ..Wait::of(WaitKind::Process) });
     }
-    let next = key.saturating_add(1);
-    let messages = &state.process_message_subscriptions;
-    let (from, to) = ((key, String::new()), (next, String::new()));
-    messages.scan(&from, Some(&to), &mut |_, subscription| {
+    state.process_message_subscriptions.under(key).for_each(|_, subscription| {
         let record = &subscription.record;
         waits.push(Wait {
             name: record.message_name.clone(),
@@ -137,18 +132,16 @@ pub(super) fn waits_of(state: &State, key: Key) -> Vec<Wait> {
             element_id: record.element_id.clone(),
             ..Wait::of(WaitKind::Message)
         });
-        ControlFlow::Continue(())
     });
-    state.timers.scan(&(key, NO_KEY), Some(&(next, NO_KEY)), &mut |_, timer| {
+    state.timers.under(key).for_each(|_, timer| {
         waits.push(Wait {
             due_ms: timer.due_date_ms,
             repetitions: timer.repetitions,
             element_id: timer.target_element_id.clone(),
             ..Wait::of(WaitKind::Timer)
-        });
-        ControlFlow::Continue(())
+        })
     });
-    state.signals_awaited.scan(&(key, NO_KEY), Some(&(next, NO_KEY)), &mut |id, name| {
+    state.signals_awaited.under(key).for_each(|id, name| {
         let subscription = (name.clone(), id.1);
         let element_id =
             state.signal_subscriptions.read(&subscription, |it| it.catch_event_id.clone());
@@ -157,15 +150,12 @@ pub(super) fn waits_of(state: &State, key: Key) -> Vec<Wait> {
             element_id: element_id.unwrap_or_default(),
             ..Wait::of(WaitKind::Signal)
         });
-        ControlFlow::Continue(())
     });
-    let (from, to) = ((process_instance_key, NO_KEY), (process_instance_key + 1, NO_KEY));
-    state.conditional_subscriptions.scan(&from, Some(&to), &mut |_, record| {
+    state.conditional_subscriptions.under(process_instance_key).for_each(|_, record| {
         if record.element_instance_key == key {
             let (name, element_id) = (record.condition.clone(), record.catch_event_id.clone());
             waits.push(Wait { name, element_id, ..Wait::of(WaitKind::Condition) });
         }
-        ControlFlow::Continue(())
     });
     waits
 }

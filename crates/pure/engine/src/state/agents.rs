@@ -1,10 +1,8 @@
 //! Agent instances and their conversations, until their process instance ends.
 
-use std::ops::ControlFlow;
+use skep_protocol::{AgentHistoryRecord, AgentInstanceRecord, Key};
 
-use skep_protocol::{AgentHistoryRecord, AgentInstanceRecord, Key, NO_KEY};
-
-use super::{State, Table};
+use super::{Rows, State};
 
 /// An agent instance.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -27,16 +25,6 @@ pub(crate) struct AgentInstance {
     pub(crate) pending: u64,
 }
 
-/// The second parts of the keys that begin with `first`, at most so many.
-pub(crate) fn keys_below(table: &Table<(Key, Key), ()>, first: Key, count_max: usize) -> Vec<Key> {
-    let mut keys = Vec::new();
-    table.scan(&(first, NO_KEY), Some(&(first + 1, NO_KEY)), &mut |(_, key), ()| {
-        keys.push(*key);
-        if keys.len() < count_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    });
-    keys
-}
-
 impl State {
     /// The oldest pending history items of a job, at most so many, without their content.
     pub(crate) fn pending_history(
@@ -44,13 +32,7 @@ impl State {
         job_key: Key,
         count_max: usize,
     ) -> Vec<AgentHistoryRecord> {
-        let mut items = Vec::new();
-        let (from, to) = ((job_key, NO_KEY), (job_key + 1, NO_KEY));
-        self.agent_history_pending.scan(&from, Some(&to), &mut |_, item| {
-            items.push(item.clone());
-            if items.len() < count_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        items
+        self.agent_history_pending.under(job_key).take(count_max).map(|_, item| item.clone())
     }
 
     /// The agent definition of an element in a process definition.

@@ -27,7 +27,7 @@ impl State {
     }
 
     fn with_children<R>(&self, scope_key: Key, read: impl FnOnce(&Index) -> R) -> R {
-        let mut indexes = self.child_indexes.borrow_mut();
+        let mut indexes = self.caches.child_indexes.borrow_mut();
         if let Some(index) = indexes.get(&scope_key) {
             return read(index);
         }
@@ -48,14 +48,14 @@ impl State {
 
     /// Adds an element instance to the index of its scope, if that has one.
     pub(crate) fn index_child(&mut self, key: Key, record: &ProcessInstanceRecord) {
-        if let Some(index) = self.child_indexes.get_mut().get_mut(&record.flow_scope_key) {
+        if let Some(index) = self.caches.child_indexes.get_mut().get_mut(&record.flow_scope_key) {
             index.entry(record.element_id.clone()).or_default().insert(key);
         }
     }
 
     /// Removes it, and the index with the last child.
     pub(crate) fn unindex_child(&mut self, key: Key, record: &ProcessInstanceRecord) {
-        let indexes = self.child_indexes.get_mut();
+        let indexes = self.caches.child_indexes.get_mut();
         let Some(index) = indexes.get_mut(&record.flow_scope_key) else { return };
         if index
             .get_mut(&record.element_id)

@@ -1,10 +1,8 @@
 //! Claims on business ids, on both partitions. `command/claim.rs` describes the protocol.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{BusinessIdClaimIntent as Intent, BusinessIdClaimRecord, Key, NO_KEY};
 
-use super::{MessageLock, State, TenantName};
+use super::{MessageLock, Rows, State, TenantName};
 
 /// One side of a claim.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -72,25 +70,17 @@ impl Claim {
 impl State {
     /// The open claims of a message or a process instance.
     pub(crate) fn claims_of(&self, owner: Key) -> Vec<Claim> {
-        let mut keys = Vec::new();
-        if !self.claims_by_owner.is_unused() {
-            let (from, to) = ((owner, NO_KEY), (owner + 1, NO_KEY));
-            self.claims_by_owner.scan(&from, Some(&to), &mut |(_, key), ()| {
-                keys.push(*key);
-                ControlFlow::Continue(())
-            });
+        if self.claims_by_owner.is_unused() {
+            return Vec::new();
         }
-        keys.iter().filter_map(|key| self.claims.get(key)).collect()
+        self.claims_by_owner.under(owner).filter_map(|(_, key), ()| self.claims.get(key))
     }
 
     /// The claim that has waited longest for an id of this partition.
     pub(crate) fn first_queued_claim(&self, (process, id): &(TenantName, String)) -> Option<Claim> {
         let bound = |since_ms: i64| (process.clone(), id.clone(), since_ms, NO_KEY);
-        let mut first = None;
-        self.claims_queued.scan(&bound(i64::MIN), Some(&bound(i64::MAX)), &mut |(.., key), ()| {
-            first = Some(*key);
-            ControlFlow::Break(())
-        });
-        self.claims.get(&first?)
+        let (.., first) =
+            self.claims_queued.between(bound(i64::MIN), bound(i64::MAX)).first_key()?;
+        self.claims.get(&first)
     }
 }

@@ -10,7 +10,7 @@ use skep_protocol::{ClusterVariableRecord, tenant_or_default};
 
 use super::State;
 use crate::limits::CLUSTER_VARIABLE_TENANTS_CACHED;
-use crate::secret_mask::mask_all;
+use crate::value::secret_mask::mask_all;
 
 /// The FEEL variable that has the cluster variables.
 pub(crate) const CLUSTER_VARIABLES_ROOT: &str = skep_bpmn::secrets::ROOT;
@@ -58,7 +58,7 @@ impl State {
     pub(crate) fn put_cluster_variable(&mut self, record: &ClusterVariableRecord) {
         self.remove_cluster_variable(record);
         self.cluster_variables.insert(key_of(record), record.clone());
-        if let Some((count, bytes)) = &mut self.cluster_variable_cache.get_mut().totals
+        if let Some((count, bytes)) = &mut self.caches.cluster_variables.get_mut().totals
             && !record.is_connector_state()
         {
             *count += 1;
@@ -73,12 +73,12 @@ impl State {
             }
             return;
         }
-        let mut totals = self.cluster_variable_cache.take().totals;
+        let mut totals = self.caches.cluster_variables.take().totals;
         if let Some(stored) = self.cluster_variable(record) {
             self.cluster_variables.remove(&key_of(record));
             totals = totals.map(|(count, bytes)| (count - 1, bytes - stored.encoded_len()));
         }
-        self.cluster_variable_cache.get_mut().totals = totals;
+        self.caches.cluster_variables.get_mut().totals = totals;
     }
 
     /// Visits the variables of all scopes. It seeks past the connector state, which has no limit.
@@ -98,7 +98,7 @@ impl State {
 
     /// The number of cluster variables, and their bytes.
     pub(crate) fn cluster_variable_totals(&self) -> (usize, usize) {
-        *self.cluster_variable_cache.borrow_mut().totals.get_or_insert_with(|| {
+        *self.caches.cluster_variables.borrow_mut().totals.get_or_insert_with(|| {
             let (mut count, mut bytes) = (0, 0);
             self.each_cluster_variable(|record| {
                 count += 1;
@@ -136,7 +136,7 @@ impl State {
             Arc::new(names)
         };
         let names = Arc::clone(
-            self.cluster_variable_cache.borrow_mut().secret_names.get_or_insert_with(collect),
+            self.caches.cluster_variables.borrow_mut().secret_names.get_or_insert_with(collect),
         );
         if names.is_empty() {
             return None;
@@ -146,7 +146,7 @@ impl State {
 
     fn cluster_root(&self, tenant_id: Option<String>, is_masked: bool) -> Option<Value> {
         let id = (tenant_id, is_masked);
-        let mut cache = self.cluster_variable_cache.borrow_mut();
+        let mut cache = self.caches.cluster_variables.borrow_mut();
         if let Some(root) = cache.roots.get(&id) {
             return root.clone();
         }

@@ -1,11 +1,10 @@
 //! Lookups of compensation subscriptions. Instances with many have an index in memory, which is derived on first use.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use skep_protocol::{CompensationSubscriptionRecord, Key, NO_KEY};
 
-use super::State;
+use super::{Rows, State};
 use crate::limits::COMPENSATIONS_INDEXED_FROM;
 
 /// A query for subscriptions.
@@ -41,17 +40,10 @@ impl State {
         most: usize,
     ) -> Vec<(Key, CompensationSubscriptionRecord)> {
         let (table, mut indexes) =
-            (&self.compensation_subscriptions, self.compensation_indexes.borrow_mut());
+            (&self.compensation_subscriptions, self.caches.compensation_indexes.borrow_mut());
         let index = indexes.entry(instance).or_insert_with(|| {
             let mut index = BTreeSet::new();
-            table.scan(
-                &(instance, NO_KEY),
-                Some(&(instance + 1, NO_KEY)),
-                &mut |(_, key), record| {
-                    index.extend(entries(*key, record));
-                    ControlFlow::Continue(())
-                },
-            );
+            table.under(instance).for_each(|(_, key), record| index.extend(entries(*key, record)));
             index
         });
         let keys = index.range((query, NO_KEY)..(query, Key::MAX)).take(most);
@@ -69,7 +61,7 @@ impl State {
         id: (Key, Key),
         next: Option<&CompensationSubscriptionRecord>,
     ) {
-        let indexes = self.compensation_indexes.get_mut();
+        let indexes = self.caches.compensation_indexes.get_mut();
         let Some(index) = indexes.get_mut(&id.0) else { return };
         for entry in
             self.compensation_subscriptions.read(&id, |row| entries(id.1, row)).unwrap_or_default()

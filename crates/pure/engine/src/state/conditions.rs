@@ -1,12 +1,10 @@
 //! Lookups of conditional subscriptions. Instances with many have an index in memory, which is derived on first use.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
-use skep_protocol::{ConditionalSubscriptionRecord, Key, NO_KEY};
+use skep_protocol::{ConditionalSubscriptionRecord, Key};
 
-use super::State;
-use crate::behavior::variables::scopes;
+use super::{Rows, State};
 use crate::limits::CONDITIONS_INDEXED_FROM;
 
 /// The subscriptions of one process instance.
@@ -53,7 +51,7 @@ impl State {
         }
         let instance = self.element_instances.read(&scope_key, |it| it.record.process_instance_key);
         let Some(instance) = instance else { return Vec::new() };
-        let mut indexes = self.condition_indexes.borrow_mut();
+        let mut indexes = self.caches.condition_indexes.borrow_mut();
         let index = indexes.entry(instance).or_insert_with(|| self.condition_index(instance));
         let groups = index.inside.range((scope_key, String::new())..(scope_key + 1, String::new()));
         let mut found: Vec<_> = groups
@@ -70,10 +68,8 @@ impl State {
 
     fn condition_index(&self, instance: Key) -> Index {
         let mut index = Index::default();
-        let (from, to) = ((instance, NO_KEY), (instance + 1, NO_KEY));
-        self.conditional_subscriptions.scan(&from, Some(&to), &mut |(_, key), record| {
-            index.insert(*key, &record.catch_event_id, scopes(self, record.element_instance_key));
-            ControlFlow::Continue(())
+        self.conditional_subscriptions.under(instance).for_each(|(_, key), record| {
+            index.insert(*key, &record.catch_event_id, self.scopes(record.element_instance_key))
         });
         index
     }
@@ -85,15 +81,26 @@ impl State {
         record: &ConditionalSubscriptionRecord,
         exists: bool,
     ) {
-        let mut indexes = self.condition_indexes.borrow_mut();
+        let mut indexes = self.caches.condition_indexes.borrow_mut();
         let Some(index) = indexes.get_mut(&record.process_instance_key) else { return };
         if exists {
-            index.insert(key, &record.catch_event_id, scopes(self, record.element_instance_key));
+            index.insert(key, &record.catch_event_id, self.scopes(record.element_instance_key));
         } else {
             index.remove(key, &record.catch_event_id);
         }
         if index.scopes.is_empty() {
             indexes.remove(&record.process_instance_key);
         }
+    }
+
+    /// The subscriptions of an element instance for some of its events.
+    pub(crate) fn conditions_of(
+        &self,
+        key: Key,
+        wanted: &dyn Fn(&str) -> bool,
+    ) -> Vec<(Key, ConditionalSubscriptionRecord)> {
+        let mut found = self.conditions_inside(key, wanted);
+        found.retain(|(_, record)| record.element_instance_key == key);
+        found
     }
 }

@@ -2,11 +2,10 @@
 //! the appliers; none is stored.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 
-use super::{ElementInstance, State, Table, TableKey, TableValue};
+use super::{ElementInstance, Rows, State};
 use crate::limits::{COUNTS_CACHED_MAX, TOKENS_COUNTED_FROM};
 
 /// A quantity that can be counted.
@@ -41,7 +40,7 @@ impl ElementInstance {
 
 impl State {
     pub(crate) fn count(&self, count: Count) -> usize {
-        let mut counts = self.counts.borrow_mut();
+        let mut counts = self.caches.counts.borrow_mut();
         if let Some(value) = counts.values.get(&count) {
             return *value;
         }
@@ -51,10 +50,8 @@ impl State {
         }
         let value = match count {
             Count::Tokens(root) => self.count_tokens(root),
-            Count::Instances(key) => {
-                rows(&self.process_instances_by_definition, &(key, NO_KEY), &(key + 1, NO_KEY))
-            }
-            Count::Distributions => rows(&self.distributions, &NO_KEY, &Key::MAX),
+            Count::Instances(key) => self.process_instances_by_definition.under(key).count(),
+            Count::Distributions => self.distributions.whole().count(),
         };
         counts.values.insert(count, value);
         value
@@ -77,7 +74,7 @@ impl State {
     }
 
     pub(crate) fn adjust_count(&mut self, count: Count, added: u32, removed: u32) {
-        let values = &mut self.counts.get_mut().values;
+        let values = &mut self.caches.counts.get_mut().values;
         if let Some(value) = values.get_mut(&count) {
             *value = (*value + added as usize).saturating_sub(removed as usize);
             if *value == 0 {
@@ -93,7 +90,7 @@ impl State {
         added: u32,
         removed: u32,
     ) {
-        if !self.counts.get_mut().values.is_empty() {
+        if !self.caches.counts.get_mut().values.is_empty() {
             self.adjust_count(Count::Tokens(self.root_of(record)), added, removed);
         }
     }
@@ -106,13 +103,4 @@ impl State {
             (root, _) => root,
         }
     }
-}
-
-fn rows<K: TableKey, V: TableValue>(table: &Table<K, V>, from: &K, to: &K) -> usize {
-    let mut rows = 0;
-    table.scan(from, Some(to), &mut |_, _| {
-        rows += 1;
-        ControlFlow::Continue(())
-    });
-    rows
 }

@@ -21,7 +21,7 @@ pub(super) struct Entry {
 impl State {
     /// A variable of exactly this scope. The inner `None`: FEEL cannot represent it.
     pub(crate) fn decoded_variable(&self, scope_key: Key, name: &str) -> Option<Option<Value>> {
-        let (id, mut cache) = ((scope_key, Name::new(name)), self.decoded.borrow_mut());
+        let (id, mut cache) = ((scope_key, Name::new(name)), self.caches.decoded.borrow_mut());
         if let Some(entry) = cache.iter().find(|it| it.id == id) {
             return Some(Some(entry.value.clone()));
         }
@@ -45,6 +45,6 @@ impl State {
     pub(crate) fn invalidate_decoded(&mut self, scope_key: Key, name: Option<&str>) {
         let is_other =
             |it: &Entry| it.id.0 != scope_key || name.is_some_and(|name| *name != *it.id.1);
-        self.decoded.get_mut().retain(is_other);
+        self.caches.decoded.get_mut().retain(is_other);
     }
 }

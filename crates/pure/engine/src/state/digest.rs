@@ -5,12 +5,11 @@
 //! field stays out of it until every supported release writes it; a change of the list raises [`DIGEST_VERSION`].
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use prost::Message;
 use skep_protocol::fnv;
 
-use crate::state::{Rows, State, TableKey, TableValue};
+use super::{Rows, State, TableKey, TableValue};
 
 /// Digests of different versions are not compared.
 pub const DIGEST_VERSION: u32 = 1;
@@ -33,12 +32,11 @@ fn hash_table<K: TableKey, V: TableValue>(
     fields: impl Fn(&V, &mut Row),
 ) -> Option<u64> {
     let (mut hash, mut row) = (None, Row(Vec::new()));
-    table.scan(&K::smallest(), None, &mut |key, value| {
+    table.whole().for_each(|key, value| {
         row.0.clear();
         row.0.extend_from_slice(&key.encoded());
         fields(value, &mut row);
         hash = Some(fnv::add(hash.unwrap_or(fnv::EMPTY), &row.0));
-        ControlFlow::Continue(())
     });
     hash
 }

@@ -29,9 +29,4 @@ impl JobHeads {
             *head = (*head).min(key);
         }
     }
-
-    /// What was found may be undone.
-    pub(super) fn forget(&mut self) {
-        self.0.take();
-    }
 }

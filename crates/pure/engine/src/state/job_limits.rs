@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use skep_protocol::{JobLimitRecord, JobPoolReport, JobRecord, Key, NO_KEY, fnv};
 
 use super::job_queues::{JobQueue, position};
-use super::{Eligibility, Rows, State, TableKey, TableValue, TenantName};
+use super::{Eligibility, Rows, State, TenantName};
 use crate::limits::{JOB_PERMIT_SLICE, JOB_POOL_VALUE_CHARS_MAX, UNSERVED_PROCESS_DEFERRAL_MS};
 
 /// (job type, header, header value): the jobs that share a limit's capacity.
@@ -188,23 +188,6 @@ fn first_held(pool: PoolKey) -> HeldKey {
     (pool, String::new(), i64::MIN, NO_KEY)
 }
 
-/// The first keys in `from..to`.
-pub(crate) fn keys_in<K: TableKey, V: TableValue>(
-    table: &impl Rows<K, V>,
-    from: &K,
-    to: &K,
-    count: usize,
-) -> Vec<K> {
-    let mut keys = Vec::new();
-    if from < to && count > 0 {
-        table.scan(from, Some(to), &mut |key, _| {
-            keys.push(key.clone());
-            if keys.len() < count { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-    }
-    keys
-}
-
 /// Ends the name of a group of leased jobs. The released keys of `jobs_held` have one text for the group.
 const LEASED: &str = " leased";
 
@@ -245,12 +228,7 @@ impl State {
 
     /// All limits that are not deleted.
     pub(crate) fn all_job_limits(&self) -> Vec<JobLimit> {
-        let mut limits = Vec::new();
-        self.job_limits.scan(&TenantName::smallest(), None, &mut |_, limit| {
-            limits.extend(limit.record.is_restrictive().then(|| limit.clone()));
-            ControlFlow::Continue(())
-        });
-        limits
+        self.job_limits.whole().filter_map(|_, it| it.record.is_restrictive().then(|| it.clone()))
     }
 
     /// Whether a queue may have jobs without a permit, because its limit has just changed.
@@ -300,7 +278,7 @@ impl State {
     /// The pools of the jobs whose header is an expression that has yet to be evaluated.
     pub(crate) fn unevaluated_pools(&self, name: &TenantName, header: &str) -> Vec<PoolKey> {
         let pool = |value: &str| (name.clone(), header.to_owned(), value.to_owned());
-        keys_in(&self.job_pools, &pool("="), &pool(">"), JOB_PERMIT_SLICE)
+        self.job_pools.between(pool("="), pool(">")).take(JOB_PERMIT_SLICE).keys()
     }
 
     /// Removes a job from its pool, if it is in one. Returns whether it was held.
@@ -387,7 +365,12 @@ impl State {
         let end = first_held((pool.0.clone(), pool.1.clone(), format!("{}\0", pool.2)));
         let first_from = |process_id: &str, rank: i64, key: Key| {
             let from = (pool.clone(), process_id.to_owned(), rank, key);
-            keys_in(&self.jobs_held, &from, &end, 1).pop()
+            let mut first = None;
+            self.jobs_held.scan(&from, Some(&end), &mut |key, ()| {
+                first = Some(key.clone());
+                ControlFlow::Break(())
+            });
+            first
         };
         // A merge of the processes' jobs, which are each in order.
         let mut heads = BTreeSet::new();
@@ -420,7 +403,7 @@ impl State {
         let mut jobs = Vec::new();
         for (from, to) in ranges {
             let left = count - jobs.len();
-            let found = keys_in(&self.jobs_held, &first_held(from), &first_held(to), left);
+            let found = self.jobs_held.between(first_held(from), first_held(to)).take(left).keys();
             jobs.extend(found.into_iter().map(|(.., key)| key));
         }
         jobs

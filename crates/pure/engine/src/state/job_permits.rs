@@ -2,8 +2,8 @@
 
 use skep_protocol::{JobLimitRecord, JobPoolReport, PartitionId};
 
-use super::job_limits::{keys_in, name_after};
-use super::{State, TenantName};
+use super::job_limits::name_after;
+use super::{Rows, State, TenantName};
 use crate::limits::RATE_WINDOW_SLOTS;
 
 /// The due time of permits that can be granted now, whatever the clock says.
@@ -181,7 +181,13 @@ impl State {
     /// The header values of a limit that have a ledger, beginning at one.
     pub(crate) fn ledger_values(&self, name: &TenantName, from: &str, count: usize) -> Vec<String> {
         let (from, to) = ((name.clone(), from.to_owned()), (name_after(name), String::new()));
-        keys_in(&self.job_permits, &from, &to, count).into_iter().map(|(_, value)| value).collect()
+        self.job_permits
+            .between(from, to)
+            .take(count)
+            .keys()
+            .into_iter()
+            .map(|(_, value)| value)
+            .collect()
     }
 
     /// Changes a ledger and schedules it: at `grant_ms` if it has both permits and demand.

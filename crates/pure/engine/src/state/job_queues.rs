@@ -48,9 +48,9 @@ impl State {
 
     pub(super) fn enqueue_job(&mut self, job: &JobRecord, key: Key, is_new: bool) {
         let (job_type, (rank, _)) = (job.job_type.as_str(), position(job, key));
-        self.jobs_by_process.get_mut().insert(job, key);
+        self.caches.jobs_by_process.get_mut().insert(job, key);
         if rank == 0 {
-            self.job_heads.activatable(JobQueue::of(job), key);
+            self.caches.job_heads.activatable(JobQueue::of(job), key);
         }
         if !job.tenant_id.is_empty() {
             self.tenant_jobs_activatable
@@ -70,7 +70,7 @@ impl State {
             return;
         }
         let (job_type, (rank, _)) = (job.job_type.as_str(), position(job, key));
-        self.jobs_by_process.get_mut().remove(job, key);
+        self.caches.jobs_by_process.get_mut().remove(job, key);
         if !job.tenant_id.is_empty() {
             self.tenant_jobs_activatable.remove(&(
                 job.tenant_id.clone(),
@@ -99,10 +99,10 @@ impl State {
     ) -> Vec<Position> {
         let mut jobs = Vec::with_capacity(jobs_max.min(64));
         self.scan_queue(queue, from, (0, NO_KEY), jobs_max, &mut jobs);
-        let (urgent, head) = (jobs.len(), (0, self.job_heads.get(queue)));
+        let (urgent, head) = (jobs.len(), (0, self.caches.job_heads.get(queue)));
         self.scan_queue(queue, from.max(head), (0, Key::MAX), jobs_max, &mut jobs);
         if let Some((_, first)) = jobs.get(urgent).filter(|_| from <= head) {
-            self.job_heads.found(queue, *first);
+            self.caches.job_heads.found(queue, *first);
         }
         self.scan_queue(queue, from.max((1, NO_KEY)), (i64::MAX, NO_KEY), jobs_max, &mut jobs);
         jobs

@@ -123,12 +123,16 @@ impl State {
             let is_complete = jobs.len() == jobs_max || index.end == END;
             (jobs, is_complete)
         };
-        self.jobs_by_process.borrow_mut().0.with(queue, |index| !index.processes.is_empty(), select)
+        self.caches.jobs_by_process.borrow_mut().0.with(
+            queue,
+            |index| !index.processes.is_empty(),
+            select,
+        )
     }
 
     /// Replaces the record of a migrated job, which may belong to another process now.
     pub(crate) fn migrate_job(&mut self, key: Key, record: &JobRecord) {
-        let indexes = self.jobs_by_process.get_mut();
+        let indexes = self.caches.jobs_by_process.get_mut();
         self.jobs.update(&key, |job| {
             if indexes.remove(&job.record, key) {
                 indexes.insert(record, key);

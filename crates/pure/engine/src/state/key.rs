@@ -52,47 +52,25 @@ impl TableKey for KeyBytes {
     }
 }
 
-impl TableKey for u64 {
-    fn smallest() -> Self {
-        0
-    }
+macro_rules! unsigned_key {
+    ($($type:ty),*) => {$(
+        impl TableKey for $type {
+            fn smallest() -> Self {
+                0
+            }
 
-    fn encode(&self, out: &mut KeyBytes) {
-        out.extend_from_slice(&self.to_be_bytes());
-    }
+            fn encode(&self, out: &mut KeyBytes) {
+                out.extend_from_slice(&self.to_be_bytes());
+            }
 
-    fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        Some(Self::from_be_bytes(take(bytes, 8)?.try_into().ok()?))
-    }
+            fn decode(bytes: &mut &[u8]) -> Option<Self> {
+                Some(Self::from_be_bytes(take(bytes, size_of::<Self>())?.try_into().ok()?))
+            }
+        }
+    )*};
 }
 
-impl TableKey for u32 {
-    fn smallest() -> Self {
-        0
-    }
-
-    fn encode(&self, out: &mut KeyBytes) {
-        out.extend_from_slice(&self.to_be_bytes());
-    }
-
-    fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        Some(Self::from_be_bytes(take(bytes, 4)?.try_into().ok()?))
-    }
-}
-
-impl TableKey for u8 {
-    fn smallest() -> Self {
-        0
-    }
-
-    fn encode(&self, out: &mut KeyBytes) {
-        out.push(*self);
-    }
-
-    fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        take(bytes, 1)?.first().copied()
-    }
-}
+unsigned_key!(u8, u32, u64);
 
 impl TableKey for i64 {
     fn smallest() -> Self {

@@ -2,13 +2,12 @@
 
 use std::cell::RefMut;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use skep_protocol::{Key, NO_KEY, ProcessInstanceBatchRecord};
 
-use super::{State, Table, TenantName};
+use super::step::Scheduling;
+use super::{Rows, State, Table, TenantName};
 use crate::limits::{DUE_COMMANDS_MAX, DUE_SLICES_MAX, SIGNAL_CHAIN_HOPS};
-use crate::step::Scheduling;
 
 /// Built on first use, then kept up to date by the appliers.
 #[derive(Default)]
@@ -73,27 +72,26 @@ impl Lanes {
 
 impl State {
     fn lanes(&self) -> RefMut<'_, Lanes> {
-        RefMut::map(self.lanes.borrow_mut(), |lanes| {
+        RefMut::map(self.caches.lanes.borrow_mut(), |lanes| {
             lanes.get_or_insert_with(|| {
                 let mut lanes = Lanes::default();
-                self.batches.scan(&NO_KEY, None, &mut |key, record| {
-                    lanes.insert(*key, record, &self.incidents_by_element);
-                    ControlFlow::Continue(())
-                });
+                self.batches
+                    .whole()
+                    .for_each(|key, record| lanes.insert(*key, record, &self.incidents_by_element));
                 lanes
             })
         })
     }
 
     pub(crate) fn insert_batch(&mut self, key: Key, record: ProcessInstanceBatchRecord) {
-        if let Some(lanes) = self.lanes.get_mut() {
+        if let Some(lanes) = self.caches.lanes.get_mut() {
             lanes.insert(key, &record, &self.incidents_by_element);
         }
         self.batches.insert_new(key, record);
     }
 
     pub(crate) fn remove_batch(&mut self, key: Key) {
-        if let Some(lanes) = self.lanes.get_mut() {
+        if let Some(lanes) = self.caches.lanes.get_mut() {
             lanes.remove(key);
         }
         self.batches.remove(&key);
@@ -101,7 +99,7 @@ impl State {
 
     /// The incident of an element instance is gone: the batches that it blocked are due.
     pub(crate) fn unpark_batches(&mut self, root: Key) {
-        let Some(lanes) = self.lanes.get_mut() else { return };
+        let Some(lanes) = self.caches.lanes.get_mut() else { return };
         for (_, key) in lanes.parked.extract_if((root, NO_KEY)..(root + 1, NO_KEY), |_| true) {
             if let Some(batch) = lanes.batches.get(&key) {
                 lanes.due.entry(batch.lane.clone()).or_default().insert(key);

@@ -4,9 +4,11 @@
 //! checkpoints and snapshots: they are never reused.
 
 mod agents;
-mod backing;
+pub(crate) mod backing;
+pub(crate) mod budget;
 mod buffered_messages;
 mod business_ids;
+pub mod checkpoint_order;
 mod children;
 mod claims;
 mod cluster_variables;
@@ -14,6 +16,7 @@ mod compensations;
 mod conditions;
 mod counts;
 mod decoded;
+pub(crate) mod deployments;
 mod digest;
 mod held_triggers;
 mod identity;
@@ -33,20 +36,26 @@ mod purge;
 mod rows;
 mod shared;
 mod spare_rows;
-mod start_events;
+pub(crate) mod start_events;
+pub(crate) mod step;
+pub(crate) mod subject;
 mod subscriptions;
 mod table;
+pub(crate) mod target;
 mod tenant_name;
 #[cfg(test)]
 mod tests;
 mod tree;
-mod versions;
+mod variables;
+pub(crate) mod versions;
+mod waits;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message;
+use skep_protocol::key::{counter_of, partition_of};
 use skep_protocol::{
     ClusterVariableRecord, CommandDistributionRecord, CompensationSubscriptionRecord,
     ConditionalSubscriptionRecord, DecisionRecord, DecisionRequirementsRecord,
@@ -54,11 +63,13 @@ use skep_protocol::{
     IdentityRecord, IncidentRecord, Key, MessageRecord, MessageStartEventSubscriptionRecord,
     NO_KEY, PartitionId, ProcessEventRecord, ProcessInstanceBatchRecord,
     ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord, SignalSubscriptionRecord,
-    TimerRecord, key::counter_of, key::partition_of,
+    TimerRecord,
 };
 
-use crate::budget::RowMeter;
-pub(crate) use agents::{AgentInstance, keys_below};
+use self::budget::RowMeter;
+use self::job_heads::JobHeads;
+
+pub(crate) use agents::AgentInstance;
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
 pub(crate) use claims::Claim;
 pub(crate) use cluster_variables::{
@@ -66,6 +77,7 @@ pub(crate) use cluster_variables::{
 };
 pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
+pub(crate) use deployments::{decision_metadata, next_deployment};
 pub use digest::{DIGEST_VERSION, StateDigest};
 pub use identity::IdentityVersion;
 pub(crate) use identity::{
@@ -74,7 +86,6 @@ pub(crate) use identity::{
 pub(crate) use identity_index::{IDENTITY_INDEX_ROW, IdentityIndexProgress};
 pub(crate) use imports::{Import, WaitingImport};
 pub(crate) use incident_counts::IncidentCounts;
-use job_heads::JobHeads;
 pub(crate) use job_queues::{JobQueue, position as job_position};
 pub(crate) use jobs_by_process::Eligibility;
 pub(crate) use key::TableKey;
@@ -83,16 +94,36 @@ pub(crate) use outputs::Outputs;
 pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
+pub(crate) use start_events::RunningInstance;
 pub(crate) use subscriptions::subscription_id;
 pub(crate) use table::{Rows, ScopeBatch, Table, TableValue};
 pub(crate) use tenant_name::TenantName;
-pub(crate) use versions::DefinitionKind;
+pub(crate) use versions::{DefinitionKind, add_version, decisions_of};
 
 /// Sees rows as bytes: table, key, value.
 pub type RowVisitor<'a> = dyn FnMut(u8, &[u8], &[u8]) + 'a;
 
 /// Takes rows that were written: table, key, and the value unless it is gone.
 pub type WrittenVisitor<'a> = dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>) + 'a;
+
+/// Indexes and caches that are derived from the tables on demand. They are not state, and may be dropped.
+#[derive(Default)]
+struct Caches {
+    job_heads: JobHeads,
+    jobs_by_process: RefCell<jobs_by_process::Indexes>,
+    cluster_variables: RefCell<cluster_variables::Cache>,
+    bindings: RefCell<versions::BindingCache>,
+    subscription_indexes: RefCell<subscriptions::Indexes>,
+    message_cursors: RefCell<buffered_messages::Cursors>,
+    child_indexes: RefCell<children::Indexes>,
+    decoded: RefCell<decoded::Cache>,
+    start_events: RefCell<Option<start_events::Index>>,
+    held_triggers: RefCell<held_triggers::Indexes>,
+    counts: RefCell<counts::Counts>,
+    compensation_indexes: RefCell<compensations::Indexes>,
+    condition_indexes: RefCell<conditions::Indexes>,
+    lanes: RefCell<Option<lanes::Lanes>>,
+}
 
 /// A table with a layer of its own is compiled for its types.
 macro_rules! table_type {
@@ -111,24 +142,10 @@ macro_rules! tables {
             recent_bytes: usize,
             pub(crate) rows_read: RowMeter,
             spare_rows: spare_rows::SpareRows,
-            /// Where to look for jobs. No state.
-            job_heads: JobHeads,
-            jobs_by_process: RefCell<jobs_by_process::Indexes>,
+            caches: Caches,
             /// How many incidents there are. Derived, never stored.
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
-            cluster_variable_cache: RefCell<cluster_variables::Cache>,
-            bindings: RefCell<versions::BindingCache>,
-            subscription_indexes: RefCell<subscriptions::Indexes>,
-            message_cursors: RefCell<buffered_messages::Cursors>,
-            child_indexes: RefCell<children::Indexes>,
-            decoded: RefCell<decoded::Cache>,
-            start_events: RefCell<Option<start_events::Index>>,
-            held_triggers: RefCell<held_triggers::Indexes>,
-            counts: RefCell<counts::Counts>,
-            compensation_indexes: RefCell<compensations::Indexes>,
-            condition_indexes: RefCell<conditions::Indexes>,
-            lanes: RefCell<Option<lanes::Lanes>>,
             $($(#[$doc])* pub(crate) $name: table_type!($key, $value $(, $layer)?),)*
         }
 
@@ -147,20 +164,7 @@ macro_rules! tables {
                     meta,
                     recent_bytes: 0,
                     spare_rows: spare_rows::SpareRows::default(),
-                    job_heads: JobHeads::default(),
-                    jobs_by_process: RefCell::default(),
-                    cluster_variable_cache: RefCell::default(),
-                    bindings: RefCell::default(),
-                    subscription_indexes: RefCell::default(),
-                    message_cursors: RefCell::default(),
-                    child_indexes: RefCell::default(),
-                    decoded: RefCell::default(),
-                    start_events: RefCell::default(),
-                    held_triggers: RefCell::default(),
-                    counts: RefCell::default(),
-                    lanes: RefCell::default(),
-                    compensation_indexes: RefCell::default(),
-                    condition_indexes: RefCell::default(),
+                    caches: Caches::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
                     $($name: <table_type!($key, $value $(, $layer)?)>::new($number, backing, last_keys.next().flatten(), &used, &rows_read),)*
@@ -203,27 +207,9 @@ macro_rules! tables {
             /// Undoes everything since the last commit.
             pub(crate) fn rollback(&mut self) {
                 self.meta.clone_from(&self.meta_undo);
-                self.forget_derived();
+                self.caches = Caches::default();
                 self.incident_counts = self.incident_counts_undo;
                 $(self.$name.rollback();)*
-            }
-
-            /// Drops the indexes that are rebuilt from the tables on demand.
-            fn forget_derived(&mut self) {
-                self.job_heads.forget();
-                self.jobs_by_process.take();
-                self.cluster_variable_cache.take();
-                self.bindings.take();
-                self.subscription_indexes.take();
-                self.message_cursors.take();
-                self.child_indexes.take();
-                self.decoded.take();
-                self.start_events.take();
-                self.held_triggers.take();
-                self.counts.take();
-                self.lanes.take();
-                self.compensation_indexes.take();
-                self.condition_indexes.take();
             }
 
             /// Empties every table whose name is not listed.
@@ -246,7 +232,7 @@ macro_rules! tables {
 
             pub(crate) fn thaw(&mut self) -> Result<(), BackingError> {
                 // A decoded value may take many times its bytes, so an idle partition keeps none.
-                self.decoded.take();
+                self.caches.decoded.take();
                 $(self.$name.thaw()?;)*
                 Ok(())
             }

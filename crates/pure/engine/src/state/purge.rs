@@ -2,7 +2,7 @@
 
 use skep_protocol::{Command, Key, PurgeRecord};
 
-use super::{IncidentCounts, State};
+use super::{Caches, IncidentCounts, State};
 
 /// Key of the only row of `last_purge`.
 const ROW: u8 = 0;
@@ -44,7 +44,7 @@ impl State {
     /// Deletes all data. The counters in the meta bytes stay, so positions and keys are never reused.
     pub(crate) fn purge(&mut self, row: LastPurge) {
         self.clear_tables_except(TABLES_KEPT);
-        self.forget_derived();
+        self.caches = Caches::default();
         self.incident_counts = IncidentCounts::empty();
         self.last_purge.insert(ROW, row);
     }

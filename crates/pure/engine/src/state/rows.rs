@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 use skep_protocol::{
-    BatchOperationRecord, GlobalListenerRecord, Header, JobRecord, Key, MessageRecord,
+    BatchOperationRecord, GlobalListenerRecord, JobRecord, Key, MessageRecord,
     MessageSubscriptionRecord, ProcessInstanceRecord, ProcessMessageSubscriptionRecord,
     UserTaskRecord, VariableDocumentRecord,
 };
 
 use super::{Shared, TenantName};
-use crate::buffers::copy_job;
+use crate::value::job::{copy_job, job_heap_bytes};
 
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -288,30 +288,7 @@ impl Job {
     pub(super) fn heap_bytes(&self) -> usize {
         /// The rounding of small allocations.
         const OVERHEAD_BYTES: usize = 48;
-        let job = &self.record;
-        let texts = [
-            &job.job_type,
-            &job.element_id,
-            &job.bpmn_process_id,
-            &job.worker,
-            &job.error_message,
-            &job.error_code,
-            &job.tenant_id,
-            &job.lease_token,
-            &job.business_id,
-        ];
-        size_of::<Self>()
-            + OVERHEAD_BYTES
-            + texts.iter().map(|text| text.len()).sum::<usize>()
-            + job.variables.len()
-            + job
-                .headers
-                .iter()
-                .map(|it| size_of::<Header>() + it.key.len() + it.value.len())
-                .sum::<usize>()
-            + job.tags.iter().map(|tag| size_of::<String>() + tag.len()).sum::<usize>()
-            + job.result.as_deref().map_or(0, prost::Message::encoded_len)
-            + job.secrets.as_deref().map_or(0, prost::Message::encoded_len)
+        size_of::<Self>() + OVERHEAD_BYTES + job_heap_bytes(&self.record)
     }
 
     pub(crate) fn is(&self, state: JobState) -> bool {
@@ -388,11 +365,11 @@ pub(crate) struct CorrelatingMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub(crate) enum SubscriptionState {
-    /// Asked for, not confirmed.
+    /// TaskListener for, not confirmed.
     Opening = 0,
     /// Confirmed.
     Open = 1,
-    /// Asked to close, not confirmed.
+    /// TaskListener to close, not confirmed.
     Closing = 2,
 }
 

@@ -5,8 +5,9 @@ use std::mem::take;
 use skep_protocol::{JobRecord, Key, ProcessInstanceRecord};
 
 use super::{Job, JobState, Shared, State};
-use crate::buffers::{copy_job, job_buffers, rare_list, rare_text, refill};
 use crate::limits::{SPARE_ROW_BYTES_MAX, SPARE_ROWS_MAX};
+use crate::value::buffers::{rare_list, rare_text, refill};
+use crate::value::job::{copy_job, job_buffers};
 
 #[derive(Default)]
 pub(super) struct SpareRows {

@@ -1,11 +1,11 @@
-//! Index of the timers and conditions of start events by process definition. Derived on first use, never stored.
+//! Lookups of start events. The index of their timers and conditions is derived on first use, and never stored.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
+use std::ops::Range;
 
-use skep_protocol::{Key, NO_KEY};
+use skep_protocol::{Key, MessageStartEventSubscriptionRecord, NO_KEY};
 
-use super::{State, Table, TableValue};
+use super::{Rows, State, Table, TableValue, TenantName};
 
 /// (process definition, timer or conditional subscription).
 pub(super) type Index = BTreeSet<(Key, Key)>;
@@ -15,9 +15,8 @@ fn add_rows<V: TableValue>(
     table: &Table<(Key, Key), V>,
     definition_of: fn(&V) -> Key,
 ) {
-    table.scan(&(NO_KEY, NO_KEY), Some(&(NO_KEY + 1, NO_KEY)), &mut |(_, key), row| {
+    table.under(NO_KEY).for_each(|(_, key), row| {
         index.insert((definition_of(row), *key));
-        ControlFlow::Continue(())
     });
 }
 
@@ -28,7 +27,7 @@ impl State {
         table: &Table<(Key, Key), V>,
         definition: Key,
     ) -> Vec<(Key, V)> {
-        let mut index = self.start_events.borrow_mut();
+        let mut index = self.caches.start_events.borrow_mut();
         let index = index.get_or_insert_with(|| {
             let mut index = Index::new();
             add_rows(&mut index, &self.timers, |it| it.process_definition_key);
@@ -47,7 +46,7 @@ impl State {
         exists: bool,
     ) {
         if owner == NO_KEY
-            && let Some(index) = self.start_events.get_mut()
+            && let Some(index) = self.caches.start_events.get_mut()
         {
             if exists {
                 index.insert((definition, key));
@@ -56,4 +55,43 @@ impl State {
             }
         }
     }
+
+    /// The instance that stands in the way of another one with its correlation key.
+    pub(crate) fn running_instance(
+        &self,
+        subscription: &MessageStartEventSubscriptionRecord,
+        correlation_key: &str,
+    ) -> Option<RunningInstance> {
+        if correlation_key.is_empty() {
+            return None;
+        }
+        let process = TenantName::new(&subscription.tenant_id, &subscription.bpmn_process_id);
+        let lock = (process, correlation_key.to_owned());
+        let key = self.message_locks.get(&lock)?;
+        Some(RunningInstance {
+            key,
+            bpmn_process_id: subscription.bpmn_process_id.clone(),
+            shares: "correlation key",
+        })
+    }
+
+    pub(crate) fn start_subscriptions(
+        &self,
+        message_name: &TenantName,
+        definitions: Range<Key>,
+    ) -> Vec<MessageStartEventSubscriptionRecord> {
+        let from = (message_name.clone(), definitions.start, String::new());
+        let to = (message_name.clone(), definitions.end, String::new());
+        self.message_start_subscriptions
+            .between(from, to)
+            .map(|_, subscription| subscription.clone())
+    }
+}
+
+/// The one instance of a process that a message with its correlation key may have started.
+pub(crate) struct RunningInstance {
+    pub(crate) key: Key,
+    pub(crate) bpmn_process_id: String,
+    /// What it has in common with the message.
+    pub(crate) shares: &'static str,
 }

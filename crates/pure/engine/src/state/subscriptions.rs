@@ -116,7 +116,7 @@ impl State {
     }
 
     fn with_index<R>(&self, topic: Topic, read: impl FnOnce(&Index) -> R) -> R {
-        let mut indexes = self.subscription_indexes.borrow_mut();
+        let mut indexes = self.caches.subscription_indexes.borrow_mut();
         if let Some(index) = indexes.get(&topic) {
             return read(index);
         }
@@ -144,7 +144,7 @@ impl State {
     }
 
     fn update_index(&mut self, key: Key, update: fn(&mut Index, Key, &MessageSubscription)) {
-        let indexes = self.subscription_indexes.get_mut();
+        let indexes = self.caches.subscription_indexes.get_mut();
         if indexes.is_empty() {
             return;
         }

@@ -15,6 +15,7 @@ mod checkpoint;
 mod clear;
 mod erased;
 mod layer;
+mod query;
 mod rows;
 mod scan;
 mod tombstones;
@@ -25,20 +26,21 @@ use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-pub(crate) use self::by_key::ByKey;
-pub(crate) use self::by_scope::{ByScope, ScopeBatch};
 use self::clear::Clearing;
-pub(crate) use self::erased::Table;
 use self::layer::Slot;
-pub(crate) use self::layer::{Layer, Tree};
 use self::rows::{RowType, StoredValue};
-pub(crate) use self::rows::{Rows, TableValue};
 use self::tombstones::EmptyRanges;
-pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError};
+use super::budget::RowMeter;
 use super::key::{KeyBytes, TableKey};
 use super::{RowVisitor, WrittenVisitor};
-use crate::budget::RowMeter;
+
+pub(crate) use self::by_key::ByKey;
+pub(crate) use self::by_scope::{ByScope, ScopeBatch};
+pub(crate) use self::erased::Table;
+pub(crate) use self::layer::{Layer, Tree};
+pub(crate) use self::rows::{Rows, TableValue};
+pub(crate) use self::used::UsedTables;
 
 /// The largest key that a backing ever held.
 struct LastKey<K> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_bpmn::model::Binding;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key, NO_KEY, ProcessRecord};
 
-use super::{State, Table, TenantName};
+use super::{Rows, State, Table, TenantName};
 use crate::limits::BINDINGS_CACHED_MAX;
 
 /// The kinds of definitions without a stored index by version tag and deployment.
@@ -71,7 +71,8 @@ impl State {
             Binding::Deployment => Selector::Deployment(deployment_key),
             Binding::VersionTag(tag) => Selector::VersionTag(tag.clone()),
         };
-        let (cache, entry) = (&mut self.bindings.borrow_mut().0, (kind, id.clone(), selector));
+        let (cache, entry) =
+            (&mut self.caches.bindings.borrow_mut().0, (kind, id.clone(), selector));
         if let Some(found) = cache.get(&entry) {
             return *found;
         }
@@ -121,13 +122,18 @@ impl State {
     ) {
         let tag = Selector::VersionTag(version_tag.into());
         for selector in [Selector::Latest, Selector::Deployment(deployment_key), tag] {
-            self.bindings.get_mut().0.remove(&(kind, id.clone(), selector));
+            self.caches.bindings.get_mut().0.remove(&(kind, id.clone(), selector));
         }
     }
 
     /// Invalidates the bindings to a version.
     pub(crate) fn version_deleted(&mut self, key: Key) {
-        self.bindings.get_mut().0.retain(|_, bound| *bound != Some(key));
+        self.caches.bindings.get_mut().0.retain(|_, bound| *bound != Some(key));
+    }
+
+    /// The latest version of a process.
+    pub(crate) fn latest_definition_key(&self, id: &TenantName) -> Option<Key> {
+        self.bound_version(DefinitionKind::Process, id, &Binding::Latest, NO_KEY)
     }
 }
 
@@ -138,4 +144,21 @@ fn newest_first(
     highest: u32,
 ) -> impl Iterator<Item = Key> {
     (1..=highest).rev().filter_map(move |version| versions.get(&(id.clone(), version)))
+}
+
+/// The decisions of a graph, in the order of the file.
+pub(crate) fn decisions_of(state: &State, requirements_key: Key) -> Vec<Key> {
+    state.decisions_by_requirements.under(requirements_key).map(|(_, key), ()| *key)
+}
+
+/// Adds a version of a definition to its two indexes.
+pub(crate) fn add_version(
+    versions: &mut Table<(TenantName, u32), Key>,
+    highest: &mut Table<TenantName, u32>,
+    (id, version): &(TenantName, u32),
+    key: Key,
+) {
+    versions.insert((id.clone(), *version), key);
+    let before = highest.get(id).unwrap_or_default();
+    highest.insert(id.clone(), before.max(*version));
 }

@@ -7,8 +7,8 @@ use skep_dmn::{Model, Outline};
 use skep_protocol::ResourceRecord;
 
 use super::refusal::{Reason, Refusal};
-use crate::decision_graphs;
-use crate::parsed::text_of;
+use crate::model::decision_graphs;
+use crate::model::parsed::text_of;
 
 /// A decision requirements graph of a deployment.
 pub(super) struct Graph<'a> {

@@ -3,27 +3,25 @@
 //! Every partition has the hold, so that no deletion of a later version opens them. Only that of the deployment
 //! partition is current: it decides about the release, and runs the timers.
 
-use std::ops::ControlFlow;
-
 use jiff::tz::TimeZone;
 use skep_bpmn::Process;
 use skep_bpmn::model::{TimerEvent, TimerKind};
 use skep_bpmn::timer::{Cycle, Fired};
 use skep_protocol::{
     DefinitionHoldIntent as Intent, DefinitionHoldRecord as Hold, DeploymentImport,
-    DeploymentRecord, Key, MessageStartEventSubscriptionRecord as StartSubscription, NO_KEY,
-    Payload, ProcessMetadata, Rejection, RejectionType, StartTimer, VersionedKind,
+    DeploymentRecord, Key, MessageStartEventSubscriptionRecord as StartSubscription, Payload,
+    ProcessMetadata, Rejection, StartTimer, VersionedKind,
 };
 
-use super::DEPLOYMENT_PARTITION;
-use super::start_events::{open_start_events, start_subscriptions, start_timers};
-use crate::behavior::expression::Site;
-use crate::context::Context;
-use crate::distribute;
+use super::start_events::{open_start_events, start_subscriptions};
+use crate::behavior::distribute;
+use crate::behavior::subscription::Firing;
+use crate::command::rejection::invalid_argument;
+use crate::context::{Context, DEPLOYMENT_PARTITION};
 use crate::limits::{HOLDS_RELEASED_MAX, IMPORTED_FIRINGS_MAX};
-use crate::problem::Outcome;
-use crate::state::TenantName;
-use crate::trigger::Firing;
+use crate::model::expression::Site;
+use crate::model::problem::Outcome;
+use crate::state::{Rows, TenantName};
 
 /// The hold of a process that is imported. A duplicate gets one only if it has another.
 pub(super) fn plan(
@@ -34,8 +32,10 @@ pub(super) fn plan(
 ) -> Result<Option<Hold>, Rejection> {
     let Some(entry) = import.find(VersionedKind::Process, &process.id) else { return Ok(None) };
     let invalid = |reason: &str| {
-        let reason = format!("Expected to import the process '{}', but {reason}", process.id);
-        Err(Rejection::new(RejectionType::InvalidArgument, reason))
+        Err(invalid_argument(format!(
+            "Expected to import the process '{}', but {reason}",
+            process.id
+        )))
     };
     if import.source.is_empty() {
         let needs_hold = entry.is_suspended || !entry.start_timers.is_empty();
@@ -45,7 +45,7 @@ pub(super) fn plan(
             Ok(None)
         };
     }
-    let mut unlisted: Vec<&str> = start_timers(process).map(|(id, _)| id).collect();
+    let mut unlisted: Vec<&str> = process.start_timers().map(|(id, _)| id).collect();
     for timer in &entry.start_timers {
         let id = &timer.element_id;
         let Some(at) = unlisted.iter().position(|it| it == id) else {
@@ -109,7 +109,8 @@ pub(super) fn write(context: &mut Context<'_>, hold: Hold) {
 
 /// Names the counted timers whose schedule the source has not stated.
 pub(super) fn warnings(process: &Process, hold: &Hold) -> Vec<String> {
-    let unknown = start_timers(process)
+    let unknown = process
+        .start_timers()
         .filter(|(id, _)| !hold.stays_closed && start_timer(hold, id).is_none());
     let warning = |(id, event): (&str, &TimerEvent)| {
         let cycle = event.value.as_static().and_then(|text| Cycle::parse(text).ok());
@@ -140,15 +141,11 @@ pub(in crate::command) fn release(
     if context.settings.partition_id != DEPLOYMENT_PARTITION {
         return released;
     }
-    context.state.definition_holds.scan(&NO_KEY, None, &mut |_, hold| {
+    context.state.definition_holds.whole().any(|_, hold| {
         if hold.tenant_id == tenant_id && hold.source == source {
             holds.push(hold.clone());
         }
-        if holds.len() < HOLDS_RELEASED_MAX {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
+        holds.len() >= HOLDS_RELEASED_MAX
     });
     for hold in holds {
         if !released.is_empty() && context.is_slice_spent() {
@@ -194,7 +191,7 @@ pub(super) fn catch_up(
 
 fn is_latest(context: &Context<'_>, hold: &Hold) -> bool {
     let id = TenantName::new(&hold.tenant_id, &hold.bpmn_process_id);
-    context.latest_definition_key(&id) == Some(hold.process_definition_key)
+    context.state.latest_definition_key(&id) == Some(hold.process_definition_key)
 }
 
 fn open(context: &mut Context<'_>, hold: &Hold, starts: &[StartSubscription]) {

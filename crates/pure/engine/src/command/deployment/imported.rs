@@ -1,13 +1,11 @@
 //! A deployment with the version numbers of another cluster.
 
-use skep_protocol::{
-    DeploymentImport, DeploymentRecord, Key, Rejection, RejectionType, VersionedKind as Kind,
-};
+use skep_protocol::{DeploymentImport, DeploymentRecord, Key, Rejection, VersionedKind as Kind};
 
 use super::hold;
 use super::resources::Resources;
-use super::start_events::{start_events, start_timers};
 use super::versions::{self, Known};
+use crate::command::rejection::{already_exists, invalid_argument};
 use crate::context::Context;
 use crate::limits::IMPORTED_VERSION_MAX;
 use crate::state::{Table, TableValue, TenantName};
@@ -37,14 +35,11 @@ impl Versions<'_> {
         let version = self.of(kind, id);
         let key = keys.get(&(TenantName::new(self.tenant_id, id), version));
         match key.and_then(|key| rows.get(&key)) {
-            Some(row) if !is_same(&row) => Err(Rejection::new(
-                RejectionType::AlreadyExists,
-                format!(
-                    "Expected to import version {version} of the {} '{id}', but that version is deployed with other \
+            Some(row) if !is_same(&row) => Err(already_exists(format!(
+                "Expected to import version {version} of the {} '{id}', but that version is deployed with other \
                      content. Delete it, or import into another tenant",
-                    kind.name()
-                ),
-            )),
+                kind.name()
+            ))),
             known => Ok(known),
         }
     }
@@ -60,8 +55,10 @@ impl Versions<'_> {
         defined.extend(resources.forms.iter().map(|it| (Kind::Form, it.id.as_str())));
         defined.extend(resources.others.iter().map(|it| (Kind::Resource, it.id.as_str())));
         let invalid = |(kind, id): (Kind, &str), reason: &str| {
-            let reason = format!("Expected to import the {} '{id}', but {reason}", kind.name());
-            Err(Rejection::new(RejectionType::InvalidArgument, reason))
+            Err(invalid_argument(format!(
+                "Expected to import the {} '{id}', but {reason}",
+                kind.name()
+            )))
         };
         for entry in &self.import.versions {
             let id = (entry.kind(), entry.id.as_str());
@@ -171,12 +168,12 @@ pub(super) fn warnings(
             metadata.hold.as_deref().cloned().or_else(|| context.state.definition_holds.get(&key));
         match held {
             Some(held) => warnings.extend(hold::warnings(process, &held)),
-            None if !metadata.duplicate && start_timers(process).next().is_some() => warnings.push(format!(
+            None if !metadata.duplicate && process.start_timers().next().is_some() => warnings.push(format!(
                 "the timer start events of '{id}' become active with the import, and start their schedule anew; stop them in the source"
             )),
             None if !import.source.is_empty()
-                && context.latest_definition_key(&name) == Some(key)
-                && start_events(process).next().is_some() =>
+                && context.state.latest_definition_key(&name) == Some(key)
+                && process.start_events().next().is_some() =>
             {
                 warnings.push(format!("the start events of '{id}' are active here already, with a schedule of their own"));
             }

@@ -15,38 +15,36 @@ use skep_bpmn::Process;
 use skep_protocol::{
     AgentDefinitionIntent, Command, DecisionIntent, DecisionRecord, DecisionRequirementsIntent,
     DecisionRequirementsRecord, DeployedResourceRecord, DeploymentIntent, DeploymentRecord,
-    FormIntent, FormRecord, NO_KEY, Payload, ProcessIntent, ProcessRecord, RejectionType,
-    ResourceIntent, ResourceRecord,
+    FormIntent, FormRecord, NO_KEY, Payload, ProcessIntent, ProcessRecord, ResourceIntent,
+    ResourceRecord,
 };
 
+use self::refusal::Refusal;
+use self::resources::Resources;
+use super::rejection::{Verdict, invalid_argument};
+use crate::behavior::distribute;
 use crate::context::Context;
-use crate::distribute;
-
-use refusal::Refusal;
-use resources::Resources;
-
 use crate::state::TenantName;
 
-pub(crate) use start_events::message_start_names;
 pub(super) use start_events::{close_start_events, open_start_events, start_subscriptions};
 pub use trial::{Trial, try_deployment};
 
-/// Partition that decides about deployments and runs timer start events.
-pub(super) const DEPLOYMENT_PARTITION: u32 = 1;
-
-pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &DeploymentRecord) {
+pub(super) fn create(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &DeploymentRecord,
+) -> Verdict {
     if value.resources.is_empty() {
         let reason = "Expected to deploy at least one resource, but none given";
-        return context.reject(command, RejectionType::InvalidArgument, reason.to_owned());
+        return Err(invalid_argument(reason));
     }
     let (mut resources, refusals) = resources::read(context, &value.resources);
     if !refusals.is_empty() {
         let reasons: Vec<String> = refusals.iter().map(Refusal::told).collect();
-        let reason = format!(
+        return Err(invalid_argument(format!(
             "Expected to deploy new resources, but encountered the following errors:\n{}",
             reasons.join("\n")
-        );
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        )));
     }
     let (effects, deployment_key) = (context.outcome.effects.len(), context.next_key());
     let assigned = match &value.import {
@@ -58,7 +56,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
         Err(rejection) => {
             context.take_back(effects);
             context.begin(command);
-            return context.reject(command, rejection.kind, rejection.reason);
+            return Err(rejection);
         }
     };
     let mut warnings = resources.warnings();
@@ -69,7 +67,8 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
     let payload = Payload::Deployment(DeploymentIntent::Created, created);
     if value.import.as_ref().is_some_and(|it| it.is_dry_run) {
         context.take_back(effects);
-        return context.respond_accepted(NO_KEY, payload);
+        context.respond_accepted(NO_KEY, payload);
+        return Ok(());
     }
     context.event(deployment_key, payload.clone());
     keep_new(context, resources, &record);
@@ -88,6 +87,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
         );
     }
     context.respond_accepted(deployment_key, payload);
+    Ok(())
 }
 
 /// What was read to check it is what runs: nobody has to read it again.
@@ -120,7 +120,8 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
     for metadata in value.processes.iter().filter(|process| !process.duplicate) {
         let Some(resource) = resource_of(value, &metadata.resource_name) else { continue };
         let id = TenantName::new(&value.tenant_id, &metadata.bpmn_process_id);
-        let (key, previous) = (metadata.process_definition_key, context.latest_definition_key(&id));
+        let (key, previous) =
+            (metadata.process_definition_key, context.state.latest_definition_key(&id));
         let is_known = previous >= Some(key) || context.state.processes.contains(&key);
         #[cfg(feature = "mutation")]
         let is_known = is_known && !crate::mutation::is("distribution is applied again");
@@ -149,7 +150,7 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             hold::write(context, (**held).clone());
         }
         // An import may add a version below the latest.
-        if previous < Some(key) && context.latest_definition_key(&id) != Some(key) {
+        if previous < Some(key) && context.state.latest_definition_key(&id) != Some(key) {
             continue;
         }
         if let Some(previous) = previous {

@@ -11,10 +11,9 @@ use skep_text::spaces;
 
 use super::graphs::{self, Graph};
 use super::refusal::{Reason, Refusal};
-use super::start_events::start_timers;
 use crate::context::Context;
 use crate::limits::{DEPLOYMENT_WARNINGS_BYTES_MAX, OUTCOME_BYTES_MAX};
-use crate::parsed::text_of;
+use crate::model::parsed::text_of;
 use crate::state::CLUSTER_VARIABLES_ROOT;
 
 /// What the files of a deployment define, in their order.
@@ -244,7 +243,7 @@ fn read_processes<'a>(
             name: process.find(id).map_or("", |(_, element)| &*element.name).to_owned(),
             text,
         };
-        for (element, timer) in start_timers(process) {
+        for (element, timer) in process.start_timers() {
             // A cluster variable may be created later. Until then the start event has an incident.
             if let ModelValue::Expression(expression) = &timer.value
                 && expression.variables().iter().any(|name| &**name == CLUSTER_VARIABLES_ROOT)

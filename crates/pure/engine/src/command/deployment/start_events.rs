@@ -1,79 +1,16 @@
 //! The start events of a process that messages, timers and signals trigger: only those of its latest version.
 
-use skep_bpmn::Process;
-use skep_bpmn::model::{ElementKind, EventDefinition, TimerEvent, Value as ModelValue};
-use skep_feel::{Environment, Expression, NoVariables, Value};
 use skep_protocol::{
     ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, DefinitionHoldRecord, Feature,
     Key, MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
     SignalSubscriptionRecord, TimerRecord,
 };
 
-use super::{DEPLOYMENT_PARTITION, hold};
-use crate::behavior::expression::Site;
-use crate::context::Context;
-use crate::definitions::Definition;
-use crate::trigger::NOT_BEGUN;
-
-pub(super) fn start_events(process: &Process) -> impl Iterator<Item = (&str, &EventDefinition)> {
-    let starts = match &process.root().kind {
-        ElementKind::Process(scope) => scope.event_starts.as_slice(),
-        _ => &[],
-    };
-    starts.iter().filter_map(|index| {
-        let element = process.element(*index);
-        match &element.kind {
-            ElementKind::StartEvent(event) => Some((element.id.as_ref(), event)),
-            _ => None,
-        }
-    })
-}
-
-pub(super) fn start_timers(process: &Process) -> impl Iterator<Item = (&str, &TimerEvent)> {
-    start_events(process).filter_map(|(id, event)| match event {
-        EventDefinition::Timer(timer) => Some((id, timer)),
-        _ => None,
-    })
-}
-
-fn start_messages(process: &Process) -> impl Iterator<Item = (&str, String)> {
-    start_events(process).filter_map(|(id, event)| match event {
-        EventDefinition::Message(message) => Some((id, constant_text(&message.name)?)),
-        _ => None,
-    })
-}
-
-fn start_signals(process: &Process) -> impl Iterator<Item = (&str, String)> {
-    start_events(process).filter_map(|(id, event)| match event {
-        EventDefinition::Signal(signal) => Some((id, constant_text(&signal.name)?)),
-        _ => None,
-    })
-}
-
-fn start_conditions(process: &Process) -> impl Iterator<Item = (&str, &Expression)> {
-    start_events(process).filter_map(|(id, event)| match event {
-        EventDefinition::Conditional(event) => Some((id, &event.condition)),
-        _ => None,
-    })
-}
-
-/// Names of the messages that start a process.
-pub(crate) fn message_start_names(definition: &Definition) -> Vec<String> {
-    start_messages(&definition.process).map(|(_, name)| name).collect()
-}
-
-/// A name that needs no variables; validation made sure that it is one.
-fn constant_text(value: &ModelValue) -> Option<String> {
-    match value {
-        ModelValue::Static(text) => Some(text.to_string()),
-        ModelValue::Expression(expression) => {
-            match expression.evaluate(&NoVariables, &Environment::at(0)).ok()?.value {
-                Value::String(text) => Some(text.to_string()),
-                _ => None,
-            }
-        }
-    }
-}
+use super::hold;
+use crate::behavior::subscription::NOT_BEGUN;
+use crate::context::{Context, DEPLOYMENT_PARTITION};
+use crate::model::expression::Site;
+use crate::model::start_events::{start_conditions, start_messages, start_signals};
 
 /// The subscriptions of these definitions whose keys the other partitions take over.
 pub(in crate::command) fn start_subscriptions(
@@ -85,7 +22,7 @@ pub(in crate::command) fn start_subscriptions(
         let Some(definition) = context.definition(key) else { continue };
         for (_, name) in start_messages(&definition.process) {
             subscriptions
-                .extend(context.start_subscriptions(&definition.name(&name), key..key + 1));
+                .extend(context.state.start_subscriptions(&definition.name(&name), key..key + 1));
         }
     }
     subscriptions.retain(|it| it.subscription_key != NO_KEY);
@@ -153,14 +90,13 @@ pub(in crate::command) fn open_start_events(
             tenant_id: definition.tenant_id.clone(),
             ..ConditionalSubscriptionRecord::default()
         };
-        let key = context.next_key();
         let intent = ConditionalSubscriptionIntent::Created;
-        context.event(key, Payload::ConditionalSubscription(intent, record));
+        context.new_event(Payload::ConditionalSubscription(intent, record));
     }
     if context.settings.partition_id != DEPLOYMENT_PARTITION {
         return;
     }
-    for (element_id, event) in start_timers(process) {
+    for (element_id, event) in process.start_timers() {
         let timer = TimerRecord {
             process_definition_key: definition_key,
             target_element_id: element_id.to_owned(),
@@ -198,14 +134,10 @@ pub(in crate::command) fn close_start_events(context: &mut Context<'_>, definiti
     for (start_event_id, message_name) in start_messages(&definition.process) {
         let id = (definition.name(&message_name), definition_key, start_event_id.to_owned());
         if let Some(record) = context.state.message_start_subscriptions.get(&id) {
-            let key = context.next_key();
-            context.event(
-                key,
-                Payload::MessageStartEventSubscription(
-                    MessageStartEventSubscriptionIntent::Deleted,
-                    record,
-                ),
-            );
+            context.new_event(Payload::MessageStartEventSubscription(
+                MessageStartEventSubscriptionIntent::Deleted,
+                record,
+            ));
         }
     }
     for (key, record) in

@@ -9,10 +9,10 @@ use skep_protocol::{Command, DeploymentIntent, DeploymentRecord, NO_KEY, Payload
 
 use super::refusal::{Reason, Refusal};
 use super::resources::{self, Resources};
-use super::{DEPLOYMENT_PARTITION, form_lint, references};
-use crate::engine::{Engine, Settings};
-use crate::outcome::Outcome;
+use super::{form_lint, references};
+use crate::context::{Context, DEPLOYMENT_PARTITION, Input, Outcome, Partition, Settings};
 use crate::state::NoBacking;
+use crate::state::backing::Backing;
 
 /// What a deployment would say about one of its files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,11 +36,16 @@ pub struct Trial {
 pub fn try_deployment(files: &[ResourceRecord], now_ms: i64) -> Vec<Trial> {
     let mut trials = vec![Trial::default(); files.len()];
     let settings = Settings { partition_id: DEPLOYMENT_PARTITION, partitions: 1 };
-    let Ok(mut engine) = Engine::new(settings, Arc::new(NoBacking)) else { return trials };
+    let backing: Arc<dyn Backing> = Arc::new(NoBacking);
+    let Ok(mut partition) = Partition::new(settings, &backing) else { return trials };
     let value = DeploymentRecord { resources: files.to_vec(), ..DeploymentRecord::default() };
     let command = Command::new(NO_KEY, Payload::Deployment(DeploymentIntent::Create, value));
     let mut outcome = Outcome::default();
-    let context = engine.context(None, now_ms, &command, &mut outcome);
+    let context = Context::new(
+        &mut partition,
+        Input { command: &command, request: None, now_ms },
+        &mut outcome,
+    );
     let (resources, refusals) = resources::read(&context, files);
     let place = |file: &ResourceRecord| files.iter().position(|other| std::ptr::eq(file, other));
     for refusal in with_both_sides(refusals) {

@@ -14,10 +14,9 @@ use skep_protocol::{
 
 use super::graphs::Graph;
 use super::references;
-use super::resources::{Named, Resources};
+use super::resources::Resources;
 use crate::context::Context;
-use crate::decision_graphs::decisions_of;
-use crate::state::{DefinitionKind, State, TenantName};
+use crate::state::{DefinitionKind, State, TenantName, decision_metadata};
 
 /// The metadata of everything that the resources define.
 pub(super) fn assign(
@@ -25,17 +24,25 @@ pub(super) fn assign(
     tenant_id: &str,
     resources: &Resources<'_>,
 ) -> DeploymentRecord {
-    let processes: Vec<Option<ProcessRecord>> = resources
-        .processes
-        .iter()
-        .map(|(resource, process)| known_process(context, tenant_id, resource, process))
-        .collect();
-    let graphs: Vec<Option<DecisionRequirementsRecord>> =
-        resources.graphs.iter().map(|graph| known_graph(context, tenant_id, graph)).collect();
-    let forms: Vec<_> =
-        resources.forms.iter().map(|form| known_form(context, tenant_id, form)).collect();
-    let others: Vec<_> =
-        resources.others.iter().map(|it| known_resource(context, tenant_id, it)).collect();
+    let (state, name) = (&*context.state, |id: &str| TenantName::new(tenant_id, id));
+    // A definition is known if its latest version is from the same file.
+    let is_from = |file: &ResourceRecord, name: &str, content: &Bytes| {
+        file.name == name && file.content == *content
+    };
+    let processes = Vec::from_iter(resources.processes.iter().map(|(file, process)| {
+        let latest = state.processes.get(&state.latest_definition_key(&name(&process.id))?);
+        latest.filter(|it| is_from(file, &it.resource_name, &it.resource))
+    }));
+    let graphs =
+        Vec::from_iter(resources.graphs.iter().map(|it| known_graph(context, tenant_id, it)));
+    let forms = Vec::from_iter(resources.forms.iter().map(|form| {
+        let latest = state.latest_form(&name(&form.id));
+        latest.filter(|it| is_from(form.resource, &it.resource_name, &it.resource))
+    }));
+    let others = Vec::from_iter(resources.others.iter().map(|other| {
+        let latest = state.latest_resource(&name(&other.id));
+        latest.filter(|it| is_from(other.resource, &it.resource_name, &it.resource))
+    }));
     let any_new = processes.iter().any(Option::is_none)
         || graphs.iter().any(Option::is_none)
         || forms.iter().any(Option::is_none)
@@ -154,38 +161,6 @@ fn has_all(state: &State, tenant_id: &str, deployment: Key, resources: &Resource
         && resources.graphs.iter().all(has_graph)
 }
 
-/// The latest version of a form, if it is from this file.
-fn known_form(context: &Context<'_>, tenant_id: &str, form: &Named<'_>) -> Option<FormRecord> {
-    let latest = context.state.latest_form(&TenantName::new(tenant_id, &form.id))?;
-    let same =
-        latest.resource == form.resource.content && latest.resource_name == form.resource.name;
-    same.then_some(latest)
-}
-
-/// The same for another file.
-fn known_resource(
-    context: &Context<'_>,
-    tenant_id: &str,
-    other: &Named<'_>,
-) -> Option<DeployedResourceRecord> {
-    let latest = context.state.latest_resource(&TenantName::new(tenant_id, &other.id))?;
-    let file = other.resource;
-    (latest.resource == file.content && latest.resource_name == file.name).then_some(latest)
-}
-
-/// The latest version of a process, if it is from this file.
-fn known_process(
-    context: &Context<'_>,
-    tenant_id: &str,
-    resource: &ResourceRecord,
-    process: &Process,
-) -> Option<ProcessRecord> {
-    let key = context.latest_definition_key(&TenantName::new(tenant_id, &process.id))?;
-    let latest = context.state.processes.get(&key)?;
-    let same = latest.resource == resource.content && latest.resource_name == resource.name;
-    same.then_some(latest)
-}
-
 fn process_metadata(
     context: &mut Context<'_>,
     tenant_id: &str,
@@ -254,7 +229,7 @@ fn known_graph(
         let id = TenantName::new(tenant_id, &decision.decision_id);
         context.state.latest_decision(&id) == Some(decision.decision_key)
     };
-    (same && known_decisions(context, key).iter().all(is_latest)).then_some(latest)
+    (same && decision_metadata(&context.state, key, true).iter().all(is_latest)).then_some(latest)
 }
 
 /// A changed graph is a new version of itself and of all its decisions.
@@ -286,28 +261,11 @@ fn add_graph(
         imported_resource_names: graph.imports.iter().map(|file| file.name.clone()).collect(),
     });
     let decisions = if duplicate {
-        known_decisions(context, decision_requirements_key)
+        decision_metadata(&context.state, decision_requirements_key, true)
     } else {
         new_decisions(context, tenant_id, graph, decision_requirements_key)
     };
     record.decisions.extend(decisions);
-}
-
-fn known_decisions(context: &Context<'_>, requirements_key: u64) -> Vec<DecisionMetadata> {
-    decisions_of(&context.state, requirements_key)
-        .into_iter()
-        .filter_map(|key| context.state.decisions.get(&key))
-        .map(|decision| DecisionMetadata {
-            decision_id: decision.decision_id,
-            decision_name: decision.decision_name,
-            version: decision.version,
-            decision_key: decision.decision_key,
-            decision_requirements_id: decision.decision_requirements_id,
-            decision_requirements_key: decision.decision_requirements_key,
-            duplicate: true,
-            version_tag: decision.version_tag,
-        })
-        .collect()
 }
 
 fn new_decisions(

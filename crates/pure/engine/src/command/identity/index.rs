@@ -7,11 +7,12 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{
     Command, EntityType, Feature, IdentityIndexEntry, IdentityIndexIntent as Intent,
-    IdentityIndexRecord, IdentityRecord, Key, Payload, RejectionType,
+    IdentityIndexRecord, IdentityRecord, Key, Payload,
 };
 
+use crate::behavior::distribute;
+use crate::command::rejection::{Verdict, invalid_state};
 use crate::context::Context;
-use crate::distribute;
 use crate::limits::IDENTITY_BACKFILL_ENTRIES_MAX;
 use crate::state::State;
 
@@ -23,7 +24,7 @@ pub(crate) fn process(
     command: &Command,
     intent: Intent,
     value: &IdentityIndexRecord,
-) {
+) -> Verdict {
     match intent {
         Intent::Distribute => distribute::receive(context, command, |context| {
             context.event(command.key, Payload::IdentityIndex(Intent::Updated, value.clone()));
@@ -31,9 +32,10 @@ pub(crate) fn process(
         Intent::Backfill if backfill(context) => {}
         Intent::Backfill | Intent::Updated => {
             let reason = "Expected a backfill of the identity index to be due, but none is";
-            context.reject(command, RejectionType::InvalidState, reason);
+            return Err(invalid_state(reason));
         }
     }
+    Ok(())
 }
 
 /// Copies the next slice, and returns whether one was due.
@@ -123,8 +125,7 @@ fn copy_slice(context: &mut Context<'_>, cursor: Option<IdentityIndexEntry>) {
 
 /// Updates the index of partition 1. Returns the key and the command for the other partitions.
 fn write(context: &mut Context<'_>, record: IdentityIndexRecord) -> (Key, Payload) {
-    let key = context.next_key();
-    context.event(key, Payload::IdentityIndex(Intent::Updated, record.clone()));
+    let key = context.new_event(Payload::IdentityIndex(Intent::Updated, record.clone()));
     (
         key,
         Payload::IdentityIndex(Intent::Distribute, IdentityIndexRecord { cursor: None, ..record }),

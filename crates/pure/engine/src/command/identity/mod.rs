@@ -5,41 +5,32 @@ mod rules;
 mod setup;
 
 use skep_protocol::{
-    Command, EntityType, IdentityIntent, IdentityRecord, Key, NO_KEY, PartitionId, Payload,
-    Rejection, RejectionType,
+    Command, EntityType, IdentityIntent, IdentityRecord, Key, NO_KEY, Payload, Rejection,
 };
 
-use crate::context::Context;
-
-/// The partition that stores identity data.
-const IDENTITY_PARTITION: PartitionId = 1;
+use super::rejection::{Verdict, invalid_argument};
+use crate::context::{Context, DEPLOYMENT_PARTITION};
 
 /// The key and payload of a response, or the reason to reject the command.
 type Decision = Result<(Key, Payload), Rejection>;
 
-pub(super) fn process(context: &mut Context<'_>, command: &Command) {
+pub(super) fn process(context: &mut Context<'_>, command: &Command) -> Verdict {
     let partition = context.settings.partition_id;
     let decision = match (&command.payload, command.payload.identity()) {
-        _ if partition != IDENTITY_PARTITION => Err(invalid(format!(
-            "Expected identity data on partition '{IDENTITY_PARTITION}', but this is partition '{partition}'"
+        _ if partition != DEPLOYMENT_PARTITION => Err(invalid_argument(format!(
+            "Expected identity data on partition '{DEPLOYMENT_PARTITION}', but this is partition '{partition}'"
         ))),
         (_, Some((intent, row))) => change(context, intent, row),
         (Payload::IdentitySetup(intent, value), _) => setup::process(context, *intent, value),
-        _ => Err(invalid("Expected a command on identity data")),
+        _ => Err(invalid_argument("Expected a command on identity data")),
     };
-    match decision {
-        Ok(response) => index::update(context, response),
-        Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
-    }
-}
-
-fn invalid(reason: impl Into<String>) -> Rejection {
-    Rejection::new(RejectionType::InvalidArgument, reason)
+    index::update(context, decision?);
+    Ok(())
 }
 
 /// Writes the events of one change, or none. The event that fulfils the command is the last one.
 fn change(context: &mut Context<'_>, intent: IdentityIntent, row: &IdentityRecord) -> Decision {
-    let mut last = Err(invalid("Expected a command that changes identity data"));
+    let mut last = Err(invalid_argument("Expected a command that changes identity data"));
     for (intent, mut row) in rules::events(&context.state, intent, row)? {
         if intent == IdentityIntent::Created {
             row.key = context.next_key();

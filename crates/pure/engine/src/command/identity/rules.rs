@@ -1,7 +1,6 @@
 //! Decides which events a change of identity data has, or why it is rejected.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use skep_protocol::access::{ADMIN_ROLE, is_built_in, is_revocable};
 use skep_protocol::{
@@ -9,9 +8,9 @@ use skep_protocol::{
     RejectionType,
 };
 
-use super::invalid;
+use crate::command::rejection::invalid_argument;
 use crate::limits::{IDENTITY_CASCADE_ROWS_MAX, IDENTITY_ROWS_MAX};
-use crate::state::State;
+use crate::state::{Rows, State};
 
 type Events = Vec<(IdentityIntent, IdentityRecord)>;
 
@@ -27,7 +26,12 @@ pub(super) fn events(
         (Delete, false) => "delete",
         (AddEntity, true) => "add",
         (RemoveEntity, true) => "remove",
-        _ => return Err(invalid(format!("Expected a command, but {} is none", intent.name()))),
+        _ => {
+            return Err(invalid_argument(format!(
+                "Expected a command, but {} is none",
+                intent.name()
+            )));
+        }
     };
     let change = Change { state, row, verb };
     match intent {
@@ -61,7 +65,7 @@ impl Change<'_> {
 
     fn insert(&self, event: IdentityIntent) -> Result<Events, Rejection> {
         let Self { state, row, .. } = *self;
-        row.validate().map_err(invalid)?;
+        row.validate().map_err(invalid_argument)?;
         if row.entity_type() == EntityType::User && row.password_hash.phc.is_empty() {
             return Err(self.rejection(RejectionType::InvalidArgument, "it has no password"));
         }
@@ -83,7 +87,7 @@ impl Change<'_> {
 
     fn update(&self) -> Result<Events, Rejection> {
         let (old, new) = (self.stored()?, self.row.clone());
-        new.validate().map_err(invalid)?;
+        new.validate().map_err(invalid_argument)?;
         self.check_member()?;
         // With another claim, a mapping rule matches other people.
         if new.allows_external
@@ -200,13 +204,8 @@ impl Change<'_> {
 
     /// The timer start events of a deleted tenant would miss their times silently.
     fn check_start_timers(&self) -> Result<(), Rejection> {
-        let mut definition = None;
-        self.state.timers.scan(&(NO_KEY, NO_KEY), Some(&(NO_KEY + 1, NO_KEY)), &mut |_, timer| {
-            if timer.tenant_id != self.row.id {
-                return ControlFlow::Continue(());
-            }
-            definition = Some(timer.process_definition_key);
-            ControlFlow::Break(())
+        let definition = self.state.timers.under(NO_KEY).find_map(|_, timer| {
+            (timer.tenant_id == self.row.id).then_some(timer.process_definition_key)
         });
         let Some(key) = definition else { return Ok(()) };
         let but = format!(

@@ -8,7 +8,8 @@ use skep_protocol::{
     PasswordHash, Payload, Rejection, RejectionType,
 };
 
-use super::{Decision, change, invalid, rules};
+use super::{Decision, change, rules};
+use crate::command::rejection::invalid_argument;
 use crate::context::Context;
 use crate::state::initialization_key;
 
@@ -21,7 +22,7 @@ pub(super) fn process(
     let user = match (intent, value.rows.as_slice()) {
         (Initialize, rows) => return Ok((NO_KEY, initialize(context, rows))),
         (SetUp | Bootstrap | Reset, [user]) if user.entity_type() == EntityType::User => user,
-        _ => return Err(invalid("Expected INITIALIZE, or a command with one user")),
+        _ => return Err(invalid_argument("Expected INITIALIZE, or a command with one user")),
     };
     if intent == SetUp && context.state.identity_summary().is_set_up {
         let reason = "Expected to create the first administrator, but the setup has been completed";

@@ -3,7 +3,6 @@
 //! are closed.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind, EventDefinition};
@@ -13,7 +12,8 @@ use skep_protocol::{
 
 use super::plan::{Moved, Planner};
 use crate::context::Context;
-use crate::element::{AD_HOC_PATH, Current};
+use crate::model::current::{AD_HOC_PATH, Current};
+use crate::state::Rows;
 
 /// A completed activity with its place in the new definition; without one it can be undone no more.
 pub(super) struct MovedCompensation {
@@ -72,16 +72,7 @@ impl Planner<'_, '_> {
         root: &Current,
         moved: &[Moved],
     ) -> Vec<MovedCompensation> {
-        let mut all: Vec<Subscription> = Vec::new();
-        let (from, to) = ((root.key, NO_KEY), (root.key + 1, NO_KEY));
-        self.context.state.compensation_subscriptions.scan(
-            &from,
-            Some(&to),
-            &mut |(_, key), record| {
-                all.push((*key, record.clone()));
-                ControlFlow::Continue(())
-            },
-        );
+        let all = self.context.state.compensation_subscriptions.under(root.key).entries();
         if all.is_empty() {
             return Vec::new();
         }
@@ -238,14 +229,12 @@ fn moved_record(
     }
 }
 
-impl Context<'_> {
-    pub(super) fn move_compensation(&mut self, moved: Vec<MovedCompensation>) {
-        for MovedCompensation { key, record, next } in moved {
-            let (intent, record) = match next {
-                Some(next) => (CompensationSubscriptionIntent::Migrated, next),
-                None => (CompensationSubscriptionIntent::Deleted, record),
-            };
-            self.event(key, Payload::CompensationSubscription(intent, record));
-        }
+pub(super) fn move_compensation(context: &mut Context<'_>, moved: Vec<MovedCompensation>) {
+    for MovedCompensation { key, record, next } in moved {
+        let (intent, record) = match next {
+            Some(next) => (CompensationSubscriptionIntent::Migrated, next),
+            None => (CompensationSubscriptionIntent::Deleted, record),
+        };
+        context.event(key, Payload::CompensationSubscription(intent, record));
     }
 }

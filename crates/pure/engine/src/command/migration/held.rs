@@ -2,13 +2,12 @@
 //! in the target definition.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
-use skep_protocol::{Key, NO_KEY};
+use skep_protocol::Key;
 
 use super::plan::{Moved, Planner};
-use crate::state::TenantName;
-use crate::step::{Scheduling, Step};
+use crate::state::step::{Scheduling, Step};
+use crate::state::{Rows, TenantName};
 
 impl Planner<'_, '_> {
     /// Queued steps come first. A batch may have the steps of several instances, or a signal that is on its way to this
@@ -18,10 +17,8 @@ impl Planner<'_, '_> {
         let elements: BTreeSet<Key> = moved.iter().map(|element| element.next.key).collect();
         let mut signals = BTreeSet::new();
         for element in &elements {
-            let (from, to) = ((*element, NO_KEY), (element + 1, NO_KEY));
-            state.signals_awaited.scan(&from, Some(&to), &mut |_, name| {
+            state.signals_awaited.under(*element).for_each(|_, name| {
                 signals.insert(name.clone());
-                ControlFlow::Continue(())
             });
         }
         let concerns = |step: Step| match &step {
@@ -30,15 +27,14 @@ impl Planner<'_, '_> {
             step => elements.contains(&step.key()),
         };
         let own_lane = state.lane_of(key).unwrap_or_default();
-        let (mut works, mut is_parked) = (false, false);
-        state.batches.scan(&NO_KEY, None, &mut |_, batch| {
+        let mut is_parked = false;
+        let works = state.batches.whole().any(|_, batch| {
             let Scheduling { lane, parked_by, .. } = Scheduling::of(&batch.steps);
             let lane = TenantName::new(&batch.tenant_id, &lane);
             is_parked = state.incidents_by_element.contains(&parked_by);
-            works = batch.process_instance_key == key
+            batch.process_instance_key == key
                 || (lane == own_lane || signals.contains(&lane))
-                    && batch.steps.iter().cloned().filter_map(Step::decode).any(concerns);
-            if works { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+                    && batch.steps.iter().cloned().filter_map(Step::decode).any(concerns)
         });
         if works && is_parked {
             self.block(
@@ -52,14 +48,11 @@ impl Planner<'_, '_> {
 
     pub(super) fn check_held(&mut self, key: Key, moved: &[Moved]) {
         let mut steps = Vec::new();
-        self.context.state.batches_held.scan(
-            &(key, NO_KEY),
-            Some(&(key + 1, NO_KEY)),
-            &mut |_, record| {
-                steps.extend(record.steps.iter().cloned().map(Step::decode));
-                ControlFlow::Continue(())
-            },
-        );
+        self.context
+            .state
+            .batches_held
+            .under(key)
+            .for_each(|_, record| steps.extend(record.steps.iter().cloned().map(Step::decode)));
         for step in steps {
             let Some(step) = step else {
                 return self.block(

@@ -7,9 +7,9 @@ use skep_bpmn::model::SequenceFlow;
 use skep_protocol::{Payload, ProcessInstanceIntent, ProcessInstanceRecord};
 
 use super::plan::Planner;
-use crate::behavior::flow::token;
 use crate::context::Context;
-use crate::element::Current;
+use crate::execution::flow::token;
+use crate::model::current::Current;
 
 /// Tokens on one sequence flow.
 pub(super) struct MovedToken {
@@ -89,27 +89,20 @@ impl Planner<'_, '_> {
     }
 }
 
-impl Context<'_> {
-    /// Takes the tokens of a scope along. Before an inclusive gateway they may have to wait no more.
-    pub(super) fn move_tokens(&mut self, scope: &Current, tokens: Vec<MovedToken>) {
-        let has_tokens = !tokens.is_empty();
-        for MovedToken { from, to, count } in tokens {
-            for _ in 0..count {
-                let (deleted, taken) = (
-                    Payload::ProcessInstance(
-                        ProcessInstanceIntent::SequenceFlowDeleted,
-                        from.clone(),
-                    ),
-                    Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowTaken, to.clone()),
-                );
-                let key = self.next_key();
-                self.event(key, deleted);
-                let key = self.next_key();
-                self.event(key, taken);
-            }
+/// Takes the tokens of a scope along. Before an inclusive gateway they may have to wait no more.
+pub(super) fn move_tokens(context: &mut Context<'_>, scope: &Current, tokens: Vec<MovedToken>) {
+    let has_tokens = !tokens.is_empty();
+    for MovedToken { from, to, count } in tokens {
+        for _ in 0..count {
+            let (deleted, taken) = (
+                Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowDeleted, from.clone()),
+                Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowTaken, to.clone()),
+            );
+            context.new_event(deleted);
+            context.new_event(taken);
         }
-        if has_tokens {
-            self.look_at_joins(&scope.definition.process, scope.key);
-        }
+    }
+    if has_tokens {
+        context.queue_join_check(&scope.definition.process, scope.key);
     }
 }

@@ -14,7 +14,7 @@ impl Planner<'_, '_> {
         let is_other = |process_id: &str| process_id != &*self.target.process.id;
         let lock = context.state.message_locks_held.get(&key);
         let moves_subscription = |element: &Moved| {
-            context.message_subscriptions_of(element.next.key).iter().any(|row| {
+            context.state.message_subscriptions_of(element.next.key).iter().any(|row| {
                 row.state != SubscriptionState::Closing as i32
                     && element.events.contains_key(&row.record.element_id)
                     && is_other(&row.record.bpmn_process_id)

@@ -13,51 +13,41 @@ use std::sync::Arc;
 
 use skep_protocol::{
     Command, IncidentIntent, IncidentRecord, JobIntent, JobRecord, Key,
-    MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
+    MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, Payload,
     ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceMigrationRecord,
-    RejectionType, UserTaskIntent, UserTaskRecord,
+    UserTaskIntent, UserTaskRecord,
 };
 
+use self::compensation::move_compensation;
+use self::joins::move_tokens;
+use self::plan::Moved;
+use self::starts::move_starts;
 use super::modification::refusal;
+use super::rejection::{Verdict, invalid_state, not_found, running_instance};
+use crate::behavior::subscription::MovedEvents;
 use crate::context::Context;
-use crate::definitions::Definition;
-use crate::element::Current;
-use crate::step::Step;
-use crate::trigger::MovedEvents;
-use plan::Moved;
+use crate::model::current::Current;
+use crate::model::definitions::Definition;
+use crate::state::step::Step;
+use crate::state::target;
 
 pub(super) fn migrate(
     context: &mut Context<'_>,
     command: &Command,
     value: &ProcessInstanceMigrationRecord,
-) {
-    let key = if command.key == NO_KEY { value.process_instance_key } else { command.key };
-    let Some(instance) = context.process_instance(key) else {
-        let reason = match context.termination_status(key) {
-            Some(status) => format!("Expected to migrate process instance '{key}', but {status}"),
-            None => format!(
-                "Expected to migrate process instance but no process instance found with key '{key}'"
-            ),
-        };
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
+) -> Verdict {
+    let (key, instance) = (target::key(command), running_instance(&context.state, command)?);
     let target_key = value.target_process_definition_key;
     let target = context.deployed_definition(&instance.record.tenant_id, target_key);
     let Some(target) = target else {
-        let reason = format!(
+        return Err(not_found(format!(
             "Expected to migrate process instance '{key}' to process definition '{target_key}', but no such \
              process definition was found"
-        );
-        return context.reject(command, RejectionType::NotFound, reason);
+        )));
     };
-    let plan = match plan::plan(context, key, &target, value) {
-        Ok(plan) => plan,
-        Err(blockers) => {
-            let expected = format!("Expected to migrate process instance '{key}'");
-            let reason = refusal(&expected, &blockers);
-            return context.reject(command, RejectionType::InvalidState, reason);
-        }
-    };
+    let plan = plan::plan(context, key, &target, value).map_err(|blockers| {
+        invalid_state(refusal(&format!("Expected to migrate process instance '{key}'"), &blockers))
+    })?;
     let done = Payload::ProcessInstanceMigration(
         ProcessInstanceMigrationIntent::Migrated,
         ProcessInstanceMigrationRecord { process_instance_key: key, ..value.clone() },
@@ -65,130 +55,24 @@ pub(super) fn migrate(
     if value.dry_run {
         // In this order: later searches wait for the position in the response, so it has to exist.
         context.forget_command();
-        return context.respond_accepted(key, done);
+        context.respond_accepted(key, done);
+        return Ok(());
     }
     let old = instance.record.process_definition_key;
     context.event(key, done.clone());
     for element in plan.elements {
-        context.move_element(element);
+        move_element(context, element);
     }
-    context.move_compensation(plan.compensation);
+    move_compensation(context, plan.compensation);
     context.migrate_agents(key, &target, &value.mapping_instructions);
     context.respond_accepted(key, done);
     context.move_claim(&instance.record, &target.process.id);
-    context.move_message_lock(key, &target);
+    move_message_lock(context, key, &target);
     context.start_blocked_message(&instance.record);
     if old != target_key {
         context.forget_drained_definition(old);
     }
-}
-
-impl Context<'_> {
-    fn move_element(&mut self, moved: Moved) {
-        let Moved { next, events, waits, tokens, starts, user_task } = moved;
-        // The handlers of its scope wait for this start event, and its successor would not subscribe them.
-        if !self.subscribes_after(next.element())
-            && self.current(next.key).is_ok_and(|old| self.subscribes_after(old.element()))
-        {
-            self.step(Step::Subscribe { key: next.flow_scope_key() });
-        }
-        self.move_waits(&next, &events);
-        let record = (*next.instance.record).clone();
-        let intent = ProcessInstanceIntent::ElementMigrated;
-        self.event(next.key, Payload::ProcessInstance(intent, record));
-        self.move_tokens(&next, tokens);
-        self.move_starts(starts);
-        self.renew_choice(&next);
-        if user_task.is_some() {
-            self.cancel_job(next.instance.job_key);
-        }
-        self.move_job(&next);
-        self.move_user_task(&next);
-        let incidents = [
-            self.state.incidents_by_element.get(&next.key),
-            self.state.incidents_by_job.get(&next.instance.job_key),
-        ];
-        for incident in incidents.into_iter().flatten() {
-            self.move_incident(&next, incident, &events);
-        }
-        if let Some(waits) = waits {
-            self.open_waits(&next, waits);
-        }
-        if let Some(record) = user_task {
-            self.attempt(next.key, |context| context.create_user_task(record));
-        }
-    }
-
-    /// The correlation key that started an instance follows it to another process id, and is free in the old one.
-    fn move_message_lock(&mut self, key: Key, target: &Definition) {
-        let lock = self.state.message_locks_held.get(&key);
-        let Some(lock) = lock.filter(|lock| *lock.bpmn_process_id != *target.process.id) else {
-            return;
-        };
-        let record = MessageStartEventSubscriptionRecord {
-            process_definition_key: target.key,
-            bpmn_process_id: target.process.id.to_string(),
-            correlation_key: lock.correlation_key.clone(),
-            process_instance_key: key,
-            tenant_id: target.tenant_id.clone(),
-            ..MessageStartEventSubscriptionRecord::default()
-        };
-        let intent = MessageStartEventSubscriptionIntent::Migrated;
-        self.event(key, Payload::MessageStartEventSubscription(intent, record));
-        self.start_next_by_message(&lock);
-    }
-
-    fn move_job(&mut self, next: &Current) {
-        let key = next.instance.job_key;
-        let Some(job) = self.state.jobs.get(&key) else { return };
-        let record = JobRecord {
-            element_id: next.instance.record.element_id.clone(),
-            bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
-            process_definition_version: next.instance.record.version,
-            process_definition_key: next.instance.record.process_definition_key,
-            ..job.record
-        };
-        self.event(key, Payload::Job(JobIntent::Migrated, record));
-    }
-
-    fn move_user_task(&mut self, next: &Current) {
-        let key = next.instance.user_task_key;
-        let Some(task) = self.state.user_tasks.get(&key) else { return };
-        let record = UserTaskRecord {
-            element_id: next.instance.record.element_id.clone(),
-            bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
-            process_definition_version: next.instance.record.version,
-            process_definition_key: next.instance.record.process_definition_key,
-            ..task.record
-        };
-        self.event(key, Payload::UserTask(UserTaskIntent::Migrated, Box::new(record)));
-    }
-
-    fn move_incident(&mut self, next: &Current, key: Key, events: &MovedEvents) {
-        let Some(incident) = self.state.incidents.get(&key) else { return };
-        let retry_step = match Step::decode(incident.retry_step.clone()) {
-            Some(Step::RepeatTimer {
-                key,
-                element_id,
-                due_date_ms,
-                repetitions,
-                counted_from_ms,
-            }) => {
-                let element_id = events.get(&element_id).cloned().unwrap_or(element_id);
-                Step::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms }
-                    .encode()
-            }
-            _ => incident.retry_step.clone(),
-        };
-        let record = IncidentRecord {
-            element_id: next.instance.record.element_id.clone(),
-            bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
-            process_definition_key: next.instance.record.process_definition_key,
-            retry_step,
-            ..incident
-        };
-        self.event(key, Payload::Incident(IncidentIntent::Migrated, record));
-    }
+    Ok(())
 }
 
 /// The definition that an element instance gets.
@@ -208,4 +92,104 @@ fn with_definition(
     record.tokens_taken = 0;
     record.join_element_id.clear();
     Current { key: current.key, instance, definition: Arc::clone(definition), index }
+}
+
+fn move_element(context: &mut Context<'_>, moved: Moved) {
+    let Moved { next, events, waits, tokens, starts, user_task } = moved;
+    // The handlers of its scope wait for this start event, and its successor would not subscribe them.
+    if !context.subscribes_after(next.element())
+        && context.current(next.key).is_ok_and(|old| context.subscribes_after(old.element()))
+    {
+        context.step(Step::Subscribe { key: next.flow_scope_key() });
+    }
+    context.move_waits(&next, &events);
+    let record = (*next.instance.record).clone();
+    let intent = ProcessInstanceIntent::ElementMigrated;
+    context.event(next.key, Payload::ProcessInstance(intent, record));
+    move_tokens(context, &next, tokens);
+    move_starts(context, starts);
+    context.renew_choice(&next);
+    if user_task.is_some() {
+        context.cancel_job(next.instance.job_key);
+    }
+    move_job(context, &next);
+    move_user_task(context, &next);
+    let incidents = [
+        context.state.incidents_by_element.get(&next.key),
+        context.state.incidents_by_job.get(&next.instance.job_key),
+    ];
+    for incident in incidents.into_iter().flatten() {
+        move_incident(context, &next, incident, &events);
+    }
+    if let Some(waits) = waits {
+        context.open_waits(&next, waits);
+    }
+    if let Some(record) = user_task {
+        context.attempt(next.key, |context| context.create_user_task(record));
+    }
+}
+
+/// The correlation key that started an instance follows it to another process id, and is free in the old one.
+fn move_message_lock(context: &mut Context<'_>, key: Key, target: &Definition) {
+    let lock = context.state.message_locks_held.get(&key);
+    let Some(lock) = lock.filter(|lock| *lock.bpmn_process_id != *target.process.id) else {
+        return;
+    };
+    let record = MessageStartEventSubscriptionRecord {
+        process_definition_key: target.key,
+        bpmn_process_id: target.process.id.to_string(),
+        correlation_key: lock.correlation_key.clone(),
+        process_instance_key: key,
+        tenant_id: target.tenant_id.clone(),
+        ..MessageStartEventSubscriptionRecord::default()
+    };
+    let intent = MessageStartEventSubscriptionIntent::Migrated;
+    context.event(key, Payload::MessageStartEventSubscription(intent, record));
+    context.start_next_by_message(&lock);
+}
+
+fn move_job(context: &mut Context<'_>, next: &Current) {
+    let key = next.instance.job_key;
+    let Some(job) = context.state.jobs.get(&key) else { return };
+    let record = JobRecord {
+        element_id: next.instance.record.element_id.clone(),
+        bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
+        process_definition_version: next.instance.record.version,
+        process_definition_key: next.instance.record.process_definition_key,
+        ..job.record
+    };
+    context.event(key, Payload::Job(JobIntent::Migrated, record));
+}
+
+fn move_user_task(context: &mut Context<'_>, next: &Current) {
+    let key = next.instance.user_task_key;
+    let Some(task) = context.state.user_tasks.get(&key) else { return };
+    let record = UserTaskRecord {
+        element_id: next.instance.record.element_id.clone(),
+        bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
+        process_definition_version: next.instance.record.version,
+        process_definition_key: next.instance.record.process_definition_key,
+        ..task.record
+    };
+    context.event(key, Payload::UserTask(UserTaskIntent::Migrated, Box::new(record)));
+}
+
+fn move_incident(context: &mut Context<'_>, next: &Current, key: Key, events: &MovedEvents) {
+    let Some(incident) = context.state.incidents.get(&key) else { return };
+    let retry_step = match Step::decode(incident.retry_step.clone()) {
+        Some(Step::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms }) => {
+            let element_id = events.get(&element_id).cloned().unwrap_or(element_id);
+            Step::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms }
+                .encode()
+        }
+        _ => incident.retry_step.clone(),
+    };
+    let record = IncidentRecord {
+        element_id: next.instance.record.element_id.clone(),
+        bpmn_process_id: next.instance.record.bpmn_process_id.clone(),
+        process_definition_key: next.instance.record.process_definition_key,
+        retry_step,
+        ..incident
+    };
+    context.event(key, Payload::Incident(IncidentIntent::Migrated, record));
 }

@@ -11,13 +11,13 @@ use super::compensation::MovedCompensation;
 use super::joins::MovedToken;
 use super::starts::MovedStart;
 use super::with_definition;
-use crate::behavior::variables;
+use crate::behavior::subscription::{MovedEvents, Waits};
 use crate::context::Context;
-use crate::definitions::Definition;
-use crate::element::{AD_HOC_PATH, Current, types};
 use crate::limits::MIGRATED_ELEMENTS_MAX;
+use crate::model::current::{AD_HOC_PATH, Current};
+use crate::model::definitions::Definition;
+use crate::model::types;
 use crate::state::Lifecycle;
-use crate::trigger::{MovedEvents, Waits};
 
 /// Everything that a migration moves.
 pub(super) struct Plan {
@@ -267,7 +267,7 @@ impl<'a> Planner<'a, '_> {
         let is_input = |name: &str| {
             element.inputs.iter().any(|input| input.target.first().is_some_and(|it| **it == *name))
         };
-        if variables::local(state, current.key).iter().any(|(name, _)| !is_input(name)) {
+        if state.local_variables(current.key).iter().any(|(name, _)| !is_input(name)) {
             self.block(format!(
                 "the result of '{}' waits for an output mapping, and '{}' has none, so it would be lost: add an \
                  output mapping",
@@ -284,7 +284,7 @@ impl<'a> Planner<'a, '_> {
         if instance.is(Lifecycle::Terminating) || instance.interrupted {
             self.block(format!("'{id}' is terminating or interrupted"));
         }
-        if self.context.opens_messages(current.key) {
+        if self.context.state.opens_messages(current.key) {
             self.block(format!("'{id}' is still opening a message subscription: retry shortly"));
         }
     }

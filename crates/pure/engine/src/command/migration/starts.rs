@@ -1,14 +1,12 @@
 //! Events that have begun an element go along with it while a listener comes first.
 
-use std::ops::ControlFlow;
-
 use skep_bpmn::model::ElementKind;
-use skep_protocol::{Key, NO_KEY, Payload, ProcessEventIntent, ProcessEventRecord};
+use skep_protocol::{Key, Payload, ProcessEventIntent, ProcessEventRecord};
 
 use super::plan::Planner;
 use crate::context::Context;
-use crate::element::Current;
-use crate::state::Lifecycle;
+use crate::model::current::Current;
+use crate::state::{Lifecycle, Rows};
 
 /// An event that is kept with an element, and the one in its place.
 pub(super) struct MovedStart {
@@ -20,12 +18,7 @@ pub(super) struct MovedStart {
 impl Planner<'_, '_> {
     /// Everything that has happened to an element and is not dealt with yet.
     pub(super) fn place_starts(&mut self, current: &Current, next: &Current) -> Vec<MovedStart> {
-        let mut happened = Vec::new();
-        let (from, to) = ((current.key, NO_KEY), (current.key + 1, NO_KEY));
-        self.context.state.event_triggers.scan(&from, Some(&to), &mut |(_, key), trigger| {
-            happened.push((*key, trigger.clone()));
-            ControlFlow::Continue(())
-        });
+        let happened = self.context.state.event_triggers.under(current.key).entries();
         let mut moved = Vec::new();
         for (key, from) in happened {
             let Some(target_element_id) = self.start_in_place_of(current, next, &from) else {
@@ -67,12 +60,9 @@ impl Planner<'_, '_> {
     }
 }
 
-impl Context<'_> {
-    pub(super) fn move_starts(&mut self, starts: Vec<MovedStart>) {
-        for MovedStart { key, from, to } in starts {
-            self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggered, from));
-            let key = self.next_key();
-            self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggering, to));
-        }
+pub(super) fn move_starts(context: &mut Context<'_>, starts: Vec<MovedStart>) {
+    for MovedStart { key, from, to } in starts {
+        context.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggered, from));
+        context.new_event(Payload::ProcessEvent(ProcessEventIntent::Triggering, to));
     }
 }

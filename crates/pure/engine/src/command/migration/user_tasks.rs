@@ -6,7 +6,7 @@ use skep_feel::Value;
 use skep_protocol::{JobKind, UserTaskRecord};
 
 use super::plan::Planner;
-use crate::element::Current;
+use crate::model::current::Current;
 
 impl Planner<'_, '_> {
     /// The task that replaces the job of an element instance, if it has such a job.

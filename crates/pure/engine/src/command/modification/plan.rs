@@ -9,12 +9,11 @@ use skep_protocol::{
     TerminateInstruction, VariableInstruction,
 };
 
-use crate::behavior::tree::way;
 use crate::context::Context;
-use crate::document;
-use crate::element::{closed_between, startable};
 use crate::limits::{MODIFICATION_ACTIVATIONS_MAX, MODIFICATION_ERRORS_MAX};
+use crate::model::navigation::{closed_between, instances_of, startable, way};
 use crate::state::{ElementInstance, Lifecycle};
+use crate::value::document;
 
 /// An element that will begin.
 pub(super) struct Begin {
@@ -134,12 +133,13 @@ impl Planner<'_, '_> {
         let context = self.context;
         let scopes = self.remove_tokens(source);
         if !scopes.is_empty() {
-            let with_outer = |scope| std::iter::once(scope).chain(context.around(scope)).collect();
+            let with_outer =
+                |scope| std::iter::once(scope).chain(context.state.around(scope)).collect();
             return scopes.into_iter().map(with_outer).collect();
         }
         let sources = self.named(source);
         self.plan.ending.extend(&sources);
-        sources.into_iter().map(|key| context.around(key)).collect()
+        sources.into_iter().map(|key| context.state.around(key)).collect()
     }
 
     /// Plans to terminate a join, and returns the scopes in which tokens wait at it.
@@ -150,13 +150,14 @@ impl Planner<'_, '_> {
             .filter(|(_, it)| it.kind.joins() && instruction.element_instance_key == NO_KEY);
         let Some((index, join)) = found else { return BTreeSet::new() };
         let context = self.context;
-        let scopes = context.instances_of(
+        let scopes = instances_of(
+            &context.state,
             self.process,
             self.root_key,
             join.scope.unwrap_or(ElementIndex::PROCESS),
         );
         let mut waiting = BTreeSet::new();
-        for scope in scopes.into_iter().flat_map(|key| context.rooms_of(key)) {
+        for scope in scopes.into_iter().flat_map(|key| context.state.inner_scopes(key)) {
             context.state.each_waiting(scope, |gateway, flow, count| {
                 if *gateway == *join.id {
                     waiting.insert(scope);
@@ -164,7 +165,7 @@ impl Planner<'_, '_> {
                 }
             });
         }
-        self.plan.ending.extend(context.instances_of(self.process, self.root_key, index));
+        self.plan.ending.extend(instances_of(&context.state, self.process, self.root_key, index));
         waiting
     }
 
@@ -198,7 +199,7 @@ impl Planner<'_, '_> {
             ));
             return Vec::new();
         };
-        let found = self.context.instances_of(self.process, self.root_key, index);
+        let found = instances_of(&self.context.state, self.process, self.root_key, index);
         if found.is_empty() {
             self.blockers.push(format!("no instance of element '{id}' is active"));
         }
@@ -278,7 +279,7 @@ impl Planner<'_, '_> {
         for index in way.iter().take(way.len().saturating_sub(1)) {
             let id = &self.process.element(*index).id;
             let inside = self.staying.entry((scope_key, id)).or_insert_with(|| {
-                let children = self.context.scopes_at(scope_key, id).into_iter();
+                let children = self.context.state.scopes_at(scope_key, id).into_iter();
                 children.filter(|key| !self.plan.ending.contains(key)).collect()
             });
             match inside.as_slice() {
@@ -325,7 +326,7 @@ impl Planner<'_, '_> {
             ));
         }
         let ends = |key: &Key| self.plan.ending.contains(key);
-        if ends(&key) || self.context.around(key).iter().any(ends) {
+        if ends(&key) || self.context.state.around(key).iter().any(ends) {
             return Err(format!(
                 "the same modification terminates its ancestor '{key}': specify a scope that remains active"
             ));
@@ -362,12 +363,13 @@ impl Planner<'_, '_> {
     fn end_empty_scopes(&mut self) {
         let context = self.context;
         let named = &self.plan.ending;
-        let is_inside = |key: &Key| context.around(*key).iter().any(|scope| named.contains(scope));
+        let is_inside =
+            |key: &Key| context.state.around(*key).iter().any(|scope| named.contains(scope));
         let mut ends: BTreeSet<Key> = named.iter().copied().filter(|key| !is_inside(key)).collect();
         let mut stay: BTreeSet<Key> = BTreeSet::new();
         for begin in &self.plan.begins {
             stay.insert(begin.scope_key);
-            stay.extend(context.around(begin.scope_key));
+            stay.extend(context.state.around(begin.scope_key));
         }
         let mut removed: BTreeMap<Key, u32> = BTreeMap::new();
         for ((scope, _), count) in &self.plan.tokens {

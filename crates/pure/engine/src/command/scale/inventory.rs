@@ -2,17 +2,14 @@
 //!
 //! That partition answers for the cluster, so its state rules. A bootstrap then sends what the others lack.
 
-use std::ops::ControlFlow;
+use skep_protocol::{Command, DistributedInventory, Key, Payload};
 
-use skep_protocol::{
-    ClusterVariableIntent, Command, DistributedInventory, GlobalListenerIntent, Key, Payload,
-};
-
+use crate::behavior::distribute::topics_of;
 use crate::command::resource_deletion::delete_resource;
 use crate::context::Context;
-use crate::distribute::topics_of;
 use crate::limits::INVENTORY_DEFINITIONS_MAX;
-use crate::state::{State, Table, TableValue};
+use crate::resource::{self, Operation};
+use crate::state::{Rows, State};
 
 /// What this partition has.
 pub(super) fn of(state: &State) -> DistributedInventory {
@@ -51,31 +48,17 @@ pub(super) fn apply(
 
 /// The keys of all that is deployed, ascending.
 fn definition_keys(state: &State) -> Vec<Key> {
-    fn keys<V: TableValue>(table: &Table<Key, V>, is_deployed: impl Fn(&V) -> bool) -> Vec<Key> {
-        let mut keys = Vec::new();
-        table.scan(&0, None, &mut |key, row| {
-            keys.extend(is_deployed(row).then_some(*key));
-            ControlFlow::Continue(())
-        });
-        keys
-    }
-    let mut all = keys(&state.processes, |it| state.is_deployed(it));
-    all.extend(keys(&state.decision_requirements, |_| true));
-    all.extend(keys(&state.forms, |_| true));
-    all.extend(keys(&state.resources, |_| true));
+    let mut all =
+        state.processes.whole().filter_map(|key, it| state.is_deployed(it).then_some(*key));
+    all.extend(state.decision_requirements.whole().keys());
+    all.extend(state.forms.whole().keys());
+    all.extend(state.resources.whole().keys());
     all.sort_unstable();
     all
 }
 
-/// The events that would delete each cluster variable and global listener.
+/// The events that would delete each resource.
 fn deletions(state: &State) -> Vec<Payload> {
-    let mut events = Vec::new();
-    state.each_cluster_variable(|it| {
-        events.push(Payload::ClusterVariable(ClusterVariableIntent::Deleted, it.clone()))
-    });
-    state.global_listeners.scan(&String::new(), None, &mut |_, it| {
-        events.push(Payload::GlobalListener(GlobalListenerIntent::Deleted, it.clone()));
-        ControlFlow::Continue(())
-    });
-    events
+    let events = resource::all(state, |it| it.event(Operation::Delete));
+    events.into_iter().rev().flatten().collect()
 }

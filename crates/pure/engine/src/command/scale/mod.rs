@@ -8,27 +8,22 @@
 mod bootstrap;
 mod inventory;
 
-pub(crate) use bootstrap::next_deployment;
+use skep_protocol::key::partition_of;
+use skep_protocol::limits::PARTITIONS_MAX;
+use skep_protocol::{Command, Key, NO_KEY, Payload, ScaleIntent, ScaleRecord};
 
-use skep_protocol::{
-    Command, Key, NO_KEY, Payload, RejectionType, ScaleIntent, ScaleRecord, key::partition_of,
-    limits::PARTITIONS_MAX,
-};
-
-use crate::command::identity::index;
-use crate::command::job_limit;
-use crate::context::Context;
-use crate::distribute;
-
-/// The partition that decides about the number of partitions, as about deployments.
-const DECIDING_PARTITION: u32 = 1;
+use super::identity::index;
+use super::job_limit;
+use super::rejection::{Verdict, invalid_argument, not_a_command};
+use crate::behavior::distribute;
+use crate::context::{Context, DEPLOYMENT_PARTITION};
 
 pub(super) fn process(
     context: &mut Context<'_>,
     command: &Command,
     intent: ScaleIntent,
     value: &ScaleRecord,
-) {
+) -> Verdict {
     let is_distributed =
         command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id;
     match intent {
@@ -41,29 +36,27 @@ pub(super) fn process(
                 }
             });
         }
-        ScaleIntent::ScaleUp => scale_up(context, command, value),
+        ScaleIntent::ScaleUp => scale_up(context, value)?,
         ScaleIntent::Status => status(context),
         ScaleIntent::Bootstrap if value.partition_id == 0 => resynchronize(context, command, value),
-        ScaleIntent::Bootstrap => bootstrap::go_on(context, command, value.partition_id),
-        _ => {
-            let reason = format!("Expected a command, but SCALE {} is not one", intent.name());
-            context.reject(command, RejectionType::InvalidArgument, reason);
-        }
+        ScaleIntent::Bootstrap => bootstrap::resume(context, value.partition_id)?,
+        _ => return Err(not_a_command(command)),
     }
+    Ok(())
 }
 
-fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
+fn scale_up(context: &mut Context<'_>, value: &ScaleRecord) -> Verdict {
     let (desired, current) = (value.desired_partition_count, context.partition_count());
-    if context.settings.partition_id != DECIDING_PARTITION {
-        let reason = format!("Expected SCALE_UP on partition '{DECIDING_PARTITION}' only");
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+    if context.settings.partition_id != DEPLOYMENT_PARTITION {
+        return Err(invalid_argument(format!(
+            "Expected SCALE_UP on partition '{DEPLOYMENT_PARTITION}' only"
+        )));
     }
     if desired < current || desired > PARTITIONS_MAX {
-        let reason = format!(
+        return Err(invalid_argument(format!(
             "Expected from '{current}' to '{PARTITIONS_MAX}' partitions, as the partition count cannot decrease, \
              but '{desired}' were requested"
-        );
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+        )));
     }
     let record = ScaleRecord {
         desired_partition_count: desired,
@@ -72,24 +65,27 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     };
     let payload = Payload::Scale(ScaleIntent::ScalingUp, record.clone());
     if desired == current {
-        // Asked for again: it was done, or is under way.
+        // TaskListener for again: it was done, or is under way.
         context.forget_command();
-        return context.respond_accepted(NO_KEY, payload);
+        context.respond_accepted(NO_KEY, payload);
+        return Ok(());
     }
     let key = context.next_key();
-    context.event(key, payload.clone());
-    context.respond_accepted(key, payload);
+    context.accept(key, payload);
     let others = context.others();
     distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
     job_limit::send_to_new(context, &Vec::from_iter(current + 1..=desired));
     index::restart_backfill(context);
+    Ok(())
 }
 
 /// Sends the partition count, the job limits and the definitions to all other partitions again. After a forced
 /// reconfiguration they may lack what they have acknowledged, and this one may lack what they have, or not know of them.
 fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     if value.desired_partition_count > context.partition_count() {
-        scale_up(context, command, value);
+        if let Err(rejection) = scale_up(context, value) {
+            context.reject(command, rejection);
+        }
     } else {
         index::restart_backfill(context);
     }

@@ -1,16 +1,14 @@
 //! The message's side: deliveries, backlogs and start events.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{BusinessIdClaimIntent, Key, MessageStartEventSubscriptionRecord, NO_KEY};
 
 use super::{Diagnosis, ReasonCode, Recipient, comparison_cost, may_read_process};
-use crate::read::StateResult;
+use crate::read::access::READ_MESSAGE;
 use crate::read::buffered_messages::BufferedMessage;
 use crate::read::lookup::Lookup;
 use crate::read::spelling::Spelling;
 use crate::read::table::Entity;
-use crate::state::{State, TenantName};
+use crate::state::{Rows, State, TenantName};
 
 /// The table that is read next, and the key to resume at.
 enum Phase {
@@ -33,59 +31,44 @@ impl MessageScan {
     }
 
     /// Continues for one slice, and returns the result once it is complete.
-    pub(in crate::read) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<StateResult> {
+    pub(in crate::read) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<Box<Diagnosis>> {
         while !lookup.is_over() {
             self.phase = match std::mem::replace(&mut self.phase, Phase::Done) {
-                Phase::Message(key) => match self.read_message(key, lookup) {
-                    Some(next) => next,
-                    None => return Some(StateResult::Forbidden(())),
-                },
+                Phase::Message(key) => self.read_message(key, lookup),
                 Phase::InFlight(from) => self.scan_in_flight(from, lookup),
                 Phase::Backlogs(from) => self.scan_backlogs(from, lookup),
                 Phase::StartEvents(from) => self.scan_start_events(&from, lookup),
-                Phase::Done => {
-                    let diagnosis = std::mem::take(&mut self.diagnosis);
-                    return Some(StateResult::MessageDiagnosis(Box::new(diagnosis)));
-                }
+                Phase::Done => return Some(Box::new(std::mem::take(&mut self.diagnosis))),
             };
         }
         None
     }
 
-    /// `None` if the caller may not read the message. That of another tenant is like a missing one.
-    fn read_message(&mut self, key: Key, lookup: &mut Lookup<'_>) -> Option<Phase> {
-        let (state, rights) = (lookup.state, lookup.rights);
-        let stored = state.messages.get(&key);
-        let stored =
-            stored.filter(|it| rights.is_none_or(|rights| rights.has_tenant(&it.tenant_id)));
-        let Some(stored) = stored else { return Some(Phase::Done) };
-        if rights.is_some_and(|rights| !BufferedMessage::is_readable(&stored, rights)) {
-            return None;
-        }
+    fn read_message(&mut self, key: Key, lookup: &mut Lookup<'_>) -> Phase {
+        let state = lookup.state;
+        let stored = state
+            .messages
+            .get(&key)
+            .filter(|it| lookup.permits(READ_MESSAGE, &it.tenant_id, &it.name));
+        let Some(stored) = stored else { return Phase::Done };
         let deliveries = &mut self.diagnosis.deliveries;
         deliveries.message = BufferedMessage::new(key, &stored);
         deliveries.message.complete(lookup);
-        let (from, to) = ((key, String::new()), (key + 1, String::new()));
-        state.message_correlations.scan(&from, Some(&to), &mut |(_, process_id), ()| {
+        state.message_correlations.under(key).for_each(|(_, process_id), ()| {
             lookup.spend(1);
             if may_read_process(lookup, &stored.tenant_id, process_id) {
                 deliveries.correlated.push(process_id.clone());
             }
-            ControlFlow::Continue(())
         });
         self.diagnosis.variables = stored.variables;
-        Some(Phase::InFlight(NO_KEY))
+        Phase::InFlight(NO_KEY)
     }
 
     fn scan_in_flight(&mut self, from: Key, lookup: &mut Lookup<'_>) -> Phase {
         let Diagnosis { deliveries, reasons, .. } = &mut self.diagnosis;
         let (state, message_key) = (lookup.state, deliveries.message.key);
-        let mut next = Phase::Backlogs(NO_KEY);
-        state.message_subscriptions_pending.scan(&from, None, &mut |key, ()| {
-            if lookup.is_over() {
-                next = Phase::InFlight(*key);
-                return ControlFlow::Break(());
-            }
+        let pending = &state.message_subscriptions_pending;
+        let next = lookup.scan(pending, &from, None, |lookup, key, ()| {
             let row = state.message_subscriptions.get(key).unwrap_or_default();
             lookup.spend(1 + row.correlating.len());
             let record = row.record.into_owned();
@@ -103,9 +86,8 @@ impl MessageScan {
                     ..Recipient::default()
                 });
             }
-            ControlFlow::Continue(())
         });
-        next
+        next.map_or(Phase::Backlogs(NO_KEY), Phase::InFlight)
     }
 
     fn scan_backlogs(&mut self, from: Key, lookup: &mut Lookup<'_>) -> Phase {
@@ -115,20 +97,15 @@ impl MessageScan {
         let bound =
             |subscription: Key| (name.clone(), message.correlation_key.clone(), subscription);
         let (state, queued) = (lookup.state, &mut deliveries.queued);
-        let mut next = Phase::StartEvents((TenantName::default(), NO_KEY, String::new()));
-        state.message_backlogs.scan(&bound(from), Some(&bound(Key::MAX)), &mut |id, backlog| {
-            if lookup.is_over() {
-                next = Phase::Backlogs(id.2);
-                return ControlFlow::Break(());
-            }
+        let (from, to) = (bound(from), bound(Key::MAX));
+        let next = lookup.scan(&state.message_backlogs, &from, Some(&to), |lookup, _, backlog| {
             lookup.spend(1);
             let process_id = &backlog.record.bpmn_process_id;
             if backlog.covers(key, message) && !queued.contains(process_id) {
                 queued.push(process_id.clone());
             }
-            ControlFlow::Continue(())
         });
-        next
+        next.map_or(Phase::StartEvents(Default::default()), |id| Phase::Backlogs(id.2))
     }
 
     fn scan_start_events(
@@ -139,12 +116,8 @@ impl MessageScan {
         let Diagnosis { deliveries, reasons, .. } = &mut self.diagnosis;
         let message = &deliveries.message;
         let name = Spelling::new(&message.record.name);
-        let (state, mut next) = (lookup.state, Phase::Done);
-        state.message_start_subscriptions.scan(from, None, &mut |id, start| {
-            if lookup.is_over() {
-                next = Phase::StartEvents(id.clone());
-                return ControlFlow::Break(());
-            }
+        let (state, starts) = (lookup.state, &lookup.state.message_start_subscriptions);
+        let next = lookup.scan(starts, from, None, |lookup, _, start| {
             lookup.spend(comparison_cost(&start.message_name, ""));
             let process_id = &start.bpmn_process_id;
             let is_served = deliveries.correlated.contains(process_id)
@@ -156,7 +129,7 @@ impl MessageScan {
                     (ReasonCode::SimilarName, NO_KEY)
                 }
                 (false, true) => (ReasonCode::OtherTenant, NO_KEY),
-                _ => return ControlFlow::Continue(()),
+                _ => return,
             };
             if may_read_process(lookup, &start.tenant_id, process_id) {
                 reasons.add(code, || Recipient {
@@ -170,9 +143,8 @@ impl MessageScan {
                     ..Recipient::default()
                 });
             }
-            ControlFlow::Continue(())
         });
-        next
+        next.map_or(Phase::Done, Phase::StartEvents)
     }
 }
 

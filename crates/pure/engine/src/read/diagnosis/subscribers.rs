@@ -1,7 +1,5 @@
 //! The instances' side: compares a message with every open subscription of a partition.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{Key, ProcessMessageSubscriptionRecord};
 
 use super::{Deliveries, ReasonCode, Reasons, Recipient, comparison_cost, may_read_process};
@@ -35,13 +33,9 @@ impl SubscriberScan {
 
     /// Continues for one slice, and returns the reasons once they are complete.
     pub(in crate::read) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<Reasons> {
-        let (state, mut rest) = (lookup.state, None);
+        let (state, table) = (lookup.state, &lookup.state.process_message_subscriptions);
         let mut reasons = std::mem::take(&mut self.reasons);
-        state.process_message_subscriptions.scan(&self.next, None, &mut |id, row| {
-            if lookup.is_over() {
-                rest = Some(id.clone());
-                return ControlFlow::Break(());
-            }
+        let rest = lookup.scan(table, &self.next, None, |lookup, _, row| {
             let record = &row.record;
             lookup.spend(comparison_cost(&record.message_name, &record.correlation_key));
             if row.state != SubscriptionState::Closing as i32
@@ -50,7 +44,6 @@ impl SubscriberScan {
             {
                 reasons.add(code, || self.recipient(state, code, record));
             }
-            ControlFlow::Continue(())
         });
         let Some(next) = rest else { return Some(reasons) };
         (self.next, self.reasons) = (next, reasons);

@@ -1,7 +1,6 @@
 //! One element instance, with everything that it waits for.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use skep_bpmn::Process as Model;
@@ -13,14 +12,13 @@ use skep_protocol::hierarchy::{
 };
 use skep_protocol::{JobKind, Key, NO_KEY, UserTaskRecord};
 
-use super::hierarchy::{Exportable, IN_MOTION, Reader, rows_of};
-use crate::behavior::variables;
-use crate::document;
+use super::hierarchy::{Exportable, IN_MOTION, Reader};
 use crate::import::has_local_key;
 use crate::import::place::{Event, Place, Role};
 use crate::limits::MULTI_INSTANCE_CHUNK;
-use crate::state::{ElementInstance, JobState, Lifecycle, SubscriptionState, UserTaskState};
-use crate::step::Step;
+use crate::state::step::Step;
+use crate::state::{ElementInstance, JobState, Lifecycle, Rows, SubscriptionState, UserTaskState};
+use crate::value::document;
 
 const TERMINATING: &str = "a part of it is being terminated. Complete the jobs of its listeners, and resume it if it is \
     suspended";
@@ -64,7 +62,7 @@ impl Reader<'_> {
         let is_process = record.flow_scope_key == NO_KEY;
         let parent =
             if is_process { record.parent_element_instance_key } else { record.flow_scope_key };
-        let local = variables::local(self.state, key);
+        let local = self.state.local_variables(key);
         let has_subscribed = state != ElementState::Activating || row.user_task_key != NO_KEY;
         let incident = self.state.incidents_by_element.get(&key);
         Ok(Element {
@@ -96,7 +94,7 @@ impl Reader<'_> {
         model: &Model,
     ) -> Exportable<Vec<hierarchy::Step>> {
         let mut steps = Vec::new();
-        for (_, trigger) in rows_of(&self.state.event_triggers, key) {
+        for (_, trigger) in self.state.event_triggers.under(key).entries() {
             let target = model.find(&trigger.target_element_id).map(|(_, it)| &it.kind);
             if !row.is(Lifecycle::Activating)
                 || trigger.interrupts_scope
@@ -127,10 +125,10 @@ impl Reader<'_> {
         let mut items = Vec::new();
         msgpack::write_array(row.instances as usize, &mut items);
         let mut outputs = items.clone();
-        self.state.multi_instance_items.scan(&(key, 0), Some(&(key + 1, 0)), &mut |_, chunk| {
-            items.extend_from_slice(chunk);
-            ControlFlow::Continue(())
-        });
+        self.state
+            .multi_instance_items
+            .under(key)
+            .for_each(|_, chunk| items.extend_from_slice(chunk));
         let marker = model.element(place.index).multi_instance.as_deref();
         let outputs = marker.and_then(|it| it.output.as_ref()).map(|_| {
             for chunk in 0..row.instances.div_ceil(MULTI_INSTANCE_CHUNK) {
@@ -158,7 +156,7 @@ impl Reader<'_> {
             ..Subscription::default()
         };
         let mut open: Vec<(Key, Subscription)> = Vec::new();
-        for (timer_key, it) in rows_of(&state.timers, key) {
+        for (timer_key, it) in state.timers.under(key).entries() {
             let timer = Some(Timer {
                 due_ms: Some(it.due_date_ms),
                 repetitions: Some(it.repetitions),
@@ -168,8 +166,7 @@ impl Reader<'_> {
             });
             open.push((timer_key, Subscription { timer, ..of(&it.target_element_id) }));
         }
-        let (from, to) = ((key, String::new()), (key + 1, String::new()));
-        state.process_message_subscriptions.scan(&from, Some(&to), &mut |_, row| {
+        state.process_message_subscriptions.under(key).for_each(|_, row| {
             if row.state != SubscriptionState::Closing as i32 {
                 let it = &row.record;
                 let name = Some(it.message_name.clone());
@@ -179,9 +176,8 @@ impl Reader<'_> {
                     Subscription { name, correlation_key, ..of(&it.element_id) },
                 ));
             }
-            ControlFlow::Continue(())
         });
-        for (signal_key, name) in rows_of(&state.signals_awaited, key) {
+        for (signal_key, name) in state.signals_awaited.under(key).entries() {
             if let Some(it) = state.signal_subscriptions.get(&(name, signal_key)) {
                 let name = Some(it.signal_name);
                 open.push((signal_key, Subscription { name, ..of(&it.catch_event_id) }));

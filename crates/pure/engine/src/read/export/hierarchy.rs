@@ -1,7 +1,6 @@
 //! One call hierarchy: its process instances, their compensations and their held steps.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use prost::Message;
 use skep_bpmn::Process as Model;
@@ -12,8 +11,8 @@ use skep_protocol::{CompensationSubscriptionRecord, Key, NO_KEY, ProcessInstance
 use super::Exported;
 use crate::limits::SUSPENDED_ELEMENTS_MAX;
 use crate::read::lookup::Lookup;
-use crate::state::{State, Table, TableValue, TenantName, keys_below};
-use crate::step::Step;
+use crate::state::step::Step;
+use crate::state::{Rows, State, TenantName};
 
 /// The error continues "It cannot be exported, because".
 pub(super) type Exportable<T> = Result<T, String>;
@@ -24,21 +23,10 @@ pub(super) const IN_MOTION: &str = "it is between two wait states. Export it aga
 /// The element instances that queued steps are about.
 pub(super) fn busy_elements(lookup: &mut Lookup<'_>) -> BTreeSet<Key> {
     let mut busy = BTreeSet::new();
-    lookup.state.batches.scan(&NO_KEY, None, &mut |_, batch| {
-        busy.extend(batch.steps.iter().cloned().filter_map(Step::decode).map(|step| step.key()));
-        ControlFlow::Continue(())
+    lookup.state.batches.whole().for_each(|_, batch| {
+        busy.extend(batch.steps.iter().cloned().filter_map(Step::decode).map(|step| step.key()))
     });
     busy
-}
-
-/// The rows of a table that belong to one key, by their own keys.
-pub(super) fn rows_of<V: TableValue>(table: &Table<(Key, Key), V>, owner: Key) -> Vec<(Key, V)> {
-    let mut rows = Vec::new();
-    table.scan(&(owner, NO_KEY), Some(&(owner + 1, NO_KEY)), &mut |(_, key), row| {
-        rows.push((*key, row.clone()));
-        ControlFlow::Continue(())
-    });
-    rows
 }
 
 pub(super) fn export(
@@ -52,7 +40,7 @@ pub(super) fn export(
     let reader = Reader { state, keys, has_source_keys };
     let has_agents = |key: &Key| {
         !state.agents_by_process_instance.is_unused()
-            && !keys_below(&state.agents_by_process_instance, *key, 1).is_empty()
+            && state.agents_by_process_instance.under(*key).any(|_, ()| true)
     };
     let (hierarchy, reason) = match reader.hierarchy(lookup, busy) {
         Ok(hierarchy) if reader.keys.iter().any(has_agents) => {
@@ -101,7 +89,7 @@ impl Reader<'_> {
             exported.steps.extend(self.kept_starts(key, &row, model)?);
             if row.record.flow_scope_key == NO_KEY {
                 element.process = Some(self.process(key, &row.record, model));
-                for (batch, record) in rows_of(&self.state.batches_held, key) {
+                for (batch, record) in self.state.batches_held.under(key).entries() {
                     for step in record.steps {
                         let step = Step::decode(step).ok_or("one of its steps cannot be read")?;
                         let step = self.step(step, model)?;
@@ -129,11 +117,9 @@ impl Reader<'_> {
     fn process(&self, key: Key, record: &ProcessInstanceRecord, model: &Model) -> Process {
         let state = self.state;
         let mut terminate_after = Vec::new();
-        let (from, to) = ((key, String::new()), (key + 1, String::new()));
-        state.ends_behind.scan(&from, Some(&to), &mut |(_, id), ()| {
+        state.ends_behind.under(key).for_each(|(_, id), ()| {
             // A migration may have removed the element.
             terminate_after.extend(model.find(id).map(|_| id.clone()));
-            ControlFlow::Continue(())
         });
         let lock = state.message_locks_held.get(&key);
         Process {
@@ -165,7 +151,7 @@ impl Reader<'_> {
 
     /// Those that a throw event can still reach, which those in a terminated scope are not.
     fn compensations(&self, instance: Key) -> Vec<Compensation> {
-        let rows = rows_of(&self.state.compensation_subscriptions, instance);
+        let rows = self.state.compensation_subscriptions.under(instance).entries();
         let is_open = |row: &CompensationSubscriptionRecord| row.throw_event_instance_key == NO_KEY;
         let mut inside: BTreeMap<Key, Vec<Key>> = BTreeMap::new();
         for (_, row) in rows.iter().filter(|(_, row)| is_open(row)) {

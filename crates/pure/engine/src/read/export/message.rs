@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{Key, MessageImportRecord, MessageRecord};
 
-use crate::state::{State, TenantName};
+use crate::state::{Rows, State, TenantName};
 
 const BLOCKED: &str = "it waits to start an instance until its business id is free, and will not start one in the \
     target; publish it again there";
@@ -13,12 +13,8 @@ const OVERDUE: &str = "its time to live has passed while a subscription has yet 
     import; export again when that is done";
 
 pub(super) fn export(state: &State, key: Key, message: &MessageRecord) -> MessageImportRecord {
-    let mut correlated_process_ids = Vec::new();
-    let (from, to) = ((key, String::new()), (key + 1, String::new()));
-    state.message_correlations.scan(&from, Some(&to), &mut |(_, id), ()| {
-        correlated_process_ids.push(id.clone());
-        ControlFlow::Continue(())
-    });
+    let correlated_process_ids =
+        state.message_correlations.under(key).map(|(_, id), ()| id.clone());
     let id = TenantName::new(&message.tenant_id, &message.business_id);
     let (from, to) = ((id.clone(), key, String::new()), (id, key + 1, String::new()));
     let mut is_blocked = !state.claims_of(key).is_empty();

@@ -15,9 +15,8 @@ use skep_protocol::{
 };
 
 use super::lookup::Lookup;
-use crate::command::scale::next_deployment;
 use crate::limits::{EXPORT_SCANNED_MAX, FOUND_BYTES_MAX, FOUND_ROWS_MAX};
-use crate::state::{DefinitionKind, Rows, State, TableValue, TenantName};
+use crate::state::{DefinitionKind, Rows, State, TableValue, TenantName, next_deployment};
 
 /// What an [`ExportQuery`] returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -200,15 +199,8 @@ impl Exporting {
     fn add_suspended(&mut self, state: &State) -> bool {
         let source = TenantName::new(&self.query.tenant_id, &self.query.name);
         let (from, to) = ((source.clone(), self.query.key.saturating_add(1)), (source, Key::MAX));
-        let mut roots = Vec::new();
-        state.imports_waiting.scan(&from, Some(&to), &mut |(_, root), _| {
-            roots.push(*root);
-            if roots.len() < FOUND_ROWS_MAX {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
-        });
+        let roots =
+            state.imports_waiting.between(from, to).take(FOUND_ROWS_MAX).map(|(_, root), _| *root);
         for root in roots {
             let source_key = state.import_origins.read(&(root, root), |it| it.source_key.clone());
             self.query.key = root;
@@ -301,4 +293,10 @@ fn versions(state: &State, deployment: &DeploymentRecord) -> Vec<ImportedVersion
     let others = deployment.other_resources.iter();
     let others = others.map(|it| entry(VersionedKind::Resource, &it.resource_id, it.version));
     processes.chain(graphs).chain(decisions).chain(forms).chain(others).collect()
+}
+
+impl ExportQuery {
+    pub(super) fn is_known(&self) -> bool {
+        ExportKind::try_from(self.kind).is_ok()
+    }
 }

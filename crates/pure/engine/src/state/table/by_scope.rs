@@ -10,8 +10,8 @@ use skep_protocol::Key;
 
 use super::layer::{Layer, Slot, Tree, is_within};
 use super::{TableValue, TypedTable};
-use crate::budget::RowMeter;
 use crate::limits::SCOPE_ROWS_MOVED_MAX;
+use crate::state::budget::RowMeter;
 use crate::state::{Name, TableKey};
 
 /// A scope, and a name in it.

@@ -4,7 +4,8 @@ use std::marker::PhantomData;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::{LastKey, Layer, StoredValue, TypedTable};
+use super::rows::StoredValue;
+use super::{LastKey, Layer, TypedTable};
 use crate::state::TableKey;
 use crate::state::backing::{BackingError, CheckpointSection};
 

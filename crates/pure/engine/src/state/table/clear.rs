@@ -8,7 +8,9 @@ use std::mem::{replace, take};
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
-use super::{LastKey, Layer, Slot, StoredValue, TypedTable};
+use super::layer::Slot;
+use super::rows::StoredValue;
+use super::{LastKey, Layer, TypedTable};
 use crate::state::TableKey;
 use crate::state::backing::{Backing, BackingError, CheckpointSection};
 

@@ -8,9 +8,10 @@ use std::marker::PhantomData;
 use std::ops::{ControlFlow, Deref, DerefMut};
 use std::sync::Arc;
 
-use super::{RowType, StoredValue, TableValue, TypedTable, UsedTables};
-use crate::budget::RowMeter;
+use super::rows::{RowType, StoredValue};
+use super::{TableValue, TypedTable, UsedTables};
 use crate::state::backing::Backing;
+use crate::state::budget::RowMeter;
 use crate::state::key::{KeyBytes, TableKey};
 
 /// The value of any table.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::StoredValue;
+use super::rows::StoredValue;
 use crate::state::TableKey;
 
 /// A row, or a tombstone.

@@ -3,7 +3,9 @@
 use std::ops::ControlFlow;
 
 use prost::{DecodeError, Message};
+use skep_protocol::Key;
 
+use super::query::{OwnedKey, Scan};
 use super::{Layer, Table, TypedTable};
 use crate::state::TableKey;
 
@@ -62,12 +64,30 @@ impl<K, V> RowType<K, V> {
 }
 
 /// The reads of a [`Table`] or a [`TypedTable`], for code that takes either.
-pub(crate) trait Rows<K, V> {
+pub(crate) trait Rows<K: TableKey, V>: Sized {
     fn get(&self, key: &K) -> Option<V>;
 
     fn first(&self) -> Option<(K, V)>;
 
     fn scan(&self, from: &K, to: Option<&K>, visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>);
+
+    /// The rows in `from..to`.
+    fn between(&self, from: K, to: K) -> Scan<'_, Self, K, V> {
+        Scan::new(self, from, Some(to))
+    }
+
+    /// The rows whose keys begin with this one.
+    fn under(&self, owner: Key) -> Scan<'_, Self, K, V>
+    where
+        K: OwnedKey,
+    {
+        self.between(K::first_of(owner), K::first_of(owner.saturating_add(1)))
+    }
+
+    /// All rows.
+    fn whole(&self) -> Scan<'_, Self, K, V> {
+        Scan::new(self, K::smallest(), None)
+    }
 }
 
 macro_rules! inherent_reads {

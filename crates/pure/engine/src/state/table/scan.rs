@@ -2,7 +2,9 @@
 
 use std::ops::{Bound, ControlFlow};
 
-use super::{Layer, Slot, StoredValue, TypedTable, own_key};
+use super::layer::Slot;
+use super::rows::StoredValue;
+use super::{Layer, TypedTable, own_key};
 use crate::state::TableKey;
 use crate::state::backing::BackingError;
 
