@@ -365,11 +365,11 @@ pub(crate) struct CorrelatingMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub(crate) enum SubscriptionState {
-    /// TaskListener for, not confirmed.
+    /// Asked for, not confirmed.
     Opening = 0,
     /// Confirmed.
     Open = 1,
-    /// TaskListener to close, not confirmed.
+    /// Asked to close, not confirmed.
     Closing = 2,
 }
 

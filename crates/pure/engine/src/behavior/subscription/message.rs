@@ -35,7 +35,7 @@ struct Wait {
 
 impl Waits {
     /// The event that will wait for a message.
-    pub(super) fn subscribers_of(&self, name: &str) -> Option<&str> {
+    pub(super) fn catch_event_of(&self, name: &str) -> Option<&str> {
         self.waits.iter().find(|wait| wait.name == name).map(|wait| &*wait.element_id)
     }
 }

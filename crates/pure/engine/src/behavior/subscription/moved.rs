@@ -28,7 +28,7 @@ impl Context<'_> {
     ) -> Option<(String, String)> {
         let open = self.state.message_subscriptions_of(element_instance_key);
         open.iter().find_map(|row| {
-            let other = opened.messages.subscribers_of(&row.record.message_name)?;
+            let other = opened.messages.catch_event_of(&row.record.message_name)?;
             Some((row.record.element_id.clone(), other.to_owned()))
         })
     }

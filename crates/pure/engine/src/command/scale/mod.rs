@@ -65,7 +65,7 @@ fn scale_up(context: &mut Context<'_>, value: &ScaleRecord) -> Verdict {
     };
     let payload = Payload::Scale(ScaleIntent::ScalingUp, record.clone());
     if desired == current {
-        // TaskListener for again: it was done, or is under way.
+        // Asked for again: it was done, or is under way.
         context.forget_command();
         context.respond_accepted(NO_KEY, payload);
         return Ok(());
