@@ -10,7 +10,7 @@ use skep_protocol::{ClusterVariableRecord, tenant_or_default};
 
 use super::State;
 use crate::limits::CLUSTER_VARIABLE_TENANTS_CACHED;
-use crate::secret_mask::mask_all;
+use crate::value::secret_mask::mask_all;
 
 /// The FEEL variable that has the cluster variables.
 pub(crate) const CLUSTER_VARIABLES_ROOT: &str = skep_bpmn::secrets::ROOT;
@@ -77,8 +77,8 @@ impl State {
         let size =
             |it: Option<&ClusterVariableRecord>| it.map_or((0, 0), |it| (1, it.encoded_len()));
         let (added, removed) = (size(new), size(old.as_ref()));
-        let totals = self.cluster_variable_cache.take().totals;
-        self.cluster_variable_cache.get_mut().totals =
+        let totals = self.caches.cluster_variables.take().totals;
+        self.caches.cluster_variables.get_mut().totals =
             totals.map(|(count, bytes)| (count + added.0 - removed.0, bytes + added.1 - removed.1));
     }
 
@@ -110,7 +110,7 @@ impl State {
 
     /// The number of cluster variables, and their bytes.
     pub(crate) fn cluster_variable_totals(&self) -> (usize, usize) {
-        *self.cluster_variable_cache.borrow_mut().totals.get_or_insert_with(|| {
+        *self.caches.cluster_variables.borrow_mut().totals.get_or_insert_with(|| {
             let (mut count, mut bytes) = (0, 0);
             self.each_cluster_variable(|record| {
                 count += 1;
@@ -148,7 +148,7 @@ impl State {
             Arc::new(names)
         };
         let names = Arc::clone(
-            self.cluster_variable_cache.borrow_mut().secret_names.get_or_insert_with(collect),
+            self.caches.cluster_variables.borrow_mut().secret_names.get_or_insert_with(collect),
         );
         if names.is_empty() {
             return None;
@@ -158,7 +158,7 @@ impl State {
 
     fn cluster_root(&self, tenant_id: Option<String>, is_masked: bool) -> Option<Value> {
         let id = (tenant_id, is_masked);
-        let mut cache = self.cluster_variable_cache.borrow_mut();
+        let mut cache = self.caches.cluster_variables.borrow_mut();
         if let Some(root) = cache.roots.get(&id) {
             return root.clone();
         }
