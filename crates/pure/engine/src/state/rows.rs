@@ -8,7 +8,8 @@ use skep_protocol::{
 };
 
 use super::{Shared, TenantName};
-use crate::value::job::{copy_job, job_heap_bytes};
+use crate::value::buffers::refill;
+use crate::value::job::job_heap_bytes;
 
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -281,7 +282,10 @@ impl Job {
     /// A quicker `clone`.
     #[inline]
     pub(crate) fn copy(&self) -> Self {
-        Self { record: copy_job(&self.record, Default::default()), state: self.state }
+        Self {
+            record: self.record.clone_into_buffers(Default::default(), refill),
+            state: self.state,
+        }
     }
 
     /// Estimated bytes of a boxed job, which are quicker to find than `encoded_len`.

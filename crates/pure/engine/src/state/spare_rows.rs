@@ -7,7 +7,6 @@ use skep_protocol::{JobRecord, Key, ProcessInstanceRecord};
 use super::{Job, JobState, Shared, State};
 use crate::limits::{SPARE_ROW_BYTES_MAX, SPARE_ROWS_MAX};
 use crate::value::buffers::{rare_list, rare_text, refill};
-use crate::value::job::{copy_job, job_buffers};
 
 #[derive(Default)]
 pub(super) struct SpareRows {
@@ -33,8 +32,8 @@ impl<T: Default> Spares<T> {
 impl Spares<Box<Job>> {
     fn copy(&mut self, record: &JobRecord, state: i32) -> Box<Job> {
         let mut job = self.take();
-        let buffers = job_buffers(&mut job.record).map(take);
-        job.record = copy_job(record, buffers);
+        let buffers = job.record.buffers().map(take);
+        job.record = record.clone_into_buffers(buffers, refill);
         job.state = state;
         job
     }

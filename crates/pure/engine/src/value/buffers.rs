@@ -3,7 +3,6 @@
 
 use skep_protocol::{JobRecord, Payload};
 
-use super::job::{copy_job, job_buffers};
 use crate::limits::{RECYCLED_RECORDS_MAX, RECYCLED_STRING_BYTES_MAX};
 
 /// Buffers for the ids that most records repeat.
@@ -19,7 +18,7 @@ impl StringPool {
 
     #[inline]
     pub(crate) fn copy_job(&mut self, job: &JobRecord) -> JobRecord {
-        copy_job(job, std::array::from_fn(|_| self.take()))
+        job.clone_into_buffers(std::array::from_fn(|_| self.take()), refill)
     }
 
     #[inline]
@@ -45,7 +44,7 @@ impl StringPool {
                 self.give(&mut value.element_id);
             }
             Payload::Variable(_, value) => self.give(&mut value.bpmn_process_id),
-            Payload::Job(_, value) => job_buffers(value).into_iter().for_each(|it| self.give(it)),
+            Payload::Job(_, value) => value.buffers().into_iter().for_each(|it| self.give(it)),
             _ => {}
         }
     }

@@ -1,39 +1,8 @@
-//! Everything that lists the fields of a job record. A new text or list goes into each function; a number into none.
+//! The sizes of a job: as it is sent, and in memory. A new text or list counts in both.
 
 use skep_protocol::{Header, JobRecord, UserTaskRecord};
 
-use super::buffers::{rare_list, rare_text, refill};
 use super::json_length::{json_length, text_length};
-
-/// The texts that most jobs have, in the order in which [`copy_job`] takes buffers.
-#[inline]
-pub(crate) fn job_buffers(job: &mut JobRecord) -> [&mut String; 4] {
-    [&mut job.job_type, &mut job.element_id, &mut job.bpmn_process_id, &mut job.worker]
-}
-
-/// `job.clone()` in these buffers.
-#[inline(always)]
-pub(crate) fn copy_job(job: &JobRecord, buffers: [String; 4]) -> JobRecord {
-    let [job_type, element_id, bpmn_process_id, worker] = buffers;
-    JobRecord {
-        job_type: refill(job_type, &job.job_type),
-        element_id: refill(element_id, &job.element_id),
-        bpmn_process_id: refill(bpmn_process_id, &job.bpmn_process_id),
-        worker: refill(worker, &job.worker),
-        headers: rare_list(&job.headers),
-        variables: job.variables.clone(),
-        error_message: rare_text(&job.error_message),
-        error_code: rare_text(&job.error_code),
-        tenant_id: rare_text(&job.tenant_id),
-        result: job.result.clone(),
-        tags: rare_list(&job.tags),
-        lease_token: rare_text(&job.lease_token),
-        business_id: rare_text(&job.business_id),
-        secrets: job.secrets.clone(),
-        precondition: job.precondition.clone(),
-        ..*job
-    }
-}
 
 /// Length of a job as it is sent to `worker` with these variables, in bytes, and no shorter than it is.
 #[must_use]
