@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::{Exported, Refused, Sink, SinkError, Source, Target};
+use super::{Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::Part;
 use crate::limits;
@@ -193,11 +193,6 @@ impl Target for Files {
 }
 
 impl Sink for Files {
-    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        out.extend_from_slice(record.json.as_bytes());
-        out.push(b'\n');
-    }
-
     /// Blocks its thread, which has nothing else to do.
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         self.write(part.bytes).map(|()| Vec::new()).map_err(SinkError::Unavailable)

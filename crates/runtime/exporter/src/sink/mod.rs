@@ -80,8 +80,11 @@ pub(crate) trait Sink: Send {
     /// After it has accepted a record, it may report success for earlier ones without processing them.
     const IGNORES_EARLIER_RECORDS: bool = false;
 
-    /// Appends a record as it is sent.
-    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>);
+    /// Appends a record as it is sent; by default as a line of JSON.
+    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
+        out.extend_from_slice(record.json.as_bytes());
+        out.push(b'\n');
+    }
 
     /// The JSON in the bytes that [`Sink::encode`] wrote for one record.
     fn decode(encoded: &[u8]) -> &[u8] {

@@ -15,7 +15,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, IsolationLevel};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{Exported, Refused, Sink, SinkError, Source, Target};
+use super::{Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::{Delivery, Part};
 use crate::limits::{REASON_CHARS, REQUEST_MS};
@@ -136,11 +136,6 @@ impl Target for Database {
 }
 
 impl Sink for Writer {
-    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        out.extend_from_slice(record.json.as_bytes());
-        out.push(b'\n');
-    }
-
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         let last_position = part.records.last().map_or(0, |record| record.position);
         self.source.end = self.source.end.max(last_position);

@@ -12,7 +12,7 @@ use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::time::timeout;
 
-use super::{Exported, Refused, Sink, SinkError, Source, Target};
+use super::{Refused, Sink, SinkError, Source, Target};
 use crate::batch::{Delivery, Part};
 
 /// Records that wait for somebody.
@@ -99,11 +99,6 @@ impl Target for Records {
 }
 
 impl Sink for Offering {
-    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        out.extend_from_slice(record.json.as_bytes());
-        out.push(b'\n');
-    }
-
     /// Waits until somebody has them all.
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         if part.delivery == Delivery::Retry {

@@ -14,7 +14,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 
 use super::http::{HttpClient, content_type, summary};
-use super::{Exported, Refused, Sink, SinkError, Source, Target};
+use super::{Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::{Delivery, Part};
 
@@ -75,11 +75,6 @@ impl Target for Webhook {
 
 impl Sink for Webhook {
     const IGNORES_EARLIER_RECORDS: bool = true;
-
-    fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        out.extend_from_slice(record.json.as_bytes());
-        out.push(b'\n');
-    }
 
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         let position = |record: Option<&crate::batch::Encoded>| record.map_or(0, |it| it.position);
