@@ -102,10 +102,7 @@ impl BackupStore for FolderStore {
     }
 
     fn list(&self) -> io::Result<Vec<BackupId>> {
-        let names = match self.disk.list(&self.folder) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            other => other?,
-        };
+        let names = self.names(&self.folder)?;
         let mut ids: Vec<BackupId> = names.iter().filter_map(|name| id_of(name)).collect();
         ids.sort_unstable();
         Ok(ids)

@@ -28,6 +28,18 @@ pub(crate) fn is_future(at_ms: i64, now_ms: i64) -> bool {
     at_ms > now_ms.saturating_add(limits::BACKUP_CLOCK_SKEW_MS)
 }
 
+/// The refusal while a backup is running.
+pub(crate) fn in_progress(id: BackupId) -> BackupError {
+    let reason = format!("backup {id} is in progress; wait until it has finished");
+    BackupError::Conflict { reason }
+}
+
+/// The refusal of an id that is in use.
+pub(crate) fn taken(id: BackupId) -> BackupError {
+    let reason = format!("the store already has a backup {id}; choose another id, or omit it");
+    BackupError::Conflict { reason }
+}
+
 /// The rules for the id and the checkpoint of a new backup.
 pub(crate) struct IdRules {
     pub(crate) now_ms: i64,

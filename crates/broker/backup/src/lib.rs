@@ -42,7 +42,7 @@ mod stopped;
 pub use archive::{PointQuery, Shipper, find_restore_point};
 pub use coordinator::{
     Backups, Driver, DriverRequest, DriverSettings, LocalState, PartFailures, ReadLocal, Recorder,
-    Scheduler, Submit, Summary, TakeRequest, Verifier, record_starts,
+    Scheduler, Submit, Verifier, record_starts,
 };
 pub use folder_store::FolderStore;
 pub use format::{Manifest, read_manifest};

@@ -5,6 +5,7 @@ use skep_broker_api::{
 };
 
 use crate::archive::{prune, ranges};
+use crate::ids::in_progress;
 use crate::owner::Owner;
 use crate::status::{Requester, get, list};
 
@@ -62,8 +63,7 @@ pub(crate) fn delete(
 ) -> Result<(), BackupError> {
     let status = get(store, id, requester)?;
     if status.state == BackupState::InProgress {
-        let reason = format!("backup {id} is in progress; wait until it has finished");
-        return Err(BackupError::Conflict { reason });
+        return Err(in_progress(id));
     }
     if status.is_base {
         let mut dependents = list(store, requester)?;

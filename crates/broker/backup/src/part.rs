@@ -59,6 +59,7 @@ impl PartWriter for PartSettings {
         (self.view)()
     }
 
+    /// Writes a part, or the reason why it failed, on a thread of its own.
     fn write(
         &self,
         inbox: &Arc<Inbox>,
@@ -66,7 +67,33 @@ impl PartWriter for PartSettings {
         wanted: PartRequest,
         captured: Result<CapturedPart, PartFailure>,
     ) {
-        write_part(self, inbox, partition, wanted, captured);
+        let id = wanted.id;
+        let upload = PartUpload {
+            store: self.store.clone(),
+            clock: self.clock.clone(),
+            id,
+            checkpoint: id,
+            cluster: self.cluster.clone(),
+            partition,
+            node_id: self.node_id,
+            history: self.history.clone(),
+            status: self.status.clone(),
+            is_repeated: wanted.is_repeated,
+        };
+        // Created outside the thread, so that the steps are reported even if it cannot be spawned.
+        let guard = |step| StepGuard { inbox: inbox.clone(), step };
+        let (ended, copied) = (guard(PartStep::Ended(id)), guard(PartStep::LogCopied(id)));
+        let body: MakeBody = Box::new(move || {
+            Box::pin(async move {
+                skep_env::give_way();
+                upload.write(captured, copied).await;
+                drop(ended);
+            })
+        });
+        let started = self.tasks.dedicated("skep-backup", body);
+        if let Err(error) = started {
+            tracing::error!(partition, backup = id, %error, "cannot start the partition backup");
+        }
     }
 
     fn is_wanted(&self, checkpoint: u64) -> bool {
@@ -102,43 +129,6 @@ struct PartUpload {
     status: Arc<SharedStatus>,
     /// Whether this is a retry for an existing checkpoint.
     is_repeated: bool,
-}
-
-/// Writes a part, or the reason why it failed, on a thread of its own.
-fn write_part(
-    settings: &PartSettings,
-    inbox: &Arc<Inbox>,
-    partition: PartitionId,
-    wanted: PartRequest,
-    captured: Result<CapturedPart, PartFailure>,
-) {
-    let id = wanted.id;
-    let upload = PartUpload {
-        store: settings.store.clone(),
-        clock: settings.clock.clone(),
-        id,
-        checkpoint: id,
-        cluster: settings.cluster.clone(),
-        partition,
-        node_id: settings.node_id,
-        history: settings.history.clone(),
-        status: settings.status.clone(),
-        is_repeated: wanted.is_repeated,
-    };
-    // Created outside the thread, so that the steps are reported even if it cannot be spawned.
-    let guard = |step| StepGuard { inbox: inbox.clone(), step };
-    let (ended, copied) = (guard(PartStep::Ended(id)), guard(PartStep::LogCopied(id)));
-    let body: MakeBody = Box::new(move || {
-        Box::pin(async move {
-            skep_env::give_way();
-            upload.write(captured, copied).await;
-            drop(ended);
-        })
-    });
-    let started = settings.tasks.dedicated("skep-backup", body);
-    if let Err(error) = started {
-        tracing::error!(partition, backup = id, %error, "cannot start the partition backup");
-    }
 }
 
 impl PartUpload {

@@ -12,7 +12,7 @@ use crate::status::{Requester, get, list};
 
 /// The outcome of one backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Summary {
+pub(crate) struct Summary {
     pub(crate) id: BackupId,
     pub(crate) state: BackupState,
     pub(crate) created_at_ms: Option<i64>,

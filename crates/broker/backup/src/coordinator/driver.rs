@@ -6,9 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, LocalBoxFuture};
 use skep_broker_api::limits::BACKUP_SCHEDULE_POLL;
-use skep_broker_api::{BackupError, BackupId, BackupState, BackupStatus, BackupStore, BrokerError};
+use skep_broker_api::{
+    BackupError, BackupId, BackupState, BackupStatus, BackupStore, BrokerError, RestoreRange,
+};
 use skep_engine::Response;
 use skep_engine::checkpoint_order::rank;
 use skep_env::Clock;
@@ -20,11 +22,10 @@ use crate::archive::{prune, ranges};
 use crate::coordinator::catalog::{Catalog, Summary};
 use crate::coordinator::documents::Archive;
 use crate::coordinator::failures::{Failure, Failures, supersedes};
-use crate::coordinator::handle::{DriverRequest, TakeRequest};
 use crate::coordinator::running::{PartFailures, Progress, RunningBackup};
 use crate::coordinator::scheduler::ReadLocal;
 use crate::format::{BackupRequest, Manifest};
-use crate::ids::{IdRules, next_checkpoint};
+use crate::ids::{IdRules, in_progress, next_checkpoint, taken};
 use crate::limits;
 use crate::offline;
 use crate::owner::{ClusterFacts, ClusterSource};
@@ -83,6 +84,20 @@ impl DriverSettings {
         self.is_archiving && cluster.level >= FeatureLevel::V3
     }
 }
+
+/// A backup to take.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TakeRequest {
+    pub(crate) id: BackupId,
+    /// Whether `id` is only a lower bound.
+    pub(crate) is_automatic: bool,
+    pub(crate) is_full: bool,
+    /// Whether the schedule or continuous backup asks for it, and no operator.
+    pub(crate) is_scheduled: bool,
+}
+
+/// A call that the driver runs on its own task.
+pub type DriverRequest = Box<dyn FnOnce(&mut Driver) -> LocalBoxFuture<'_, ()> + Send>;
 
 /// Takes one backup at a time.
 pub struct Driver {
@@ -143,10 +158,8 @@ impl Driver {
                     request = self.requests.recv() => request,
                 },
             };
-            match request {
-                Some(request) => self.handle(request).await,
-                None => return,
-            }
+            let Some(request) = request else { return };
+            request(&mut self).await;
         }
     }
 
@@ -222,28 +235,7 @@ impl Driver {
         refreshed
     }
 
-    async fn handle(&mut self, request: DriverRequest) {
-        // A failed send only means that the caller is gone.
-        match request {
-            DriverRequest::Take(order, reply) => drop(reply.send(self.take(order).await)),
-            DriverRequest::TakeHalf(id, half, reply) => {
-                drop(reply.send(self.take_half(id, half).await));
-            }
-            DriverRequest::SinceReset(reply) => drop(reply.send(self.since_reset())),
-            DriverRequest::Reset(reply) => {
-                drop(reply.send(self.check_not_recovering().and_then(|()| self.reset())));
-            }
-            DriverRequest::List(reply) => drop(reply.send(self.list())),
-            DriverRequest::Ranges(reply) => {
-                drop(reply.send(self.list().and_then(|it| ranges(&*self.settings.store, &it))));
-            }
-            DriverRequest::Summaries(reply) => drop(reply.send(Ok(self.summaries()))),
-            DriverRequest::Get(id, reply) => drop(reply.send(self.get(id))),
-            DriverRequest::Delete(id, reply) => drop(reply.send(self.delete(id))),
-        }
-    }
-
-    async fn take(&mut self, order: TakeRequest) -> Result<BackupId, BackupError> {
+    pub(super) async fn take(&mut self, order: TakeRequest) -> Result<BackupId, BackupError> {
         let created_at_ms = self.settings.clock.now_ms();
         if let Some(running) = &self.running {
             return Err(in_progress(running.id()));
@@ -436,7 +428,7 @@ impl Driver {
         }
     }
 
-    fn list(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
+    pub(super) fn list(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
         let mut statuses =
             status::list(&*self.settings.store, &self.requester()).map_err(|error| {
                 match (error, self.failures.statuses().next_back()) {
@@ -453,7 +445,11 @@ impl Driver {
         Ok(statuses)
     }
 
-    fn summaries(&mut self) -> Vec<Summary> {
+    pub(super) fn ranges(&mut self) -> Result<Vec<RestoreRange>, BackupError> {
+        self.list().and_then(|it| ranges(&*self.settings.store, &it))
+    }
+
+    pub(super) fn summaries(&mut self) -> Vec<Summary> {
         if self.running.is_none() {
             // A failure is logged, and the cached state is returned.
             drop(self.refresh());
@@ -467,7 +463,7 @@ impl Driver {
         all
     }
 
-    fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
+    pub(super) fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
         let store = &*self.settings.store;
         // Clients poll this. It must cost no request, and work while the store is down.
         if self.is_remote() {
@@ -495,7 +491,7 @@ impl Driver {
         Err(BackupError::Conflict { reason: reason.to_owned() })
     }
 
-    fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
+    pub(super) fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
         self.check_not_recovering()?;
         match offline::delete(&*self.settings.store, id, &self.requester()) {
             Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
@@ -507,17 +503,6 @@ impl Driver {
         tracing::info!(backup = id, "deleted a backup");
         Ok(())
     }
-}
-
-fn in_progress(id: BackupId) -> BackupError {
-    BackupError::Conflict {
-        reason: format!("backup {id} is in progress; wait until it has finished"),
-    }
-}
-
-fn taken(id: BackupId) -> BackupError {
-    let reason = format!("the store already has a backup {id}; choose another id, or omit it");
-    BackupError::Conflict { reason }
 }
 
 /// The failure of a backup for which no partition has written a part.

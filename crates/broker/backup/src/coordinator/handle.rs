@@ -1,45 +1,12 @@
 //! The handle that sends requests to the backup driver.
 
-use skep_broker_api::{BackupError, BackupHalf, BackupId, BackupStatus, RestoreRange};
+use futures::future::BoxFuture;
+use skep_broker_api::{BackupError, BackupId, BackupStatus, RestoreRange};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::coordinator::catalog::Summary;
+use crate::coordinator::driver::{Driver, DriverRequest, TakeRequest};
 use crate::limits;
-
-type Reply<T> = oneshot::Sender<Result<T, BackupError>>;
-
-/// A backup to take.
-#[derive(Clone, Copy, Debug)]
-pub struct TakeRequest {
-    pub(crate) id: BackupId,
-    /// Whether `id` is only a lower bound.
-    pub(crate) is_automatic: bool,
-    pub(crate) is_full: bool,
-    /// Whether the schedule or continuous backup asks for it, and no operator.
-    pub(crate) is_scheduled: bool,
-}
-
-/// A request to the driver.
-pub enum DriverRequest {
-    /// Start a backup.
-    Take(TakeRequest, Reply<BackupId>),
-    /// Start a backup, or join the one that a request for its other half has started.
-    TakeHalf(Option<BackupId>, BackupHalf, Reply<BackupId>),
-    /// List this cluster's completed backups since the last reset.
-    SinceReset(Reply<Vec<BackupStatus>>),
-    /// Empty that list.
-    Reset(Reply<()>),
-    /// List the recovery windows.
-    Ranges(Reply<Vec<RestoreRange>>),
-    /// List all backups of the store.
-    List(Reply<Vec<BackupStatus>>),
-    /// List the outcomes of this cluster's backups.
-    Summaries(Reply<Vec<Summary>>),
-    /// Get the status of one backup.
-    Get(BackupId, Reply<BackupStatus>),
-    /// Delete a backup.
-    Delete(BackupId, Reply<()>),
-}
 
 /// The handle to a node's backup driver.
 #[derive(Clone, Debug)]
@@ -54,14 +21,20 @@ impl Backups {
         (Self { requests }, receiver)
     }
 
-    pub(super) async fn call<T>(
+    /// Runs a call on the driver's task, after the earlier ones.
+    pub(super) fn call<T: Send + 'static>(
         &self,
-        call: impl FnOnce(Reply<T>) -> DriverRequest,
-    ) -> Result<T, BackupError> {
+        call: impl AsyncFnOnce(&mut Driver) -> Result<T, BackupError> + Send + 'static,
+    ) -> BoxFuture<'_, Result<T, BackupError>> {
         let (reply, answer) = oneshot::channel();
+        // A failed send only means that the caller is gone.
+        let request: DriverRequest =
+            Box::new(move |driver| Box::pin(async move { drop(reply.send(call(driver).await)) }));
         let stopping = || BackupError::Unavailable { reason: "the broker is stopping".to_owned() };
-        self.requests.send(call(reply)).await.map_err(|_| stopping())?;
-        answer.await.map_err(|_| stopping())?
+        Box::pin(async move {
+            self.requests.send(request).await.map_err(|_| stopping())?;
+            answer.await.map_err(|_| stopping())?
+        })
     }
 
     /// Starts a backup, and returns once it has started; poll [`Backups::get`] for its completion. It contains every
@@ -73,7 +46,7 @@ impl Backups {
     /// FAILED.
     pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
         let order = TakeRequest { id, is_automatic: false, is_full: false, is_scheduled: false };
-        self.call(|reply| DriverRequest::Take(order, reply)).await.map(drop)
+        self.call(async move |driver| driver.take(order).await).await.map(drop)
     }
 
     /// Like [`Backups::take`], with the first usable id from `lowest` on, or from the current epoch millisecond if that
@@ -84,20 +57,20 @@ impl Backups {
     pub async fn take_next(&self, lowest: BackupId) -> Result<BackupId, BackupError> {
         let order =
             TakeRequest { id: lowest, is_automatic: true, is_full: false, is_scheduled: false };
-        self.call(|reply| DriverRequest::Take(order, reply)).await
+        self.call(async move |driver| driver.take(order).await).await
     }
 
     /// Like [`Backups::take_next`], for a tick of the schedule.
     pub(crate) async fn take_scheduled(&self, tick: BackupId) -> Result<BackupId, BackupError> {
         let order =
             TakeRequest { id: tick, is_automatic: true, is_full: false, is_scheduled: true };
-        self.call(|reply| DriverRequest::Take(order, reply)).await
+        self.call(async move |driver| driver.take(order).await).await
     }
 
     /// Like [`Backups::take_next`], but never incremental. Continuous backup asks for it.
     pub(crate) async fn take_full(&self) -> Result<BackupId, BackupError> {
         let order = TakeRequest { id: 0, is_automatic: true, is_full: true, is_scheduled: true };
-        self.call(|reply| DriverRequest::Take(order, reply)).await
+        self.call(async move |driver| driver.take(order).await).await
     }
 
     /// The times to which each lineage in the store can be restored.
@@ -105,7 +78,7 @@ impl Backups {
     /// # Errors
     /// When the store cannot be read.
     pub async fn ranges(&self) -> Result<Vec<RestoreRange>, BackupError> {
-        self.call(DriverRequest::Ranges).await
+        self.call(async |driver| driver.ranges()).await
     }
 
     /// All backups in the store, ascending.
@@ -113,12 +86,12 @@ impl Backups {
     /// # Errors
     /// When the store cannot be read.
     pub async fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
-        self.call(DriverRequest::List).await
+        self.call(async |driver| driver.list()).await
     }
 
     /// The outcomes of this cluster's backups, oldest first; the last known ones if the store cannot be read.
     pub(crate) async fn summaries(&self) -> Result<Vec<Summary>, BackupError> {
-        self.call(DriverRequest::Summaries).await
+        self.call(async |driver| Ok(driver.summaries())).await
     }
 
     /// The status of a backup.
@@ -126,7 +99,7 @@ impl Backups {
     /// # Errors
     /// Not found; or the store cannot be read.
     pub async fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        self.call(|reply| DriverRequest::Get(id, reply)).await
+        self.call(async move |driver| driver.get(id)).await
     }
 
     /// Deletes a backup.
@@ -134,6 +107,6 @@ impl Backups {
     /// # Errors
     /// Not found; conflict while it is in progress or another backup is based on it; or the store cannot be written.
     pub async fn delete(&self, id: BackupId) -> Result<(), BackupError> {
-        self.call(|reply| DriverRequest::Delete(id, reply)).await
+        self.call(async move |driver| driver.delete(id)).await
     }
 }

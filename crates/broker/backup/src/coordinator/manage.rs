@@ -1,9 +1,9 @@
 //! Serves management requests about backups.
 
-use serde_json::Value;
-use skep_broker_api::{BackupCall, ManageResult, Refusal};
+use serde_json::json;
+use skep_broker_api::{BackupCall, ManageResult};
 
-use crate::coordinator::handle::{Backups, DriverRequest};
+use crate::coordinator::handle::Backups;
 
 impl Backups {
     /// Handles a management request.
@@ -11,21 +11,18 @@ impl Backups {
     /// # Errors
     /// When the backup operation fails.
     pub async fn manage(&self, call: BackupCall) -> ManageResult {
-        let json = match call {
-            BackupCall::Take { id } => self.take(id).await.map(|()| Ok(Value::Null))?,
-            BackupCall::TakeNext => serde_json::to_value(self.take_next(0).await?),
-            BackupCall::Ranges => serde_json::to_value(self.ranges().await?),
-            BackupCall::List => serde_json::to_value(self.list().await?),
-            BackupCall::Get { id } => serde_json::to_value(self.get(id).await?),
-            BackupCall::Delete { id } => self.delete(id).await.map(|()| Ok(Value::Null))?,
+        Ok(match call {
+            BackupCall::Take { id } => json!(self.take(id).await?),
+            BackupCall::TakeNext => json!(self.take_next(0).await?),
+            BackupCall::Ranges => json!(self.ranges().await?),
+            BackupCall::List => json!(self.list().await?),
+            BackupCall::Get { id } => json!(self.get(id).await?),
+            BackupCall::Delete { id } => json!(self.delete(id).await?),
             BackupCall::TakeHalf { id, half } => {
-                serde_json::to_value(self.call(|it| DriverRequest::TakeHalf(id, half, it)).await?)
+                json!(self.call(async move |it| it.take_half(id, half).await).await?)
             }
-            BackupCall::SinceReset => {
-                serde_json::to_value(self.call(DriverRequest::SinceReset).await?)
-            }
-            BackupCall::Reset => self.call(DriverRequest::Reset).await.map(|()| Ok(Value::Null))?,
-        };
-        json.map_err(|error| Refusal::unavailable(error.to_string()))
+            BackupCall::SinceReset => json!(self.call(async |it| it.since_reset()).await?),
+            BackupCall::Reset => json!(self.call(async |it| it.reset()).await?),
+        })
     }
 }

@@ -15,9 +15,8 @@ mod scheduler;
 mod successor;
 mod verifier;
 
-pub use catalog::Summary;
-pub use driver::{Driver, DriverSettings, Submit};
-pub use handle::{Backups, DriverRequest, TakeRequest};
+pub use driver::{Driver, DriverRequest, DriverSettings, Submit};
+pub use handle::Backups;
 pub use recorder::Recorder;
 pub use running::PartFailures;
 pub use scheduler::{LocalState, ReadLocal, Scheduler};

@@ -23,7 +23,11 @@ pub(crate) fn write_documents(
     documents: &Hold,
     is_cancelled: &dyn Fn() -> bool,
 ) -> Archived {
-    Archive { store, id, file: None, is_cancelled }.fill(documents)
+    let mut archive = Archive { store, id, file: None, is_cancelled };
+    let mut writer = BufWriter::with_capacity(CHUNK_BYTES, &mut archive);
+    documents.export(&mut writer).and_then(|_| writer.flush()).map_err(PartFailure::new)?;
+    drop(writer);
+    archive.file.map(MeasuredFile::finish).transpose()
 }
 
 /// A file that is only created on the first write.
@@ -32,15 +36,6 @@ struct Archive<'a> {
     id: BackupId,
     file: Option<MeasuredFile>,
     is_cancelled: &'a dyn Fn() -> bool,
-}
-
-impl Archive<'_> {
-    fn fill(mut self, documents: &Hold) -> Archived {
-        let mut writer = BufWriter::with_capacity(CHUNK_BYTES, &mut self);
-        documents.export(&mut writer).and_then(|_| writer.flush()).map_err(PartFailure::new)?;
-        drop(writer);
-        self.file.map(MeasuredFile::finish).transpose()
-    }
 }
 
 impl Write for Archive<'_> {

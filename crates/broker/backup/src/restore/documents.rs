@@ -68,16 +68,8 @@ pub(crate) fn in_data_folder(folder: &Path) -> Documents {
 }
 
 impl Plan {
-    /// Returns the number of documents.
-    pub(super) fn restore(
-        self,
-        store: &dyn BackupStore,
-        manifest: &Manifest,
-    ) -> Result<u64, BackupError> {
-        self.import(store, manifest, false)
-    }
-
-    fn import(
+    /// Adds the documents to the target, or only checks that it would take them, and returns their number.
+    pub(super) fn import(
         &self,
         store: &dyn BackupStore,
         manifest: &Manifest,

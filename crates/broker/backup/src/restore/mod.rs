@@ -128,7 +128,7 @@ async fn fill_folder(
     let replication_factor = shape.replication_factor();
     let target = Target { store, settings, env, manifest, backup, shape, on_partition };
     let filled = target.fill(&folder).await.and_then(|(partitions, histories)| {
-        let documents = archive.map_or(Ok(0), |it| it.restore(store, &target.manifest))?;
+        let documents = archive.map_or(Ok(0), |it| it.import(store, &target.manifest, false))?;
         Ok((histories, partitions, documents))
     });
     match filled {

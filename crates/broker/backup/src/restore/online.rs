@@ -181,5 +181,5 @@ pub fn restore_documents(
     let settings =
         RestoreSettings { documents: DocumentTarget::Store(into.clone()), ..settings.clone() };
     documents::plan(store, &manifest, &settings)?
-        .map_or(Ok(()), |it| it.restore(store, &manifest).map(drop))
+        .map_or(Ok(()), |it| it.import(store, &manifest, false).map(drop))
 }

@@ -16,7 +16,7 @@ use skep_engine::checkpoint_order::rank;
 use skep_protocol::PartitionId;
 
 use crate::format::{BackupRequest, FORMAT_OF_LEVEL_3, Manifest, format_of, write_documents};
-use crate::ids::next_checkpoint;
+use crate::ids::{next_checkpoint, taken};
 use crate::limits;
 use crate::stopped::folder::Folders;
 use crate::stopped::replica::Replica;
@@ -146,6 +146,5 @@ fn claim(
             return Ok(id);
         }
     }
-    let reason = format!("the store already has a backup {first}; choose another id, or omit it");
-    Err(BackupError::Conflict { reason })
+    Err(taken(first))
 }

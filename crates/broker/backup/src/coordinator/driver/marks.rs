@@ -7,9 +7,8 @@
 use skep_broker_api::{BackupError, BackupHalf, BackupId, BackupState, BackupStatus, REQUEST};
 use skep_env::rfc3339;
 
-use super::Driver;
+use super::{Driver, TakeRequest};
 use crate::coordinator::catalog::Summary;
-use crate::coordinator::handle::TakeRequest;
 use crate::format::BackupRequest;
 use crate::limits::BACKUP_JOIN_WINDOW_MS;
 
@@ -46,7 +45,7 @@ impl Driver {
             })
     }
 
-    pub(super) async fn take_half(
+    pub(crate) async fn take_half(
         &mut self,
         id: Option<BackupId>,
         half: BackupHalf,
@@ -73,7 +72,7 @@ impl Driver {
     }
 
     /// The cluster's completed backups since the last reset, oldest first.
-    pub(super) fn since_reset(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
+    pub(crate) fn since_reset(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
         let mut own = self.list()?;
         own.retain(|it| it.is_own == Some(true) && it.state == BackupState::Completed);
         own.sort_by_key(|it| Summary::of(it).sequence());
@@ -95,7 +94,8 @@ impl Driver {
         Ok(newer)
     }
 
-    pub(super) fn reset(&mut self) -> Result<(), BackupError> {
+    pub(crate) fn reset(&mut self) -> Result<(), BackupError> {
+        self.check_not_recovering()?;
         let newest = self.since_reset()?.pop();
         newest.map_or(Ok(()), |it| self.mark(it.backup_id, RESET).map(drop))
     }
