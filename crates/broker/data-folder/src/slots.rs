@@ -9,7 +9,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use skep_env::{Disk, read_file, replace_file};
+use skep_broker_api::read_json;
+use skep_env::{Disk, replace_file};
 use skep_protocol::PartitionId;
 
 /// The file with the current generation of each replica.
@@ -28,10 +29,7 @@ pub(crate) struct Slots {
 impl Slots {
     /// Loads the generations from the data folder.
     pub(crate) fn open(disk: Arc<dyn Disk>, folder: PathBuf) -> io::Result<Self> {
-        let generations = match read_file(&*disk, &folder.join(SLOTS_NAME))? {
-            Some(bytes) => serde_json::from_slice(&bytes)?,
-            None => BTreeMap::new(),
-        };
+        let generations = read_json(&*disk, &folder.join(SLOTS_NAME))?.unwrap_or_default();
         Ok(Self { disk, folder, generations: Mutex::new(generations) })
     }
 

@@ -5,7 +5,6 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `backend` | the implementation of `Backend`, which delegates to `node` |
 //! | `node` | [`RunningNode`] and its shared state; see below |
 //! | `replica` | starts one replica: state store, Raft, log readers, stream processor |
 //! | `rpc`, `remote_views` | management requests and view queries between nodes |
@@ -15,6 +14,7 @@
 //!
 //! | part | contents |
 //! |---|---|
+//! | `backend` | the implementation of `Backend` |
 //! | `start` | opens the data folder, joins the cluster and starts the replicas |
 //! | `control` | the control plane: runs the metadata group, reconciles the replicas, and serves other nodes' requests |
 //! | `force` | forced reconfiguration after the loss of a quorum (ADR 40) |
@@ -31,7 +31,6 @@
 //! Clock, disk, network, tasks and randomness come from `skep-env`, so all of this runs unchanged in the deterministic
 //! simulation (`skep-sim`). The crate contains no HTTP or gRPC types.
 
-mod backend;
 pub mod chaos;
 mod config;
 pub mod limits;

@@ -1,10 +1,13 @@
 //! Management requests between nodes, and their JSON encoding.
 
+use std::time::Duration;
+
 use bytes::Bytes;
+use futures::future::join_all;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use skep_broker_api::{BackupCall, ManageRequest, RpcError, TopologyChange};
-use skep_cluster::{FolderHistory, Reconfiguration};
+use skep_cluster::{Cluster, FolderHistory, Reconfiguration};
 use skep_feed::DeadLetterRequest;
 use skep_partition::Comparison;
 use skep_protocol::{EntryId, PartitionId};
@@ -111,6 +114,31 @@ pub(crate) enum NodeRequest {
         /// The change.
         change: Reconfiguration,
     },
+}
+
+/// Sends a request to a broker, and decodes its response.
+pub(crate) async fn call<T: DeserializeOwned>(
+    cluster: &Cluster,
+    node: u32,
+    request: &NodeRequest,
+    timeout: Duration,
+) -> Result<T, RpcError> {
+    decode(&cluster.manage(node, encode(request)?, timeout).await?)
+}
+
+/// Sends a request to the connected brokers at once, and returns the responses that arrive, by broker.
+pub(crate) async fn call_all<T: DeserializeOwned>(
+    cluster: Option<&Cluster>,
+    request: &NodeRequest,
+    timeout: Duration,
+) -> Vec<(u32, T)> {
+    let Some((cluster, config)) = cluster.zip(cluster.and_then(Cluster::config)) else {
+        return Vec::new();
+    };
+    let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
+    let calls =
+        others.map(async |node| Some((node, call(cluster, node, request, timeout).await.ok()?)));
+    join_all(calls).await.into_iter().flatten().collect()
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Result<Bytes, RpcError> {

@@ -154,14 +154,6 @@ fn bytes_of(event: &ReplicationEvent) -> usize {
     }
 }
 
-impl std::fmt::Debug for EventQueue {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("EventQueue")
-            .field("events", &self.state.lock().events.len())
-            .finish_non_exhaustive()
-    }
-}
-
 /// An ordered notification from a replica to its stream processor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplicationEvent {

@@ -153,9 +153,3 @@ impl Replication for MemoryReplication {
 
     async fn shutdown(&self) {}
 }
-
-impl std::fmt::Debug for MemoryReplication {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("MemoryReplication").finish_non_exhaustive()
-    }
-}

@@ -4,7 +4,9 @@ use std::io;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use skep_env::{Disk, read_file, replace_file};
+use skep_env::{Disk, replace_file};
+
+use crate::folder::read_json;
 
 /// Name of the file in the data folder.
 pub(super) const IDENTITY_NAME: &str = "node.json";
@@ -55,8 +57,7 @@ impl Identity {
     /// # Errors
     /// When the disk fails, or the file is damaged.
     pub fn of(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Self>> {
-        let bytes = read_file(disk, &folder.join(IDENTITY_NAME))?;
-        bytes.map(|bytes| serde_json::from_slice(&bytes).map_err(io::Error::other)).transpose()
+        read_json(disk, &folder.join(IDENTITY_NAME))
     }
 
     /// Checks that the data folder belongs to this node, or claims it if it is new.

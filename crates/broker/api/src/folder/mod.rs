@@ -8,12 +8,21 @@ mod stored_node;
 use std::io;
 use std::path::Path;
 
+use serde::de::DeserializeOwned;
 use skep_env::{Disk, OpenMode, read_file, replace_file};
 
 use crate::cluster_config::ClusterConfig;
 
 pub use identity::{Identity, IdentityError};
 pub use stored_node::StoredNodeIdentity;
+
+/// Reads a JSON file; `None` if it does not exist.
+///
+/// # Errors
+/// When the disk fails, or the file is damaged.
+pub fn read_json<T: DeserializeOwned>(disk: &dyn Disk, path: &Path) -> io::Result<Option<T>> {
+    Ok(read_file(disk, path)?.map(|bytes| serde_json::from_slice(&bytes)).transpose()?)
+}
 
 /// The file with the newest known cluster configuration.
 pub const CLUSTER_CONFIG_FILE: &str = "cluster.json";

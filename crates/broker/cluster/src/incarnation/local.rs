@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use skep_broker_api::{ClusterConfig, Identity};
+use skep_broker_api::{ClusterConfig, Identity, read_json};
 use skep_env::{Disk, Random, read_file, replace_file, watch};
 use skep_protocol::{EntryId, PartitionId};
 
@@ -136,9 +136,7 @@ impl LocalIncarnation {
         let failed = |error: io::Error| {
             io::Error::other(format!("cannot use {}: {error}; check the disk", path.display()))
         };
-        let read = |bytes: Vec<u8>| serde_json::from_slice::<StoredIncarnation>(&bytes);
-        let found = read_file(&**disk, &path).map_err(failed)?.map(read).transpose();
-        let stored = match found.map_err(|error| failed(error.into()))? {
+        let stored = match read_json::<StoredIncarnation>(&**disk, &path).map_err(failed)? {
             // An earlier release has filled the folder meanwhile.
             Some(it) if it.claim.status == ClaimStatus::Empty && has_partitions => {
                 StoredIncarnation::of(Claim::legacy())

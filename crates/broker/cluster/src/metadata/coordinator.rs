@@ -94,9 +94,3 @@ impl Coordinator {
         }
     }
 }
-
-impl std::fmt::Debug for Coordinator {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Coordinator").field("group", &self.group).finish_non_exhaustive()
-    }
-}

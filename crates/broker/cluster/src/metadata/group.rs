@@ -123,12 +123,6 @@ impl MetadataGroup {
     }
 }
 
-impl std::fmt::Debug for MetadataGroup {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("MetadataGroup").field("known", &self.known).finish_non_exhaustive()
-    }
-}
-
 /// The event loop behind a [`MetadataGroup`]. It runs on the same thread as its Raft replica.
 struct MetadataReplica<R> {
     replication: Arc<R>,

@@ -71,10 +71,3 @@ impl KnownConfig {
         self.sender.subscribe()
     }
 }
-
-impl std::fmt::Debug for KnownConfig {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let version = self.sender.borrow().as_ref().map(|config| config.version);
-        f.debug_struct("KnownConfig").field("version", &version).finish_non_exhaustive()
-    }
-}

@@ -11,7 +11,7 @@ use skep_protocol::{FeatureLevel, PartitionId};
 
 use crate::metadata::coordinator::Coordinator;
 use crate::metadata::group::ProposeError;
-use crate::metadata::host::{HostError, Reconfiguration};
+use crate::metadata::host::Reconfiguration;
 use crate::metadata::planner::{ChangePlan, check_idle, plan, plan_purge};
 use crate::metadata::removal::repeats_pending;
 use crate::metadata::step::preferred_leader;
@@ -164,22 +164,13 @@ impl Coordinator {
         };
         let wanted = preferred_leader(config, partition, &status, None).unwrap_or(status.leader);
         let mut view = json!({ "partitionId": partition, "from": status.leader, "to": wanted });
+        let transfer = Reconfiguration::TransferLeader(wanted);
         if wanted != status.leader
-            && let Err(error) = self.transfer(config, partition, wanted).await
+            && let Err(error) = self.host.reconfigure(config.version, partition, &transfer).await
         {
             view["error"] = json!(error.to_string());
         }
         view
-    }
-
-    async fn transfer(
-        &self,
-        config: &ClusterConfig,
-        partition: PartitionId,
-        to: u32,
-    ) -> Result<(), HostError> {
-        let change = Reconfiguration::TransferLeader(to);
-        self.host.reconfigure(config.version, partition, &change).await
     }
 
     async fn exporter(&self, name: &str, change: &ExporterChange) -> ManageResult {

@@ -148,9 +148,3 @@ impl SnapshotSink for Receiving {
         Ok(())
     }
 }
-
-impl std::fmt::Debug for MetadataStore {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("MetadataStore").field("folder", &self.folder).finish_non_exhaustive()
-    }
-}

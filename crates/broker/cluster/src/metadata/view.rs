@@ -1,9 +1,7 @@
 //! The cluster configuration as the JSON of the cluster API.
 
 use serde_json::{Value, json};
-use skep_broker_api::{
-    Change, ClusterConfig, CompletedOperation, FinishedChange, Operation, RecoveryChange,
-};
+use skep_broker_api::{Change, ClusterConfig, CompletedOperation, FinishedChange, RecoveryChange};
 use skep_env::rfc3339;
 
 use crate::metadata::planner::ChangePlan;
@@ -85,7 +83,7 @@ fn pending(change: &Change, version: u64, waiting_for: Option<&str>) -> Value {
         "startedAt": rfc3339(change.started_ms),
         "internalVersion": version,
         "completed": completed,
-        "pending": operations(&change.pending),
+        "pending": change.pending,
     });
     if change.force {
         view["force"] = json!(true);
@@ -126,16 +124,12 @@ fn completed_operation(done: &CompletedOperation) -> Value {
     view
 }
 
-fn operations(operations: &[Operation]) -> Value {
-    json!(operations)
-}
-
 /// The response to a change request: the planned operations, and the topology before and after.
 pub fn planned_view(config: &ClusterConfig, plan: &ChangePlan, change_id: u64) -> Value {
     json!({
         "changeId": change_id,
         "currentTopology": brokers(config),
-        "plannedChanges": operations(&plan.operations),
+        "plannedChanges": plan.operations,
         "expectedTopology": brokers(&plan.expected),
     })
 }

@@ -64,29 +64,8 @@ fn is_restricted(command: &Command) -> bool {
 
 impl Cluster {
     /// Sends a command to the leader of a partition, and waits for the result. The command is boxed, because each
-    /// nested future would have room for it.
-    pub fn route(
-        &self,
-        partition: PartitionId,
-        command: Box<Command>,
-        timeout: Duration,
-        leader_wait: LeaderWaitTimeout,
-    ) -> impl Future<Output = Result<CommandResult, BrokerError>> {
-        self.retry(partition, command, timeout, leader_wait, true)
-    }
-
-    /// Like [`Self::route`], for a caller that ends the wait after `timeout` itself.
-    pub fn route_without_timer(
-        &self,
-        partition: PartitionId,
-        command: Box<Command>,
-        timeout: Duration,
-        leader_wait: LeaderWaitTimeout,
-    ) -> impl Future<Output = Result<CommandResult, BrokerError>> {
-        self.retry(partition, command, timeout, leader_wait, false)
-    }
-
-    async fn retry(
+    /// nested future would have room for it. Without `has_timer`, the caller ends the wait after `timeout` itself.
+    pub async fn route(
         &self,
         partition: PartitionId,
         mut command: Box<Command>,

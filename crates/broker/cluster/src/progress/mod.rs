@@ -14,7 +14,8 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
-use skep_env::{Disk, Random, read_file, replace_file};
+use skep_broker_api::read_json;
+use skep_env::{Disk, Random, replace_file};
 use tokio::sync::Notify;
 
 use crate::incarnation::{Claim, LocalIncarnation};
@@ -94,12 +95,7 @@ impl ProgressRecord {
         random: Arc<dyn Random>,
     ) -> io::Result<Arc<Self>> {
         let path = folder.join(PROGRESS_FILE);
-        let read = || -> io::Result<Option<Stored>> {
-            Ok(read_file(&**disk, &path)?
-                .map(|bytes| serde_json::from_slice(&bytes))
-                .transpose()?)
-        };
-        let stored = read().map_err(|error| {
+        let stored = read_json::<Stored>(&**disk, &path).map_err(|error| {
             io::Error::other(format!(
                 "cannot read {}: {error}; check the disk. Without that file the broker starts, and votes once it has \
                  caught up",

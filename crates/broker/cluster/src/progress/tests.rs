@@ -1,6 +1,6 @@
 //! Three brokers, one of which is rolled back.
 
-use skep_env::{MemoryDisk, SeededRandom};
+use skep_env::{MemoryDisk, SeededRandom, read_file};
 
 use super::*;
 

@@ -3,15 +3,14 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use futures::future::join_all;
 use skep_backup::{
     BackupSettings, Backups, ClusterFacts, ClusterSource, Driver, DriverSettings, LocalState,
     Owner, PartFailures, ReadLocal, Recorder, Scheduler, Shipper, Submit, Verifier, is_marker,
     record_starts,
 };
 use skep_broker_api::{
-    BackupCall, BackupError, BackupId, BackupStore, BrokerError, CLUSTER_ID_DEFAULT, Environment,
-    InvariantMonitor, ManageResult, Refusal, RefusalKind, Restorability,
+    BackupCall, BackupError, BackupId, BackupStore, BrokerError, Environment, InvariantMonitor,
+    ManageResult, Refusal, RefusalKind, Restorability,
 };
 use skep_data_folder::DataLocation;
 use skep_engine::checkpoint_order::{is_after, rank};
@@ -24,13 +23,13 @@ use crate::config::{BrokerConfig, store_of};
 use crate::limits;
 use crate::node::{NodeState, RunningNode};
 use crate::replica::Replicas;
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{self, NodeRequest, call_all};
 
 /// The running backup tasks. Dropping this stops them.
 pub(super) struct RunningBackups {
     handle: Backups,
     store: Arc<dyn BackupStore>,
-    restorability: watch::Receiver<Option<Restorability>>,
+    pub(super) restorability: watch::Receiver<Option<Restorability>>,
     _alive: Vec<oneshot::Sender<()>>,
 }
 
@@ -85,12 +84,6 @@ impl RunningNode {
     pub fn backups(&self) -> Result<Backups, BackupError> {
         let backups = self.0.backups.lock();
         backups.as_ref().map(|it| it.handle.clone()).ok_or(BackupError::NotConfigured)
-    }
-
-    /// What this broker has verified of the backups; `None` unless it leads partition 1.
-    #[must_use]
-    pub fn restorability(&self) -> Option<Restorability> {
-        self.0.backups.lock().as_ref()?.restorability.borrow().clone()
     }
 
     /// Runs a client of the driver on a thread of its own, until the returned sender is dropped.
@@ -199,19 +192,12 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Collects from all connected brokers the failures that they cannot write to the store.
 async fn part_failures(node: Weak<NodeState>, id: BackupId, url: Option<String>) -> PartFailures {
-    let here = |node: Arc<NodeState>| {
-        (node.part_failures_here(id, url.as_deref()), node.cluster.clone(), node.layout.node_id)
-    };
-    let Some((mut failures, cluster, own)) = node.upgrade().map(here) else { return Vec::new() };
-    let request = encode(&NodeRequest::BackupFailures { id, url });
-    let (Some(cluster), Ok(request)) = (cluster, request) else { return failures };
-    let brokers = cluster.config().map(|config| config.brokers.clone()).unwrap_or_default();
-    let others = brokers.into_keys().filter(|it| Some(*it) != own && cluster.is_linked(*it));
-    let responses =
-        join_all(others.map(|it| cluster.manage(it, request.clone(), RESPONSE_TIMEOUT)));
-    for response in responses.await.into_iter().flatten() {
-        failures.extend(decode::<PartFailures>(&response).unwrap_or_default());
-    }
+    let here =
+        |node: Arc<NodeState>| (node.part_failures_here(id, url.as_deref()), node.cluster.clone());
+    let Some((mut failures, cluster)) = node.upgrade().map(here) else { return Vec::new() };
+    let request = NodeRequest::BackupFailures { id, url };
+    let responses = call_all::<PartFailures>(cluster.as_deref(), &request, RESPONSE_TIMEOUT).await;
+    failures.extend(responses.into_iter().flat_map(|(_, failures)| failures));
     failures
 }
 
@@ -305,10 +291,9 @@ impl NodeState {
             refusal = Refusal::unavailable("no broker is connected; try again");
         }
         for node in brokers.into_keys().filter(|node| cluster.is_linked(*node)) {
-            let request = encode(&NodeRequest::Backups(call))?;
             // Without a response the outcome is unknown, so do not try another broker.
-            let answer = cluster.manage(node, request, RESPONSE_TIMEOUT).await?;
-            match decode::<ManageResult>(&answer)? {
+            let request = NodeRequest::Backups(call);
+            match rpc::call::<ManageResult>(cluster, node, &request, RESPONSE_TIMEOUT).await? {
                 Err(other) if other.kind == RefusalKind::Unsupported => refusal = other,
                 answer => return answer,
             }
@@ -328,22 +313,10 @@ impl NodeState {
     /// `None` until the cluster has formed.
     pub(super) fn facts(&self) -> Option<ClusterFacts> {
         let (incarnation, level) = (self.local.current()?, self.features.effective());
-        let (lineage, follows_loss) = (incarnation.lineage, incarnation.follows_loss());
-        let Some(cluster) = &self.cluster else {
-            return Some(ClusterFacts {
-                owner: Owner { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), lineage },
-                follows_loss,
-                level,
-                protection: self.protection.current(),
-                partition_count: self.layout.partitions,
-                message_partitions: self.layout.partitions,
-                replication_factor: 1,
-            });
-        };
-        let config = cluster.config()?;
+        let config = self.known().current()?;
         Some(ClusterFacts {
-            owner: Owner { cluster_id: config.cluster_id.clone(), lineage },
-            follows_loss,
+            owner: Owner { cluster_id: config.cluster_id.clone(), lineage: incarnation.lineage },
+            follows_loss: incarnation.follows_loss(),
             level,
             protection: self.protection.current(),
             partition_count: config.partition_count,

@@ -8,13 +8,13 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use skep_broker_api::{
     BrokerError, DesiredExporterState, ExporterChange, Exporting, ExportingState, ManageRequest,
-    ManageResult, Refusal, exporter_state_json,
+    ManageResult, Refusal, exporter_state_json, read_json,
 };
 use skep_data_folder::DataFolder;
-use skep_env::{read_file, replace_file, watch};
+use skep_env::{replace_file, watch};
 
 use crate::node::{NodeState, RunningNode};
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{NodeRequest, call_all};
 
 /// The file with a standalone broker's desired exporter state, in its data folder.
 const FILE_NAME: &str = "exporting.json";
@@ -67,11 +67,8 @@ impl RunningNode {
 
 /// The desired exporter state that a standalone broker has stored.
 pub(super) fn stored(data: &DataFolder) -> Result<Exporting, BrokerError> {
-    let read = || -> std::io::Result<Exporting> {
-        let bytes = read_file(&*data.disk, &data.folder.join(FILE_NAME))?;
-        Ok(bytes.map(|it| serde_json::from_slice(&it)).transpose()?.unwrap_or_default())
-    };
-    read().map_err(|error| {
+    let stored = read_json(&*data.disk, &data.folder.join(FILE_NAME));
+    stored.map(Option::unwrap_or_default).map_err(|error| {
         BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
     })
 }
@@ -87,10 +84,8 @@ impl NodeState {
         &self,
         change: impl FnOnce(&mut Exporting),
     ) -> Result<Exporting, Refusal> {
-        let replicas = self.replicas.lock();
-        let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
-            return Err(Refusal::unavailable("this node is stopping"));
-        };
+        let parts = self.parts()?;
+        let data = &parts.data;
         let mut desired = self.standalone_exporting();
         change(&mut desired);
         let failed = |error: &dyn std::fmt::Display| {
@@ -135,18 +130,7 @@ impl NodeState {
                 })?;
                 Ok(exporter_state_json(desired.exporters.get(&name)))
             }
-            ManageRequest::Cluster
-            | ManageRequest::Change { .. }
-            | ManageRequest::ShowChange { .. }
-            | ManageRequest::CancelChange { .. }
-            | ManageRequest::Rebalance
-            | ManageRequest::CoordinatedRebalance(_)
-            | ManageRequest::Recovery(_)
-            | ManageRequest::Zones
-            | ManageRequest::Exporters
-            | ManageRequest::DeadLetters(_)
-            | ManageRequest::Purge { .. }
-            | ManageRequest::Backups(_) => Err(Refusal::unsupported(
+            _ => Err(Refusal::unsupported(
                 "a standalone broker does not support cluster changes; start it as a broker of a \
                  cluster (--peers, --cluster-bind)",
             )),
@@ -155,9 +139,8 @@ impl NodeState {
 
     /// The status reports of this node's exporters.
     pub(super) fn exporters_here(&self) -> Vec<Value> {
-        let replicas = self.replicas.lock();
-        let readers = replicas.as_ref().map(|replicas| replicas.parts.config.readers.clone());
-        let reports = readers.into_iter().flatten().filter_map(|reader| reader.report());
+        let Ok(parts) = self.parts() else { return Vec::new() };
+        let reports = parts.config.readers.iter().filter_map(|reader| reader.report());
         reports.filter_map(|text| serde_json::from_str(&text).ok()).collect()
     }
 
@@ -174,18 +157,12 @@ impl NodeState {
     pub(super) async fn exporters(&self) -> BTreeMap<String, Value> {
         let mut reports = vec![(self.layout.node_id, self.exporters_here())];
         let mut desired = self.exporting.borrow().standalone.exporters.clone();
-        if let Some(cluster) = &self.cluster
-            && let Some(config) = cluster.config()
-        {
+        if let Some(config) = self.config() {
             desired.clone_from(&config.exporters);
-            let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
-            let asked = others.map(async |node| {
-                let request = encode(&NodeRequest::Exporters).ok()?;
-                let answer = cluster.manage(node, request, RESPONSE_TIMEOUT).await.ok()?;
-                Some((Some(node), decode::<Vec<Value>>(&answer).ok()?))
-            });
-            reports.extend(futures::future::join_all(asked).await.into_iter().flatten());
         }
+        let others =
+            call_all(self.cluster.as_deref(), &NodeRequest::Exporters, RESPONSE_TIMEOUT).await;
+        reports.extend(others.into_iter().map(|(node, report)| (Some(node), report)));
         merge(reports, &desired)
     }
 

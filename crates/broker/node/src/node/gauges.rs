@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use metrics::{counter, gauge};
-use skep_broker_api::{LossKind, PartitionHealth, PartitionRole, Topology};
+use skep_broker_api::{Backend, LossKind, PartitionHealth, PartitionRole, Topology};
 use skep_partition::metrics::{COMMANDS_REFUSED, metric_value, seconds};
 use skep_protocol::PartitionId;
 use skep_view::Phase;
@@ -70,10 +70,8 @@ impl RunningNode {
             gauge!("skep_disk_free_bytes").set(metric_value(disk.free));
             gauge!("skep_disk_size_bytes").set(metric_value(disk.total));
         }
-        let replicas = self.0.replicas.lock();
-        let Some(journal) = replicas.as_ref().map(|replicas| &replicas.parts.data.journal) else {
-            return;
-        };
+        let Ok(parts) = self.0.parts() else { return };
+        let journal = &parts.data.journal;
         let stats = journal.flushed_stats();
         counter!("skep_journal_bytes_total").absolute(stats.bytes);
         counter!("skep_journal_fsyncs_total").absolute(stats.fsyncs);

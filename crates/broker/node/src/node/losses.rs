@@ -82,7 +82,7 @@ impl NodeState {
         {
             return Some((only_elsewhere("unexported log", &nodes), false));
         }
-        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
+        let config = self.config();
         let given_up = config.iter().flat_map(|config| &config.given_up);
         let given_up = given_up.filter(|it| it.partition_id == partition);
         let accepted_before = given_up.filter_map(|it| it.unexported_before).max();

@@ -1,6 +1,6 @@
 //! Dispatches management requests.
 
-use skep_broker_api::{ManageRequest, ManageResult, Refusal};
+use skep_broker_api::{Backend, ManageRequest, ManageResult, Refusal};
 use skep_cluster::{change_view, cluster_view};
 use skep_protocol::FeatureLevel;
 

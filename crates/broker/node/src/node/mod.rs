@@ -1,5 +1,6 @@
 //! [`RunningNode`]: the handle to a broker or gateway, and its shared state.
 
+mod backend;
 mod backups;
 mod control;
 mod exporting;
@@ -30,22 +31,21 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use futures::FutureExt;
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use skep_broker_api::{
-    BoxFuture, BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, DistributionStatus,
-    Environment, GatewayConfig, InvariantMonitor, NodeClock, Topology,
+    BoxFuture, BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, Environment,
+    GatewayConfig, InvariantMonitor, NodeClock, Refusal, Topology,
 };
 use skep_cluster::{
     Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
 };
 use skep_engine::Response;
 use skep_env::Clock;
-use skep_env::fault::{FaultPoints, Targets};
+use skep_env::fault::FaultPoints;
 use skep_env::task::Dedicated;
 use skep_partition::{
     ActivatedJobs, CommandResult, DivergenceTracker, Inbox, JobHub, JobStream, JobStreamSpec,
-    JobStreamStatus, JobsAvailable, ReplicaRegistry, Transport, outage_of,
+    JobStreamStatus, ReplicaRegistry, Transport,
 };
 use skep_protocol::{
     Caller, Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload,
@@ -53,11 +53,10 @@ use skep_protocol::{
 use skep_view::View;
 use tokio::sync::oneshot;
 
-use crate::chaos;
 use crate::config::BrokerConfig;
 use crate::node::backups::RunningBackups;
 use crate::node::control::ControlPlane;
-use crate::replica::Replicas;
+use crate::replica::{Replicas, ReplicasParts};
 
 pub use exporting::ExporterControl;
 
@@ -95,7 +94,7 @@ struct NodeState {
     control: ControlPlane,
     /// Replicas of this node that have diverged.
     divergences: DivergenceTracker,
-    /// The counter of [`RunningNode::next_awaited`].
+    /// The counter of [`skep_broker_api::Backend::next_awaited`].
     awaited: AtomicU64,
     /// `None` without a backup store, and once the node is stopping.
     backups: Mutex<Option<RunningBackups>>,
@@ -224,29 +223,6 @@ impl RunningNode {
         }
     }
 
-    /// The targets that faults can name, including nodes that are not reachable.
-    #[must_use]
-    pub fn fault_targets(&self) -> Targets {
-        let config = self.0.cluster.as_ref().and_then(|cluster| cluster.config());
-        let brokers = config.iter().flat_map(|config| config.brokers.keys().copied());
-        let replicas = self.0.replicas.lock();
-        let readers = replicas.iter().flat_map(|replicas| &replicas.parts.config.readers);
-        let readers = readers.filter_map(|reader| outage_of(&**reader)).collect();
-        chaos::targets(self.0.layout.node_id, brokers, self.partitions(), readers)
-    }
-
-    /// The unacknowledged distributions of all partitions, as far as this node knows.
-    #[must_use]
-    pub fn distributions(&self) -> Vec<DistributionStatus> {
-        match &self.0.cluster {
-            Some(cluster) => cluster.view.distributions(),
-            None => {
-                let members = self.0.registry.all();
-                members.iter().flat_map(|replica| replica.status.distributions()).collect()
-            }
-        }
-    }
-
     /// Resolves with the reason when the cluster rejects or fences this node, so that an operator has to act.
     pub async fn failure(&self) -> String {
         match &self.0.cluster {
@@ -280,20 +256,6 @@ impl RunningNode {
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
         response(self.route(partition, command, timeout, LeaderWaitTimeout::Wait).await?)
-    }
-
-    /// Like [`RunningNode::submit`], but fails at once if the partition has no known leader. For commands that another
-    /// partition can take instead.
-    ///
-    /// # Errors
-    /// See [`BrokerError`].
-    pub async fn offer(
-        &self,
-        partition: PartitionId,
-        command: Command,
-        timeout: Duration,
-    ) -> Result<Response, BrokerError> {
-        response(self.route(partition, command, timeout, LeaderWaitTimeout::None).await?)
     }
 
     /// Activates jobs of one partition. They are yielded if the future is dropped, or its result is dropped without
@@ -339,7 +301,7 @@ impl RunningNode {
         leader_wait: LeaderWaitTimeout,
     ) -> Result<CommandResult, BrokerError> {
         if let Some(cluster) = &self.0.cluster {
-            return cluster.route(partition, Box::new(command), timeout, leader_wait).await;
+            return cluster.route(partition, Box::new(command), timeout, leader_wait, true).await;
         }
         let receiver = self.accept(partition, command)?;
         match tokio::time::timeout(timeout, receiver).await {
@@ -348,31 +310,6 @@ impl RunningNode {
                 let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
                 Err(BrokerError::Timeout { timeout_ms })
             }
-        }
-    }
-
-    /// Like [`RunningNode::submit`], for a caller that ends the wait after `timeout` itself.
-    pub(crate) fn submit_without_timer(
-        &self,
-        partition: PartitionId,
-        command: Command,
-        timeout: Duration,
-        leader_wait: LeaderWaitTimeout,
-    ) -> BoxFuture<'static, Result<Response, BrokerError>> {
-        if let Some(cluster) = self.0.cluster.clone() {
-            let command = Box::new(command);
-            return Box::pin(async move {
-                response(
-                    cluster.route_without_timer(partition, command, timeout, leader_wait).await?,
-                )
-            });
-        }
-        match self.accept(partition, command) {
-            Ok(receiver) => Box::pin(receiver.map(|received| match received {
-                Ok(result) => result.and_then(response),
-                Err(_) => Err(stopped()),
-            })),
-            Err(error) => Box::pin(std::future::ready(Err(error))),
         }
     }
 
@@ -399,17 +336,6 @@ impl RunningNode {
     /// Sends an internal command, which bypasses backpressure and has no response.
     pub fn send(&self, partition: PartitionId, command: Command) {
         self.0.transport.send(partition, command);
-    }
-
-    /// Resolves when jobs of this type become available on any partition after this call. The caller must then poll
-    /// again.
-    #[must_use]
-    pub fn jobs_available(&self, job_type: &str) -> JobsAvailable {
-        let available = self.0.hub.announcements.wait(job_type);
-        if let Some(cluster) = &self.0.cluster {
-            cluster.subscribe_to_jobs(job_type);
-        }
-        available
     }
 
     /// Opens a stream of the jobs of a type that become available on any partition.
@@ -476,6 +402,19 @@ fn stopped() -> BrokerError {
 
 fn not_leading() -> BrokerError {
     BrokerError::unavailable("this node is no longer the leader of the partition")
+}
+
+impl NodeState {
+    /// The newest configuration of the cluster; `None` on a standalone broker.
+    fn config(&self) -> Option<Arc<ClusterConfig>> {
+        self.cluster.as_ref()?.config()
+    }
+
+    /// Locks the replicas, and returns their settings and data folder. Fails on a gateway, and during a shutdown.
+    fn parts(&self) -> Result<MappedMutexGuard<'_, Arc<ReplicasParts>>, Refusal> {
+        MutexGuard::try_map(self.replicas.lock(), |it| Some(&mut it.as_mut()?.parts))
+            .map_err(|_| Refusal::unavailable("this node is stopping"))
+    }
 }
 
 impl Drop for NodeState {

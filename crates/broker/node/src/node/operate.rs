@@ -1,7 +1,6 @@
 //! Administrative operations on the replicas of this node.
 
 use skep_broker_api::{Refusal, ReplicaControl, ReplicaReport};
-use skep_protocol::PartitionId;
 use skep_storage::journal::JournalHealth;
 
 use crate::node::RunningNode;
@@ -39,22 +38,11 @@ impl RunningNode {
         Some(format!("the replica of the metadata group has stopped: {failure}"))
     }
 
-    /// [`RunningNode::try_control_replicas`] that logs a failure, and then returns no replica.
-    pub fn control_replicas(&self, control: ReplicaControl) -> Vec<PartitionId> {
-        self.try_control_replicas(control).unwrap_or_else(|refusal| {
-            tracing::error!("{}", refusal.reason);
-            Vec::new()
-        })
-    }
-
-    /// Applies a control command to this node's replicas, and returns their partitions.
+    /// Applies a control command to this node's replicas.
     ///
     /// # Errors
     /// When a pause or its end cannot be stored; then it is not applied.
-    pub fn try_control_replicas(
-        &self,
-        control: ReplicaControl,
-    ) -> Result<Vec<PartitionId>, Refusal> {
+    pub fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
         let registry = &self.0.registry;
         match control {
             ReplicaControl::PauseProcessing(it) => self.0.set_paused(Activity::Processing, it)?,
@@ -66,11 +54,7 @@ impl RunningNode {
                 registry.each(|replica| replica.limiter.set_limit(limit.map(|it| it as usize)));
             }
         }
-        let mut partitions = Vec::new();
-        registry.each(|replica| {
-            replica.inbox.wake.notify_one();
-            partitions.push(replica.id);
-        });
-        Ok(partitions)
+        registry.each(|replica| replica.inbox.wake.notify_one());
+        Ok(())
     }
 }

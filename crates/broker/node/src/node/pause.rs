@@ -71,10 +71,8 @@ impl NodeState {
             return Ok(());
         }
         // The lock keeps concurrent requests in the same order on disk and in memory.
-        let replicas = self.replicas.lock();
-        let replicas =
-            replicas.as_ref().ok_or_else(|| Refusal::unavailable("this node is stopping"))?;
-        let data = &replicas.parts.data;
+        let parts = self.parts()?;
+        let data = &parts.data;
         activity.store(data, is_paused).map_err(|error| {
             Refusal::unavailable(format!(
                 "{} was not {}: cannot {} {}: {error}; check the disk, and repeat the request",

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_broker_api::{
-    ChangeStatus, ClusterConfig, FinishedChange, ManageRequest, ManageResult, Refusal,
+    Backend, ChangeStatus, ClusterConfig, FinishedChange, ManageRequest, ManageResult, Refusal,
 };
 use skep_cluster::planned_view;
 use skep_cluster::{HostError, plan_purge};

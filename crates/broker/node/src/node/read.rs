@@ -54,15 +54,6 @@ impl RunningNode {
             Err(BrokerError::Timeout { timeout_ms })
         })
     }
-
-    /// A cluster-wide unique request id, by which [`StateQuery::Awaited`] finds the request.
-    #[must_use]
-    pub fn next_awaited(&self) -> u64 {
-        let count = self.0.awaited.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        // Each process counts from its random id, so a collision is improbable.
-        let process_id = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
-        process_id.wrapping_add(count).max(1)
-    }
 }
 
 impl NodeState {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use skep_broker_api::{BrokerHealth, BrokerReport, DiskSpace, RpcError, ViewState};
+use skep_broker_api::{Backend, BrokerHealth, BrokerReport, DiskSpace, RpcError, ViewState};
 use skep_view::Phase;
 
 use crate::node::{NodeState, RunningNode};

@@ -71,14 +71,12 @@ impl NodeState {
                 "it was resynchronised within the last hour; check this broker's disk, memory and version, then restart it",
             ));
         }
-        let replicas = self.replicas.lock();
-        let replicas =
-            replicas.as_ref().ok_or_else(|| io::Error::other("this node is stopping"))?;
+        let parts = self.parts().map_err(io::Error::other)?;
         // Move the view first: after a crash in between, a fresh replica that passes every comparison would inherit it.
         if let Some(view) = &self.view {
             view.set_aside(partition).map_err(io::Error::other)?;
         }
-        replicas.parts.data.set_aside(partition, reason)
+        parts.data.set_aside(partition, reason)
     }
 
     /// Starts the replica without data; `None` if it is no longer assigned to this node.

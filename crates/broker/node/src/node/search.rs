@@ -8,7 +8,7 @@ use skep_broker_api::{BrokerError, RpcError};
 use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::{FeatureLevel, PartitionId};
-use skep_view::{Problem, ProblemKind, Report, View, ViewQuery, ViewRequest, ViewResponse};
+use skep_view::{Problem, ProblemKind, ViewQuery, ViewRequest, ViewResponse};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::limits::{COMMIT_POSITION_TIMEOUT, READ_INDEX_WAIT, VIEW_WAIT_TIMEOUT};
@@ -17,12 +17,6 @@ use crate::remote_views::{remote_replicas, search_at};
 use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
-    /// The status of this node's views; empty if the view is off.
-    #[must_use]
-    pub fn views(&self) -> Vec<Report> {
-        self.0.view.as_ref().map_or_else(Vec::new, View::reports)
-    }
-
     /// Queries the view of a partition. The result of a search reflects every command that was acknowledged before.
     /// Without a confirmed leader it reflects only the position that the request names, and is marked as stale.
     ///

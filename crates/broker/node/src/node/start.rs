@@ -69,10 +69,13 @@ fn idle(
     env: &Environment,
     registry: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
-    transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
     (features, protection, local): (Arc<Features>, Arc<ProtectionRecord>, Arc<LocalIncarnation>),
 ) -> NodeState {
+    let transport: Arc<dyn Transport> = match cluster.as_ref().map(Arc::downgrade) {
+        Some(cluster) => Arc::new(ClusterTransport { registry: registry.clone(), cluster }),
+        None => Arc::new(LocalTransport(registry.clone())),
+    };
     NodeState {
         layout,
         clock: env.clock.clone(),
@@ -124,8 +127,7 @@ fn start_standalone(
         partitions,
         client_address: config.client_address.clone(),
     };
-    let transport: Arc<dyn Transport> = Arc::new(LocalTransport(registry.clone()));
-    let inner = idle(layout, &env, registry, hub, transport, None, shared);
+    let inner = idle(layout, &env, registry, hub, None, shared);
     let memberships = (1..=partitions).map(|id| (id, InitialMembership::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, memberships.collect())?;
     inner.load_exporting(exporting);
@@ -212,10 +214,6 @@ async fn start_member(
     start_network(&cluster, listener, contacts).await?;
     // No replica runs yet, so all will know of a rollback that the introductions have revealed.
     progress.restarted();
-    let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
-        registry: registry.clone(),
-        cluster: Arc::downgrade(&cluster),
-    });
     let document = cluster.config();
     if let (Some(view), Some(document)) = (&config.view, &document) {
         history::remove_orphaned_views(view, document, node_id);
@@ -237,7 +235,7 @@ async fn start_member(
         client_address: config.client_address.clone(),
     };
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
-    let inner = idle(layout, &env, registry, hub, transport, Some(cluster), shared);
+    let inner = idle(layout, &env, registry, hub, Some(cluster), shared);
     start_replicas(&inner, config, &env, data, partitions, mine)?;
     Ok(inner)
 }
@@ -357,7 +355,7 @@ fn start_replicas(
     inner.load_recovery(&data)?;
     let replica = |(id, membership)| (inner.registry.add(id), membership);
     let added: Vec<_> = memberships.into_iter().map(replica).collect();
-    let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());
+    let planned = inner.config();
     let planned = planned.map_or(added.len(), |it| it.partitions_of(config.node_id).count());
     let (replicas, writer) = Replicas::new(ReplicasParts {
         memory: skep_partition::MemoryShare::new(config.memory_bytes / planned.max(1)),
@@ -418,10 +416,6 @@ pub(super) async fn start_gateway(
         faults: env.faults.clone(),
     });
     start_network(&cluster, None, config.brokers).await?;
-    let transport: Arc<dyn Transport> = Arc::new(ClusterTransport {
-        registry: registry.clone(),
-        cluster: Arc::downgrade(&cluster),
-    });
     let layout = NodeLayout { node_id: None, partitions: 0, client_address: config.client_address };
-    Ok(idle(layout, &env, registry, hub, transport, Some(cluster), (features, protection, local)))
+    Ok(idle(layout, &env, registry, hub, Some(cluster), (features, protection, local)))
 }

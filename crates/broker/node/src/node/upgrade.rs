@@ -8,18 +8,11 @@ use skep_cluster::{Cluster, ConnectedNode, ConnectionPurpose, Hello};
 use skep_protocol::FeatureLevel;
 
 use crate::limits::FEATURE_LEVEL_POLL_INTERVAL;
-use crate::node::{NodeState, RunningNode};
-
-impl RunningNode {
-    /// The feature level, the releases of the nodes, and what a rolling upgrade waits for.
-    #[must_use]
-    pub fn upgrade_status(&self) -> UpgradeStatus {
-        self.0.upgrade_status()
-    }
-}
+use crate::node::NodeState;
 
 impl NodeState {
-    fn upgrade_status(&self) -> UpgradeStatus {
+    /// The feature level, the releases of the nodes, and what a rolling upgrade waits for.
+    pub(super) fn upgrade_status(&self) -> UpgradeStatus {
         let alone = || {
             let node = ConnectedNode {
                 address: self.layout.client_address.clone(),

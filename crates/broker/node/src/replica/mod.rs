@@ -11,11 +11,8 @@ use skep_broker_api::{
     BrokerError, ClusterConfig, METADATA_PARTITION, MemberState, Operation, PartitionHealth,
     Protection,
 };
-use skep_cluster::{
-    Cluster, Features, LinkPeers, ProtectionRecord, ReplicaStart, raft_timeouts, restart_at,
-};
+use skep_cluster::{Cluster, LinkPeers, ReplicaStart, raft_timeouts, restart_at};
 use skep_data_folder::{DataFolder, DataLocation};
-use skep_engine::limits::RunawayLimits;
 use skep_engine::{Engine, Settings};
 use skep_env::fault::FaultPoints;
 use skep_env::task::{Dedicated, MakeBody};
@@ -28,7 +25,7 @@ use skep_partition::{
 use skep_protocol::limits::PARTITIONS_MAX;
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
 use skep_raft::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
-use skep_storage::{DataDir, Journal, StreamHandle};
+use skep_storage::StreamHandle;
 use tokio::sync::mpsc;
 
 use crate::config::{BrokerConfig, store_of};
@@ -94,7 +91,7 @@ pub(crate) struct ReplicasParts {
 
 /// Starts the replicas of a node.
 pub(crate) struct Replicas {
-    pub(crate) parts: ReplicasParts,
+    pub(crate) parts: Arc<ReplicasParts>,
     writer: mpsc::Sender<WriteJob>,
     space: Arc<DiskUsage>,
     /// When this node started, in epoch milliseconds.
@@ -121,7 +118,7 @@ impl Replicas {
             }
         }
         let started_ms = parts.clock.now_ms();
-        Ok((Self { parts, writer, space, started_ms }, body))
+        Ok((Self { parts: Arc::new(parts), writer, space, started_ms }, body))
     }
 
     /// The initial number of partitions. Engines hash correlation keys over them, and learn of further ones only from
@@ -163,11 +160,8 @@ impl Replicas {
         let store = self.parts.data.store(member.id)?;
         let setup = ReplicaSetup {
             backup: self.part_settings(member, &store),
-            config: self.parts.config.clone(),
-            clock: self.parts.clock.clone(),
+            parts: self.parts.clone(),
             member: member.clone(),
-            hub: self.parts.hub.clone(),
-            transport: self.parts.transport.clone(),
             membership: self.restrict(member.id, membership),
             forced: self.forced(member.id),
             epoch: self.epoch(member.id),
@@ -175,17 +169,9 @@ impl Replicas {
             is_rolled_back: self.is_rolled_back(),
             first_command: self.first_command(member.id),
             peers: self.peers(member.id),
-            cluster: self.parts.cluster.clone(),
-            tasks: self.parts.tasks.clone(),
-            random: self.parts.random.clone(),
-            faults: self.parts.faults.clone(),
             stream: self.parts.data.stream(member.id),
             store,
-            journal: self.parts.data.journal.clone(),
             space: self.space.clone(),
-            dir: self.parts.data.dir.clone(),
-            features: self.parts.data.features.clone(),
-            protection: self.parts.data.protection.clone(),
             writer: self.writer.clone(),
             memory: self.divide_memory(),
             partitions: self.message_partitions(),
@@ -293,8 +279,8 @@ fn spawn(tasks: &dyn Tasks, name: &str, make: MakeBody) -> Result<Dedicated, Bro
 
 /// The settings and dependencies of one replica's thread.
 struct ReplicaSetup {
-    config: BrokerConfig,
-    clock: Arc<dyn Clock>,
+    /// Keeps the data folder locked until the last replica has stopped.
+    parts: Arc<ReplicasParts>,
     member: Arc<ReplicaHandle>,
     membership: InitialMembership,
     forced: Option<ForcedMembership>,
@@ -303,20 +289,9 @@ struct ReplicaSetup {
     is_rolled_back: bool,
     first_command: Option<Command>,
     peers: Arc<dyn Peers>,
-    cluster: Option<Weak<Cluster>>,
-    tasks: Arc<dyn Tasks>,
-    random: Arc<dyn Random>,
-    faults: Option<Arc<FaultPoints>>,
-    hub: Arc<JobHub>,
-    transport: Arc<dyn Transport>,
     stream: StreamHandle,
     store: Store,
-    journal: Arc<Journal>,
     space: Arc<DiskUsage>,
-    /// Keeps the data folder locked until the last replica has stopped.
-    dir: Arc<DataDir>,
-    features: Arc<Features>,
-    protection: Arc<ProtectionRecord>,
     writer: mpsc::Sender<WriteJob>,
     memory: MemoryShare,
     partitions: u32,
@@ -351,11 +326,12 @@ async fn run(setup: ReplicaSetup) {
 }
 
 async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
+    let parts = setup.parts;
     setup.store.recover()?;
     let stored = setup.store.stored_meta()?;
     let (id, inbox) = (setup.member.id, setup.member.inbox.clone());
     let replication = RaftReplication::open(RaftSettings {
-        node_id: u64::from(setup.config.node_id),
+        node_id: u64::from(parts.config.node_id),
         name: format!("partition-{id}"),
         stream: setup.stream.clone(),
         checkpoint_meta: stored.as_ref().map(|meta| meta.replication.clone()),
@@ -364,70 +340,66 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
         members: setup.membership.members,
         joins: setup.membership.joins,
         is_rolled_back: setup.is_rolled_back,
-        is_standalone: setup.cluster.is_none(),
+        is_standalone: parts.cluster.is_none(),
         forced: setup.forced,
         peers: setup.peers,
-        timeouts: raft_timeouts(setup.config.timeouts),
-        tasks: setup.tasks.clone(),
-        random: setup.random,
+        timeouts: raft_timeouts(parts.config.timeouts),
+        tasks: parts.tasks.clone(),
+        random: parts.random.clone(),
     })
     .await?;
     let replication = Arc::new(replication);
     let mut space = setup.space.watch(id, setup.store.tables.clone());
-    let copy = setup
+    let copy = parts
         .cluster
         .as_ref()
-        .map(|_| Feeds::open_copy(&setup.config.readers, &setup.store, &replication));
+        .map(|_| Feeds::open_copy(&parts.config.readers, &setup.store, &replication));
     let copy = copy.transpose()?;
     let attached =
-        Attached::new(&setup.member, setup.cluster.clone(), &replication, setup.store.clone());
+        Attached::new(&setup.member, parts.cluster.clone(), &replication, setup.store.clone());
     let watched = replication.clone();
     let watch = task::spawn(async move { watched.watch_for_failure().await });
     let feeds = Feeds::start(FeedParts {
         partition: id,
-        readers: &setup.config.readers,
+        readers: &parts.config.readers,
         store: &setup.store,
         raft: replication.clone(),
         copy,
         stream: setup.stream,
-        clock: setup.clock.clone(),
+        clock: parts.clock.clone(),
         inbox: inbox.clone(),
-        tasks: &*setup.tasks,
-        faults: setup.faults,
+        tasks: &*parts.tasks,
+        faults: parts.faults.clone(),
         epoch: setup.epoch,
     })?;
     setup.member.feeds.get_or_init(|| feeds.status());
+    let (features, protection) = (parts.data.features.clone(), parts.data.protection.clone());
     let partition = Partition::new(PartitionParts {
         id,
-        clock: setup.clock,
+        clock: parts.clock.clone(),
         inbox,
         limiter: setup.member.limiter.clone(),
         status: setup.member.status.clone(),
-        hub: setup.hub,
-        transport: setup.transport,
+        hub: parts.hub.clone(),
+        transport: parts.transport.clone(),
         replication,
-        factory: engine_factory(
-            id,
-            setup.partitions,
-            setup.store.clone(),
-            setup.config.runaway,
-            setup.config.business_id_uniqueness,
-        ),
-        checkpoints: checkpoint_settings(&setup.config, setup.store, setup.writer.clone()),
+        factory: engine_factory(id, setup.partitions, setup.store.clone(), &parts.config),
+        checkpoints: checkpoint_settings(&parts.config, setup.store, setup.writer.clone()),
         checkpoint: stored.map(|meta| meta.entry),
         memory: setup.memory,
         backup: setup.backup.map(|it| Box::new(it) as _),
-        round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX).min(setup.journal.entry_bytes_max() / 2),
+        round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX)
+            .min(parts.data.journal.entry_bytes_max() / 2),
         feeds,
         keys: KeyPolicy {
             floor: setup.epoch.map_or(0, |epoch| epoch.key_floor),
-            is_replicated: setup.cluster.is_some(),
+            is_replicated: parts.cluster.is_some(),
             restart: setup.restart,
         },
         first_command: setup.first_command,
-        feature_level: Box::new(move || setup.features.effective()),
+        feature_level: Box::new(move || features.effective()),
         on_protected_state: Box::new(move || {
-            setup.protection.learn(Protection::Authentication);
+            protection.learn(Protection::Authentication);
         }),
         disk_budget: Box::new(move |pending| space.budget(pending)),
     })?;
@@ -437,7 +409,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
     // A follower stops without waiting for its checkpoint. That write must not change the store under a restarted
     // replica.
     wait_for_checkpoints(&setup.writer).await;
-    drop(setup.dir);
+    drop(parts);
     Ok(())
 }
 
@@ -476,9 +448,9 @@ fn engine_factory(
     partition_id: PartitionId,
     partitions: u32,
     store: Store,
-    runaway: RunawayLimits,
-    business_id_uniqueness: Option<bool>,
+    config: &BrokerConfig,
 ) -> EngineFactory<Engine> {
+    let BrokerConfig { runaway, business_id_uniqueness, .. } = *config;
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_broker_api::{ClockOffset, Environment, NodeClock};
+use skep_broker_api::{Backend, ClockOffset, Environment, NodeClock};
 use skep_env::{ControlledClock, SystemClock};
 use skep_node::RunningNode;
 

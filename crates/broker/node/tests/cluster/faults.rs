@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker_api::{Environment, Response, Topology};
+use skep_broker_api::{Backend, Environment, Response, Topology};
 use skep_env::fault::{FaultKind, FaultPoints, FaultSpec, FaultStatus, MessageKind};
 use skep_feed::{Feed, Reader, Readers, Reading, RunsOn};
 use skep_node::chaos::with_faults;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_broker_api::{Environment, FeatureLevel, Response, Topology, UpgradeStatus};
+use skep_broker_api::{Backend, Environment, FeatureLevel, Response, Topology, UpgradeStatus};
 use skep_node::RunningNode;
 use skep_protocol::{AuditIntent, Command, NO_KEY, Payload};
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use skep_broker_api::Backend;
 use skep_partition::JobStream;
 
 use crate::support::*;

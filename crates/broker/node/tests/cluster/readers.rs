@@ -80,7 +80,7 @@ async fn a_leader_that_came_later_reads_what_it_lacks_from_the_others() {
         let created = create(&cluster.gateway, 1).await.unwrap();
         complete_all(&cluster.gateway, 1, &[instance_of(created)]).await;
         for broker in cluster.brokers.values() {
-            broker.control_replicas(ReplicaControl::TakeSnapshot);
+            broker.control_replicas(ReplicaControl::TakeSnapshot).unwrap();
         }
     }
     cluster.start_broker(0).await;

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use skep_broker_api::{Environment, LossKind, ManageRequest, ReplicaControl, TopologyChange};
+use skep_broker_api::{
+    Backend, Environment, LossKind, ManageRequest, ReplicaControl, TopologyChange,
+};
 use skep_data_folder::DataLocation;
 use skep_feed::{Feed, News, Reader, Reading, RunsOn};
 use skep_node::{BrokerConfig, RunningNode};
@@ -148,7 +150,7 @@ impl Cluster {
         }
         complete_all(&self.gateway, PARTITION, &created).await;
         for broker in self.brokers.values() {
-            broker.control_replicas(ReplicaControl::TakeSnapshot);
+            broker.control_replicas(ReplicaControl::TakeSnapshot).unwrap();
         }
         created
     }

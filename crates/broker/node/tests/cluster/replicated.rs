@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_broker_api::{BrokerError, PartitionRole, Response, Topology};
+use skep_broker_api::{Backend, BrokerError, PartitionRole, Response, Topology};
 use skep_node::RunningNode;
 
 use crate::support::*;

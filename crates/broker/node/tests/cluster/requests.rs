@@ -1,6 +1,6 @@
 //! Requests find the leader of their partition, wherever they come in.
 
-use skep_broker_api::{BrokerError, Environment, PartitionRole, Response, Topology};
+use skep_broker_api::{Backend, BrokerError, Environment, PartitionRole, Response, Topology};
 use skep_node::RunningNode;
 
 use crate::support::*;

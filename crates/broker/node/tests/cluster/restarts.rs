@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use skep_backup::{FolderStore, RestoreSettings, restore};
 use skep_broker_api::{
-    BackupCall, BackupState, BrokerSelection, ClusterSettings, Environment, ManageRequest,
+    Backend, BackupCall, BackupState, BrokerSelection, ClusterSettings, Environment, ManageRequest,
     Topology, TopologyChange,
 };
 use skep_env::OsDisk;

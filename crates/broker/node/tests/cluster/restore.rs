@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use skep_backup::FolderStore;
 use skep_broker_api::{
-    BackupCall, BackupId, BackupState, BackupStore, Environment, ManageRequest, ManageResult, Mode,
-    NewFile, Recovery, RecoveryCall, RefusalKind, Restore, RestorePhase, RestoreSelection, Staging,
-    Topology,
+    Backend, BackupCall, BackupId, BackupState, BackupStore, Environment, ManageRequest,
+    ManageResult, Mode, NewFile, Recovery, RecoveryCall, RefusalKind, Restore, RestorePhase,
+    RestoreSelection, Staging, Topology,
 };
 use skep_data_folder::staged_folder;
 use skep_env::OsDisk;

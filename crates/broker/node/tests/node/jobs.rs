@@ -1,6 +1,6 @@
 //! Jobs reach workers, and come back when nobody takes them.
 
-use skep_broker_api::Response;
+use skep_broker_api::{Backend, Delivery, JobSubscription, Response};
 use skep_node::RunningNode;
 use skep_partition::JobStreamSpec;
 
@@ -170,7 +170,14 @@ async fn jobs_given_back_too_late_stay_with_their_new_worker() {
     broker.shutdown().await;
 }
 
-fn parked(broker: &RunningNode, worker: &str) -> skep_partition::JobsAvailable {
+/// Confirms a delivery, and returns its first job.
+fn confirm(delivery: Box<dyn Delivery>) -> skep_protocol::JobRecord {
+    let job = delivery.jobs()[0].job.clone();
+    delivery.confirm();
+    job
+}
+
+fn parked(broker: &RunningNode, worker: &str) -> Box<dyn JobSubscription> {
     let request = skep_protocol::JobBatchRecord {
         job_type: JOB_TYPE.to_owned(),
         worker: worker.to_owned(),
@@ -178,7 +185,7 @@ fn parked(broker: &RunningNode, worker: &str) -> skep_partition::JobsAvailable {
         jobs_max: 10,
         ..Default::default()
     };
-    let poll = broker.jobs_available(JOB_TYPE);
+    let mut poll = broker.jobs_available(JOB_TYPE);
     poll.park(skep_protocol::Caller::default(), request);
     poll
 }
@@ -188,13 +195,13 @@ async fn the_oldest_parked_poll_gets_a_new_job_and_the_others_stay_parked() {
     let broker = in_memory().await;
     let (first, mut second) = (parked(&broker, "first"), parked(&broker, "second"));
     let instance = create(&broker, "one_task").await.unwrap();
-    let job = first.await.expect("jobs, not an announcement").confirm().remove(0).job;
+    let job = confirm(first.await.expect("jobs, not an announcement"));
     assert_eq!((job.process_instance_key, job.worker.as_str()), (instance, "first"));
     broker.quiesce().await;
     assert!(futures::poll!(&mut second).is_pending());
     assert_eq!(activate(&broker, 10).await.jobs().len(), 0);
     create(&broker, "one_task").await.unwrap();
-    assert_eq!(second.await.unwrap().confirm()[0].job.worker, "second");
+    assert_eq!(confirm(second.await.unwrap()).worker, "second");
     broker.shutdown().await;
 }
 
@@ -204,7 +211,7 @@ async fn the_job_of_a_parked_poll_that_has_gone_reaches_the_next_one() {
     let (gone, next) = (parked(&broker, "gone"), parked(&broker, "next"));
     let instance = create(&broker, "one_task").await.unwrap();
     drop(gone);
-    let job = tokio::time::timeout(TIMEOUT, next).await.unwrap().unwrap().confirm().remove(0).job;
+    let job = confirm(tokio::time::timeout(TIMEOUT, next).await.unwrap().unwrap());
     assert_eq!((job.process_instance_key, job.worker.as_str()), (instance, "next"));
     broker.shutdown().await;
 }

@@ -23,7 +23,7 @@ async fn no_timer_fires_during_the_stop_or_after_the_restart_of_a_paused_broker(
     // The timer is overdue by the system clock, which the broker restarts with.
     broker.pin_clock(1_000).await.unwrap();
     create(&broker, "wait").await.unwrap();
-    broker.try_control_replicas(PauseProcessing(true)).unwrap();
+    broker.control_replicas(PauseProcessing(true)).unwrap();
     broker.reset_clock().await.unwrap();
     let position = broker.replicas()[0].status.last_position;
     broker.shutdown().await;
@@ -36,7 +36,7 @@ async fn no_timer_fires_during_the_stop_or_after_the_restart_of_a_paused_broker(
     let refusal = create(&broker, "one_task").await.unwrap_err();
     assert!(refusal.to_string().contains("resumeProcessing"), "{refusal}");
 
-    broker.try_control_replicas(PauseProcessing(false)).unwrap();
+    broker.control_replicas(PauseProcessing(false)).unwrap();
     broker.quiesce().await;
     assert_eq!(activate(&broker, 10).await.confirm().len(), 1);
     broker.shutdown().await;
@@ -50,7 +50,7 @@ async fn a_pause_and_its_end_survive_a_crash_right_after_the_response() {
     let mut disk = MemoryDisk::new();
     for is_paused in [true, false] {
         let broker = start(&on_disk(), &disk).await;
-        broker.try_control_replicas(PauseExporting(is_paused)).unwrap();
+        broker.control_replicas(PauseExporting(is_paused)).unwrap();
         disk = disk.crash(1);
         broker.shutdown().await;
         let broker = start(&on_disk(), &disk).await;
@@ -67,7 +67,7 @@ async fn a_pause_that_cannot_be_stored_is_refused() {
     let faults = disk.faults();
     let broker = RunningNode::start(config(&Stores::default()), on(disk)).await.unwrap();
     faults.fail_always(DiskOperation::Rename, ErrorKind::PermissionDenied);
-    let refusal = broker.try_control_replicas(PauseProcessing(true)).unwrap_err();
+    let refusal = broker.control_replicas(PauseProcessing(true)).unwrap_err();
     assert!(refusal.reason.contains("was not paused"), "{}", refusal.reason);
     assert!(!broker.replicas()[0].processing_paused);
     faults.clear();

@@ -10,28 +10,21 @@ use std::time::Duration;
 
 use skep_engine::RestorePoint;
 use skep_feed::Place;
-use skep_protocol::PartitionId;
 use skep_raft::limits::FEED_READ_BYTES;
 use skep_raft::{LogCopy, RaftReplication, RemoteLog};
 use tokio::sync::oneshot;
 
-use crate::feed::log::CommittedLog;
-use crate::feed::positions::ReaderPositions;
-use crate::feed::status::{BacklogState, FeedStatus, LostRecords};
-use crate::handle::{ControlMessage, Inbox};
+use crate::feed::shared::Shared;
+use crate::feed::status::{BacklogState, LostRecords};
+use crate::handle::ControlMessage;
 use crate::limits;
 use crate::state::Store;
 
 /// The backfill of one replica. It writes files, so it has a thread of its own.
 pub(super) struct Backfill {
-    pub(super) partition: PartitionId,
+    pub(super) shared: Shared,
     pub(super) raft: Arc<RaftReplication>,
     pub(super) copy: Arc<LogCopy>,
-    pub(super) log: Arc<CommittedLog>,
-    pub(super) positions: Arc<ReaderPositions>,
-    pub(super) status: Arc<FeedStatus>,
-    pub(super) inbox: Arc<Inbox>,
-    pub(super) store: Store,
 }
 
 /// Entries that no replica had when they were requested.
@@ -50,7 +43,7 @@ impl Backfill {
     pub(super) async fn run(self) {
         tokio::select! {
             biased;
-            () = self.log.ended() => {}
+            () = self.shared.log.ended() => {}
             () = self.maintain() => {}
         }
     }
@@ -59,20 +52,20 @@ impl Backfill {
         for first in self.copy.starts() {
             // Reading verifies the checksum.
             if let Err(error) = self.copy.read(first, first + 1, 1) {
-                tracing::warn!(partition = self.partition, %error, "cannot read the copy of the unexported log");
+                tracing::warn!(partition = self.shared.partition, %error, "cannot read the copy of the unexported log");
             }
             tokio::task::yield_now().await;
         }
         let (mut missing, mut last) = (MissingEntries::default(), BacklogState::Complete);
         loop {
-            let begins = self.log.begins();
+            let begins = self.shared.log.begins();
             let state = self.round(&mut missing).await.unwrap_or_else(|error| {
                 BacklogState::Failed(format!("{error}; check the disk, or free space on it"))
             });
-            self.status.set_backlog(state.clone(), begins);
+            self.shared.status.set_backlog(state.clone(), begins);
             if state != last && state != BacklogState::Fetching {
                 tracing::info!(
-                    partition = self.partition,
+                    partition = self.shared.partition,
                     ?state,
                     "backfill of the unexported log"
                 );
@@ -82,20 +75,22 @@ impl Backfill {
                 BacklogState::Fetching => limits::BACKFILL_RETRY_MS,
                 // Only a snapshot installation can remove unexported entries from the local log.
                 BacklogState::Complete if self.copy.is_empty() => {
-                    self.log.replaced().await;
+                    self.shared.log.replaced().await;
                     continue;
                 }
                 _ => limits::BACKFILL_POLL_MS,
             };
             let _ =
-                tokio::time::timeout(Duration::from_millis(pause_ms), self.log.replaced()).await;
+                tokio::time::timeout(Duration::from_millis(pause_ms), self.shared.log.replaced())
+                    .await;
         }
     }
 
     /// Fetches missing entries, and removes exported ones from the copy.
     async fn round(&self, missing: &mut MissingEntries) -> io::Result<BacklogState> {
         // Read these before the positions: compaction only removes entries before positions that are already committed.
-        let (log_start, applied) = (self.status.log_start(), self.log.head().borrow().end.next);
+        let (log_start, applied) =
+            (self.shared.status.log_start(), self.shared.log.head().borrow().end.next);
         let exporters = self.committed_positions().await;
         let needed = exporters.iter().map(|(place, _)| place.next).min();
         self.copy.remove_before(needed.unwrap_or(u64::MAX))?;
@@ -129,9 +124,9 @@ impl Backfill {
     async fn committed_positions(&self) -> Vec<(Place, String)> {
         loop {
             let (reply, rows) = oneshot::channel();
-            self.inbox.control(ControlMessage::CommittedReaders(reply));
+            self.shared.inbox.control(ControlMessage::CommittedReaders(reply));
             match rows.await {
-                Ok(rows) => return self.positions.leader_only(&rows),
+                Ok(rows) => return self.shared.positions.leader_only(&rows),
                 // The state is being rebuilt.
                 Err(_) => {
                     tokio::time::sleep(Duration::from_millis(limits::BACKFILL_RETRY_MS)).await
@@ -146,7 +141,7 @@ impl Backfill {
         if self.copy.free_bytes() < bytes + reserve {
             return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is nearly full"));
         }
-        self.status.set_backlog(BacklogState::Fetching, self.log.begins());
+        self.shared.status.set_backlog(BacklogState::Fetching, self.shared.log.begins());
         self.copy.add(first, entries)
     }
 
@@ -169,8 +164,8 @@ impl Backfill {
     fn report_lost(&self, reader: &str, place: Place) {
         // A new exporter starts at the beginning of the log, so it has lost nothing.
         if place.position > 0 {
-            let lost = lost_records(&self.store, place);
-            self.status.report_lost(reader, lost);
+            let lost = lost_records(&self.shared.store, place);
+            self.shared.status.report_lost(reader, lost);
         }
     }
 }

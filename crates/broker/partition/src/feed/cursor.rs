@@ -19,14 +19,11 @@ use tokio::time::timeout;
 use crate::feed::backfill::lost_records;
 use crate::feed::checkpoint_state::CheckpointState;
 use crate::feed::dead_letter_file;
-use crate::feed::log::{CommittedLog, Head};
+use crate::feed::log::Head;
 use crate::feed::outage::Outage;
-use crate::feed::positions::ReaderPositions;
-use crate::feed::status::FeedStatus;
+use crate::feed::shared::Shared;
 use crate::feed::values::ReaderValues;
-use crate::handle::Inbox;
 use crate::limits;
-use crate::state::Store;
 
 /// Reads entries that are no longer in the in-memory cache.
 #[async_trait]
@@ -87,19 +84,12 @@ pub enum ReadError {
 
 /// A reader's position in the log, and the sources that it reads from.
 pub(crate) struct Cursor {
-    pub(super) partition: PartitionId,
+    pub(super) shared: Shared,
     pub(super) name: String,
     pub(super) runs_on: RunsOn,
-    pub(super) log: Arc<CommittedLog>,
     pub(super) head: watch::Receiver<Head>,
-    pub(super) journal: Arc<dyn OlderLog>,
-    pub(super) store: Store,
-    pub(super) positions: Arc<ReaderPositions>,
     pub(super) delivered: Arc<Delivered>,
-    pub(super) status: Arc<FeedStatus>,
     pub(super) outage: Outage,
-    pub(super) stream: StreamHandle,
-    pub(super) inbox: Arc<Inbox>,
     /// The value of [`Head::leadership`] for which a leader-only reader was started.
     pub(super) leadership: u64,
     pub(super) values: ReaderValues,
@@ -188,39 +178,39 @@ pub(super) async fn log_start(
 impl Cursor {
     /// Reads from `after` towards `end`; `None` while a snapshot is being installed.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
-        if let Some(entries) = self.log.cached(after.next) {
+        if let Some(entries) = self.shared.log.cached(after.next) {
             return Ok(Some(News::Entries(entries)));
         }
         // Every replica retains the unread log of leader-only readers, but one that joined later may lack it.
         let try_peers = self.runs_on == RunsOn::Leaders;
-        let (begins, to) = (self.log.begins(), end.next);
-        let mut read = self.journal.read(after.next, to, begins, try_peers).await?;
+        let (begins, to) = (self.shared.log.begins(), end.next);
+        let mut read = self.shared.journal.read(after.next, to, begins, try_peers).await?;
         if !try_peers {
             // The log from before a restore is retained for exporters only.
             read = read.filter(|read| !read.iter().any(|(id, _)| id.term == 0 && id.index > 0));
         } else if read.is_none() && after.next == 0 && to > 1 {
             // That log lacks entry 0, which has no records.
-            read = self.journal.read(1, to, begins, true).await?;
+            read = self.shared.journal.read(1, to, begins, true).await?;
             if let Some(read) = &mut read {
                 read.insert(0, (EntryId::default(), Bytes::new()));
             }
         }
         let Some(read) = read else {
-            let stored = self.log.last_stored();
+            let stored = self.shared.log.last_stored();
             if stored <= after {
                 return Ok(None);
             }
             // A new exporter starts at the checkpoint, and a per-replica reader loads the state there.
             let resumes = try_peers && after.position > 0;
             let start = if resumes {
-                log_start(&*self.journal, &self.stream, begins, after, stored).await?
+                log_start(&*self.shared.journal, &self.shared.stream, begins, after, stored).await?
             } else {
                 None
             };
             let start = start.unwrap_or(stored);
             // No loss if the exporter is only re-reading acknowledged records after a reset.
             if resumes && start.position > after.position && after >= self.acknowledged() {
-                self.status.report_lost(&self.name, lost_records(&self.store, after));
+                self.shared.status.report_lost(&self.name, lost_records(&self.shared.store, after));
             }
             return Ok(Some(News::Gap(start)));
         };
@@ -250,7 +240,7 @@ impl Cursor {
                 match self.read(after, head.end).await {
                     Ok(None) => {}
                     Err(reason @ ReadError::Unreachable) if !head.has_ended => {
-                        tracing::warn!(partition = self.partition, reader = self.name, %reason, "a log reader is blocked; retrying");
+                        tracing::warn!(partition = self.shared.partition, reader = self.name, %reason, "a log reader is blocked; retrying");
                         tokio::time::sleep(Duration::from_millis(limits::FEED_RETRY_MS)).await;
                         continue;
                     }
@@ -268,11 +258,11 @@ impl Cursor {
 #[async_trait]
 impl Feed for Cursor {
     fn partition(&self) -> PartitionId {
-        self.partition
+        self.shared.partition
     }
 
     fn acknowledged(&self) -> Place {
-        self.positions.of(&self.name)
+        self.shared.positions.of(&self.name)
     }
 
     async fn next(&mut self, after: Place) -> Option<News> {
@@ -288,7 +278,7 @@ impl Feed for Cursor {
                 Some(news)
             }
             Err(error) => {
-                let (partition, reader) = (self.partition, &self.name);
+                let (partition, reader) = (self.shared.partition, &self.name);
                 tracing::error!(partition, reader, reason = %error, "a log reader cannot read the log");
                 None
             }
@@ -300,23 +290,23 @@ impl Feed for Cursor {
     }
 
     fn state(&self) -> Result<Option<Box<dyn Telling>>, StateError> {
-        CheckpointState::pin(&self.store)
+        CheckpointState::pin(&self.shared.store)
     }
 
     fn acknowledge(&self, place: Place) {
-        self.positions.acknowledge(&self.name, place, None);
+        self.shared.positions.acknowledge(&self.name, place, None);
     }
 
     fn rewind(&self) {
-        self.positions.rewind(&self.name);
+        self.shared.positions.rewind(&self.name);
     }
 
     fn noted(&self) -> Bytes {
-        self.positions.note_of(&self.name)
+        self.shared.positions.note_of(&self.name)
     }
 
     fn acknowledge_noting(&self, place: Place, note: Bytes) {
-        self.positions.acknowledge(&self.name, place, Some(note));
+        self.shared.positions.acknowledge(&self.name, place, Some(note));
     }
 
     fn timelines(&self) -> Timelines {
@@ -324,11 +314,11 @@ impl Feed for Cursor {
     }
 
     fn retained_bytes(&self) -> u64 {
-        self.stream.retained_bytes(self.acknowledged().next)
+        self.shared.stream.retained_bytes(self.acknowledged().next)
     }
 
     fn pinned_bytes(&self) -> u64 {
-        self.stream.pinned_bytes(self.acknowledged().next).max(self.retained_bytes())
+        self.shared.stream.pinned_bytes(self.acknowledged().next).max(self.retained_bytes())
     }
 
     fn stored(&self) -> BTreeMap<u64, Bytes> {
@@ -343,11 +333,11 @@ impl Feed for Cursor {
     }
 
     fn publish_dead_letters(&self, content: &[u8]) -> std::io::Result<()> {
-        dead_letter_file::replace(&self.store, &self.name, content)
+        dead_letter_file::replace(&self.shared.store, &self.name, content)
     }
 
     async fn ended(&mut self) {
-        let mut head = self.log.head();
+        let mut head = self.shared.log.head();
         loop {
             let now = *head.borrow_and_update();
             if now.has_ended || self.is_deposed(now) || head.changed().await.is_err() {

@@ -16,6 +16,7 @@ mod log;
 mod outage;
 mod positions;
 mod run;
+mod shared;
 mod status;
 mod timelines;
 mod values;

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use metrics::{Gauge, gauge};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use skep_env::read_file;
+use skep_broker_api::read_json;
 use skep_feed::{Place, Readers, RunsOn};
 use skep_protocol::{PartitionId, ReaderRecord};
 
@@ -47,15 +47,9 @@ impl ReaderPositions {
         store: &Store,
     ) -> Result<Self, FeedError> {
         let path = store.home().join(POSITIONS_FILE);
-        let failed = |error: &dyn std::fmt::Display| FeedError::Positions {
-            path: path.clone(),
-            reason: error.to_string(),
-        };
-        let kept: BTreeMap<String, StoredPosition> = match read_file(store.disk(), &path) {
-            Ok(Some(bytes)) => serde_json::from_slice(&bytes).map_err(|error| failed(&error))?,
-            Ok(None) => BTreeMap::new(),
-            Err(error) => return Err(failed(&error)),
-        };
+        let kept: BTreeMap<String, StoredPosition> = read_json(store.disk(), &path)
+            .map_err(|error| FeedError::Positions { path, reason: error.to_string() })?
+            .unwrap_or_default();
         let partition = partition.to_string();
         let readers = readers.iter().map(|reader| {
             let name = reader.name().to_owned();

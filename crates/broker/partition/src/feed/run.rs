@@ -23,6 +23,7 @@ use crate::feed::dead_letter_file;
 use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::positions::ReaderPositions;
+use crate::feed::shared::Shared;
 use crate::feed::status::{BacklogState, FeedStatus};
 use crate::feed::timelines::{Epoch, after_restart};
 use crate::feed::values::{ReaderValues, command};
@@ -89,13 +90,8 @@ pub enum FeedError {
 pub struct Feeds(Option<Running>);
 
 struct Running {
-    log: Arc<CommittedLog>,
-    positions: Arc<ReaderPositions>,
+    shared: Shared,
     values: Arc<Mutex<ReaderValues>>,
-    journal: Arc<dyn OlderLog>,
-    stream: StreamHandle,
-    status: Arc<FeedStatus>,
-    store: Store,
     epoch: Option<Epoch>,
     has_exporters: bool,
     /// Closed when all readers have ended.
@@ -105,7 +101,7 @@ struct Running {
 impl Drop for Running {
     /// Stops the readers on every exit path of the partition.
     fn drop(&mut self) {
-        self.log.end();
+        self.shared.log.end();
     }
 }
 
@@ -147,20 +143,15 @@ impl Feeds {
         let positions = Arc::new(ReaderPositions::open(partition, readers, store)?);
         let values = Arc::<Mutex<ReaderValues>>::default();
         let status = Arc::new(FeedStatus::new(log.clone(), stream.clone()));
+        let store = store.clone();
+        let shared = Shared { partition, log, positions, journal, stream, status, store, inbox };
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
             let handle = LogReaderHandle {
-                partition,
+                shared: shared.clone(),
                 reader: reader.clone(),
-                log: log.clone(),
-                positions: positions.clone(),
-                journal: journal.clone(),
                 values: values.clone(),
-                status: status.clone(),
-                stream: stream.clone(),
                 clock: clock.clone(),
-                store: store.clone(),
-                inbox: inbox.clone(),
                 outage: Outage::of(&**reader, faults.as_ref()),
                 epoch,
                 _alive: alive.clone(),
@@ -169,24 +160,11 @@ impl Feeds {
             let body = tasks.dedicated(&name, Box::new(move || Box::pin(handle.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        let running = Running {
-            log,
-            positions,
-            values,
-            journal,
-            stream,
-            status,
-            store: store.clone(),
-            epoch,
-            has_exporters: has_exporters(readers),
-            ended,
-        };
+        let running =
+            Running { shared, values, epoch, has_exporters: has_exporters(readers), ended };
         if let Some(copy) = copy.filter(|_| has_exporters(readers)) {
-            running.status.set_backlog(BacklogState::Fetching, 0);
-            let (log, positions, status) =
-                (running.log.clone(), running.positions.clone(), running.status.clone());
-            let store = store.clone();
-            let backfill = Backfill { partition, raft, copy, log, positions, status, inbox, store };
+            running.shared.status.set_backlog(BacklogState::Fetching, 0);
+            let backfill = Backfill { shared: running.shared.clone(), raft, copy };
             let run = async move {
                 backfill.run().await;
                 drop(alive);
@@ -200,14 +178,14 @@ impl Feeds {
 
     /// `None` without readers.
     pub fn status(&self) -> Option<Arc<FeedStatus>> {
-        self.0.as_ref().map(|running| running.status.clone())
+        self.0.as_ref().map(|running| running.shared.status.clone())
     }
 
     /// Publishes a committed entry, whose last record is at `position`.
     pub(crate) fn committed(&self, entry: EntryId, batch: Bytes, position: Committed) {
-        let position = position.get();
+        let (EntryId { term, index }, position) = (entry, position.get());
         if let Some(running) = &self.0 {
-            running.log.push(Entry { term: entry.term, index: entry.index, position, batch });
+            running.shared.log.push(Entry { term, index, position, batch });
         }
     }
 
@@ -215,7 +193,7 @@ impl Feeds {
     pub(crate) fn begin(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
-            running.log.begin(Place { next: entry.index + 1, position });
+            running.shared.log.begin(Place { next: entry.index + 1, position });
         }
     }
 
@@ -223,7 +201,7 @@ impl Feeds {
     pub(crate) fn stored(&self, entry: Option<EntryId>, position: Committed) {
         let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
-            running.log.stored(Place { next: entry.index + 1, position });
+            running.shared.log.stored(Place { next: entry.index + 1, position });
         }
     }
 
@@ -236,27 +214,27 @@ impl Feeds {
     ) -> Option<Command> {
         let running = self.0.as_ref()?;
         let (positions, rows) = state();
-        running.positions.take_over(&positions);
-        let as_of = running.log.head().borrow().end;
+        running.shared.positions.take_over(&positions);
+        let as_of = running.shared.log.head().borrow().end;
         let exported = positions.iter().map(|it| it.position).max().unwrap_or(0);
         // An exporter may return after this start.
         let is_exported = running.has_exporters || !positions.is_empty() || !rows.is_empty();
         let mut values = ReaderValues { as_of, rows, exported, proposed: None };
         if let Some(restart) = restart.filter(|_| is_exported) {
             // The readers meet the same error, and do not start.
-            values.proposed =
-                after_restart(&values, &running.store, running.epoch, restart).unwrap_or_default();
+            values.proposed = after_restart(&values, &running.shared.store, running.epoch, restart)
+                .unwrap_or_default();
         }
         let first = values.proposed.clone().map(command);
         *running.values.lock() = values;
-        running.log.set_leading(true);
+        running.shared.log.set_leading(true);
         first
     }
 
     /// Stops the leader-only readers.
     pub(crate) fn follow(&self) {
         if let Some(running) = &self.0 {
-            running.log.set_leading(false);
+            running.shared.log.set_leading(false);
         }
     }
 
@@ -266,13 +244,13 @@ impl Feeds {
         leader_rows: impl FnOnce() -> Vec<ReaderRecord>,
     ) -> CheckpointedPositions {
         let positions =
-            self.0.as_ref().map(|running| running.positions.for_checkpoint(&leader_rows()));
+            self.0.as_ref().map(|running| running.shared.positions.for_checkpoint(&leader_rows()));
         positions.unwrap_or_else(CheckpointedPositions::none)
     }
 
     /// The log that leader-only readers still need, according to these READER rows.
     pub(crate) fn backlog(&self, leader_rows: &[ReaderRecord]) -> Option<Backlog> {
-        let Running { log, positions, journal, stream, .. } = self.0.as_ref()?;
+        let Shared { log, positions, journal, stream, .. } = &self.0.as_ref()?.shared;
         let place = positions.leader_only(leader_rows).first()?.0;
         Some(Backlog {
             journal: journal.clone(),
@@ -286,7 +264,7 @@ impl Feeds {
     /// Ends the feed, and waits with a timeout for the readers to stop.
     pub(crate) async fn end(&mut self) {
         let Some(mut running) = self.0.take() else { return };
-        running.log.end();
+        running.shared.log.end();
         let limit = Duration::from_millis(limits::FEED_END_MS);
         if tokio::time::timeout(limit, running.ended.recv()).await.is_err() {
             tracing::warn!("a log reader did not stop in time; it resumes after the next start");
@@ -300,17 +278,10 @@ fn has_exporters(readers: &Readers) -> bool {
 
 /// One reader of one replica.
 struct LogReaderHandle {
-    partition: PartitionId,
+    shared: Shared,
     reader: Arc<dyn Reader>,
-    log: Arc<CommittedLog>,
-    positions: Arc<ReaderPositions>,
-    journal: Arc<dyn OlderLog>,
-    store: Store,
-    inbox: Arc<Inbox>,
     outage: Outage,
     values: Arc<Mutex<ReaderValues>>,
-    status: Arc<FeedStatus>,
-    stream: StreamHandle,
     clock: Arc<dyn Clock>,
     epoch: Option<Epoch>,
     _alive: mpsc::Sender<()>,
@@ -322,24 +293,17 @@ impl LogReaderHandle {
             let delivered = Arc::new(Delivered::default());
             let values = self.values.lock().clone();
             let mut feed = Box::new(Cursor {
-                partition: self.partition,
+                shared: self.shared.clone(),
                 name: self.reader.name().to_owned(),
                 runs_on: self.reader.runs_on(),
-                log: self.log.clone(),
-                head: self.log.head(),
-                journal: self.journal.clone(),
-                store: self.store.clone(),
-                positions: self.positions.clone(),
+                head: self.shared.log.head(),
                 delivered: delivered.clone(),
-                status: self.status.clone(),
                 outage: self.outage.clone(),
-                stream: self.stream.clone(),
-                inbox: self.inbox.clone(),
                 leadership,
                 values,
                 timelines: Timelines::default(),
             });
-            let (partition, reader) = (self.partition, self.reader.name());
+            let (partition, reader) = (self.shared.partition, self.reader.name());
             if self.reader.runs_on() == RunsOn::Leaders {
                 match feed.agree_on_timelines(&*self.clock, self.epoch).await {
                     Ok(()) => {}
@@ -370,12 +334,12 @@ impl LogReaderHandle {
     /// Waits until this reader may run, and returns `Head::leadership`; `None` when the replica has
     /// stopped.
     async fn wait_until_runnable(&self) -> Option<u64> {
-        let mut head = self.log.head();
+        let mut head = self.shared.log.head();
         // Remove the dead-letter file, which would miss another leader's retries and discards. A stopping node keeps
         // it.
         if self.reader.runs_on() == RunsOn::Leaders && !head.borrow().has_ended {
-            let (partition, reader) = (self.partition, self.reader.name());
-            if let Err(reason) = dead_letter_file::replace(&self.store, reader, &[]) {
+            let (partition, reader) = (self.shared.partition, self.reader.name());
+            if let Err(reason) = dead_letter_file::replace(&self.shared.store, reader, &[]) {
                 tracing::warn!(partition, reader, %reason, "an outdated dead-letter file cannot be removed");
             }
         }
@@ -396,10 +360,11 @@ impl LogReaderHandle {
         }
         let name = self.reader.name();
         let (mut replicated, mut replicated_note) =
-            (self.positions.of(name), self.positions.note_of(name));
+            (self.shared.positions.of(name), self.shared.positions.note_of(name));
         loop {
             tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
-            let (place, note) = (self.positions.of(name), self.positions.note_of(name));
+            let (place, note) =
+                (self.shared.positions.of(name), self.shared.positions.note_of(name));
             // Positions are log entries too. Replicating a position for having read only those would never end.
             let has_read_relevant =
                 delivered.relevant_until.load(Ordering::Relaxed) > replicated.next;
@@ -411,7 +376,7 @@ impl LogReaderHandle {
                     position: place.position,
                     note: note.clone(),
                 };
-                self.inbox.command(command(value));
+                self.shared.inbox.command(command(value));
                 (replicated, replicated_note) = (place, note);
             }
         }

@@ -134,7 +134,7 @@ impl Cursor {
         if let Some(proposed) = self.values.proposed.take() {
             self.agree(proposed, true).await?;
         }
-        if let Some(point) = pending_restore(&self.store, &self.values)? {
+        if let Some(point) = pending_restore(&self.shared.store, &self.values)? {
             self.begin_timeline((point.position, point.key_counter), now_ms, incarnation).await?;
         }
         if let Some(epoch) = epoch.filter(|_| !has_timeline(&self.values, incarnation)) {
@@ -157,7 +157,7 @@ impl Cursor {
         now_ms: i64,
         incarnation: u64,
     ) -> Result<(), StoreError> {
-        let last_key = key::compose(self.partition, key_counter);
+        let last_key = key::compose(self.shared.partition, key_counter);
         let timeline = read(&self.values)?.branch(cut, last_key, now_ms);
         self.agree(timeline_row(timeline, incarnation), false).await
     }

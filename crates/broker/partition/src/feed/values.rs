@@ -68,7 +68,7 @@ impl Cursor {
     }
 
     pub(super) fn propose(&self, row: ReaderRecord) {
-        self.inbox.command(command(row));
+        self.shared.inbox.command(command(row));
     }
 
     /// Advances `place` through the committed log until a row matches `is_wanted`.

@@ -14,11 +14,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
 use parking_lot::Mutex;
-use skep_broker_api::NodeName;
+use skep_broker_api::{Delivery, JobSubscription, NodeName};
 use skep_protocol::{Caller, JobBatchRecord};
 use tokio::time::Instant;
 
-use crate::jobs::activated::ActivatedJobs;
 use crate::jobs::result::{CommandResult, ResultReceiver, ResultSender};
 use crate::limits::{EMPTY_POLL_TRUSTED, INTERESTS_MAX, POLL_GROUPS_MAX, POLL_RELAY_FAN_OUT};
 
@@ -199,9 +198,9 @@ pub struct JobsAvailable {
     job_type: String,
 }
 
-impl JobsAvailable {
-    /// Lets a local partition run this activation. Every partition must have been queried since the subscription.
-    pub fn park(&self, caller: Caller, request: JobBatchRecord) {
+impl JobSubscription for JobsAvailable {
+    /// Every partition must have been queried since the subscription.
+    fn park(&mut self, caller: Caller, request: JobBatchRecord) {
         let mut waiting = self.announcements.waiting.lock();
         if let Some(own) = waiting.get_mut(&self.job_type).and_then(|it| it.polls.get_mut(&self.id))
         {
@@ -209,10 +208,8 @@ impl JobsAvailable {
         }
     }
 
-    /// Parks without querying the partitions, if the last parked poll is recent and of the same worker, which proves
-    /// that they have no jobs. Returns whether it parked.
-    #[must_use]
-    pub fn park_behind(&self, caller: Caller, request: &JobBatchRecord) -> bool {
+    /// The proof that the partitions have no jobs is the last parked poll, if it is recent and of the same worker.
+    fn park_behind(&mut self, caller: Caller, request: &JobBatchRecord) -> bool {
         let mut waiting = self.announcements.waiting.lock();
         let Some(waiters) = waiting.get_mut(&self.job_type) else { return false };
         let last = waiters
@@ -233,18 +230,19 @@ impl JobsAvailable {
         true
     }
 
-    /// Unsubscribes. The future then resolves at once, unless a partition is activating jobs for it.
-    pub fn withdraw(&self) {
+    fn withdraw(&mut self) {
         self.announcements.change(&self.job_type, |it| it.polls.remove(&self.id));
     }
 }
 
 impl Future for JobsAvailable {
-    type Output = Option<ActivatedJobs>;
+    type Output = Option<Box<dyn Delivery>>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         Pin::new(&mut self.receiver).poll(context).map(|answer| match answer {
-            Ok(Ok(CommandResult::Jobs(jobs))) if !jobs.jobs().is_empty() => Some(jobs),
+            Ok(Ok(CommandResult::Jobs(jobs))) if !jobs.jobs().is_empty() => {
+                Some(Box::new(jobs) as _)
+            }
             // If a rejection or an error persists, the next poll reports it.
             _ => None,
         })
@@ -258,12 +256,6 @@ impl Drop for JobsAvailable {
             it.polls.remove(&self.id);
             it.end_relay(self.id);
         });
-    }
-}
-
-impl std::fmt::Debug for JobsAvailable {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("JobsAvailable").field("job_type", &self.job_type).finish_non_exhaustive()
     }
 }
 
@@ -290,7 +282,7 @@ mod tests {
     #[tokio::test]
     async fn a_taken_poll_waits_for_its_partition_alone() {
         let announcements = Arc::new(Announcements::default());
-        let [asking, mut first, second] = [(); 3].map(|()| announcements.wait("pay"));
+        let [asking, mut first, mut second] = [(); 3].map(|()| announcements.wait("pay"));
         second.park(Caller::default(), request("second"));
         first.park(Caller::default(), request("first"));
         let (parked, reply) = announcements.take_parked("pay").unwrap();
@@ -308,7 +300,7 @@ mod tests {
         use futures::FutureExt;
         let announcements = Arc::new(Announcements::default());
         let parked = |request| {
-            let poll = announcements.wait("pay");
+            let mut poll = announcements.wait("pay");
             poll.park(Caller::default(), request);
             poll
         };
@@ -330,7 +322,7 @@ mod tests {
     fn only_a_parked_poll_of_the_same_worker_proves_that_there_is_no_job() {
         let announcements = Arc::new(Announcements::default());
         let parks = |caller, request| announcements.wait("pay").park_behind(caller, &request);
-        let first = announcements.wait("pay");
+        let mut first = announcements.wait("pay");
         assert!(!parks(Caller::default(), request("a")), "it is still asking");
         first.park(Caller::default(), request("a"));
         assert!(parks(Caller::default(), request("a")));
@@ -351,7 +343,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_proof_does_not_get_younger_by_being_passed_on() {
         let announcements = Arc::new(Announcements::default());
-        let polls = [(); 3].map(|()| announcements.wait("pay"));
+        let mut polls = [(); 3].map(|()| announcements.wait("pay"));
         polls[0].park(Caller::default(), request("a"));
         tokio::time::advance(EMPTY_POLL_TRUSTED / 2).await;
         assert!(polls[1].park_behind(Caller::default(), &request("a")));

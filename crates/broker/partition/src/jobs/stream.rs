@@ -107,9 +107,3 @@ impl Drop for JobStream {
         self.hub.remove(self.id);
     }
 }
-
-impl std::fmt::Debug for JobStream {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("JobStream").field("id", &self.id).finish_non_exhaustive()
-    }
-}

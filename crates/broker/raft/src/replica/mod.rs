@@ -412,9 +412,3 @@ impl Drop for RaftReplication {
         self.end_tasks();
     }
 }
-
-impl std::fmt::Debug for RaftReplication {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("RaftReplication").finish_non_exhaustive()
-    }
-}

@@ -244,9 +244,3 @@ impl Drop for Call {
         }
     }
 }
-
-impl std::fmt::Debug for Link {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Link").field("peer", &self.peer.name).finish_non_exhaustive()
-    }
-}

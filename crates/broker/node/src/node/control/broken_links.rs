@@ -15,19 +15,11 @@ use skep_raft::Replication;
 use tokio::time::{Instant, sleep};
 
 use crate::limits::{BROKEN_LINK_DELAY, BROKEN_LINK_POLL};
-use crate::node::{NodeState, RunningNode};
+use crate::node::NodeState;
 use crate::rpc::{NodeRequest, decode, encode};
 
 /// The brokers that each connected broker reaches.
 type PeerLinks = BTreeMap<u32, BTreeSet<u32>>;
-
-impl RunningNode {
-    /// The brokers that have been unreachable for a while from this broker, but not from another.
-    #[must_use]
-    pub fn broken_links(&self) -> Vec<u32> {
-        self.0.broken_links()
-    }
-}
 
 /// The state of a broker's links.
 #[derive(Default)]

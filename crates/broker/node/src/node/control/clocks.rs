@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 
 use metrics::gauge;
 use parking_lot::Mutex;
-use skep_broker_api::ClockOffset;
+use skep_broker_api::{Backend, ClockOffset};
 use skep_cluster::{ClockExchange, ClockFilter, Cluster};
 use skep_env::Clock;
 use skep_partition::metrics::metric_value;
@@ -17,19 +17,13 @@ use crate::rpc::{NodeRequest, decode, encode};
 
 /// The measured offsets of the brokers' clocks.
 #[derive(Default)]
-pub(super) struct PeerClocks {
-    pub(super) filter: Mutex<ClockFilter>,
+pub(in crate::node) struct PeerClocks {
+    pub(in crate::node) filter: Mutex<ClockFilter>,
     /// The brokers that have a metric series. A series cannot be removed, so it is reset to zero.
     published: Mutex<BTreeSet<u32>>,
 }
 
 impl RunningNode {
-    /// The offsets of the connected brokers' clocks from this node's. Brokers of earlier releases have none.
-    #[must_use]
-    pub fn clock_offsets(&self) -> Vec<ClockOffset> {
-        self.0.control.clocks.filter.lock().offsets()
-    }
-
     pub(crate) fn publish_clock_offsets(&self) {
         let offsets = self.clock_offsets();
         let skew_ms = offsets.iter().map(ClockOffset::skew_ms).max().unwrap_or(0);

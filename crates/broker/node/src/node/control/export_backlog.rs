@@ -47,7 +47,7 @@ impl NodeState {
         raft: &RaftReplication,
         voters: &BTreeSet<u64>,
     ) -> Result<(), RpcError> {
-        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
+        let config = self.config();
         let is_given_up = |node: &u64| {
             let node = u32::try_from(*node).ok();
             let given_up =

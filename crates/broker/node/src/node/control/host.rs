@@ -15,7 +15,7 @@ use skep_protocol::{FeatureLevel, PartitionId, Payload, PurgeIntent, ScaleIntent
 
 use crate::node::first_partition::unexpected_response;
 use crate::node::{NodeState, RunningNode};
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{NodeRequest, call, decode, encode};
 
 /// Timeout of a request to a leader. A leadership transfer first waits for its target to catch up.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -69,9 +69,7 @@ impl ClusterHost {
         }
         Ok(cluster.manage(leader, encode(&request)?, RESPONSE_TIMEOUT).await?)
     }
-}
 
-impl ClusterHost {
     /// Submits a scaling command to partition 1, which owns the partition count.
     async fn command(
         &self,
@@ -141,9 +139,8 @@ impl ReplicaHost for ClusterHost {
         if inner.layout.node_id == Some(node) {
             return inner.data_obstacle(partition);
         }
-        let request = encode(&NodeRequest::MissingData { partition }).ok()?;
-        let answer = inner.cluster.as_ref()?.manage(node, request, COMMAND_TIMEOUT).await;
-        decode(&answer.ok()?).ok()?
+        let request = NodeRequest::MissingData { partition };
+        call(inner.cluster.as_ref()?, node, &request, COMMAND_TIMEOUT).await.ok()?
     }
 
     fn feature_level(&self) -> FeatureLevel {
@@ -160,7 +157,7 @@ impl ReplicaHost for ClusterHost {
     async fn is_redistributed(&self, partition_count: u32) -> Result<bool, HostError> {
         let status = self.command(ScaleIntent::Status, ScaleRecord::default()).await?;
         let ready: BTreeSet<PartitionId> = status.redistributed_partitions.into_iter().collect();
-        let known = self.inner()?.cluster.as_ref().and_then(|cluster| cluster.config());
+        let known = self.inner()?.config();
         let used = known.map_or(1, |config| config.partition_count);
         Ok(status.desired_partition_count >= partition_count
             && (used + 1..=partition_count).all(|partition| ready.contains(&partition)))

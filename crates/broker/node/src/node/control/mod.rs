@@ -42,7 +42,7 @@ use crate::node::control::host::ClusterHost;
 use crate::node::control::local::LocalHost;
 use crate::node::force::BrokerLogs;
 use crate::replica::{InitialMembership, priorities};
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{NodeRequest, call, decode, encode};
 
 /// Pause before a failed reconciliation is retried, for example on a full disk.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -69,7 +69,7 @@ pub(super) struct ControlPlane {
     running: Mutex<Option<Running>>,
     /// The fencing token of each partition: the newest configuration version that a reconfiguration has seen.
     seen: Mutex<BTreeMap<PartitionId, u64>>,
-    clocks: clocks::PeerClocks,
+    pub(super) clocks: clocks::PeerClocks,
     links: Arc<broken_links::Links>,
     rebalances: Mutex<rebalance::Rebalances>,
     /// Held while replicas of this node are started, removed or set aside.
@@ -409,8 +409,7 @@ impl NodeState {
 
     /// Fences a reconfiguration that is based on an older configuration than this node has seen.
     fn check_fencing_token(&self, as_of: u64, partition: PartitionId) -> Result<(), RpcError> {
-        let known = self.cluster.as_ref().and_then(|cluster| cluster.config());
-        let known = known.map_or(0, |config| config.version);
+        let known = self.config().map_or(0, |config| config.version);
         let mut seen = self.control.seen.lock();
         let newest = seen.entry(partition).or_default();
         *newest = (*newest).max(known);
@@ -443,14 +442,12 @@ impl NodeState {
         if self.layout.node_id == Some(leader) {
             return self.coordinate(request).await;
         }
-        let document = encode(&NodeRequest::Manage(request))?;
-        decode(&cluster.manage(leader, document, COORDINATOR_TIMEOUT).await?)?
+        call(cluster, leader, &NodeRequest::Manage(request), COORDINATOR_TIMEOUT).await?
     }
 
     /// Without a coordinator, only the last known configuration can be served.
     fn without_coordinator(&self, request: &ManageRequest) -> ManageResult {
-        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
-        match (request, config) {
+        match (request, self.config()) {
             (ManageRequest::Cluster, Some(config)) => Ok(skep_cluster::cluster_view(&config, None)),
             _ => Err(Refusal::unavailable(
                 "the metadata group has no leader: a quorum of its brokers is not connected; \

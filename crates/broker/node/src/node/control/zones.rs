@@ -12,10 +12,10 @@ use std::sync::{Arc, Weak};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_broker_api::{
-    CLUSTER_FOLDER, ClusterConfig, METADATA_PARTITION, ManageRequest, TopologyChange,
+    CLUSTER_FOLDER, ClusterConfig, METADATA_PARTITION, ManageRequest, TopologyChange, read_json,
 };
 use skep_cluster::{Cluster, ZoneSpread, Zones, plan};
-use skep_env::{Disk, read_file, replace_file};
+use skep_env::{Disk, replace_file};
 use skep_partition::metrics::metric_value;
 
 use crate::limits::ZONE_BOOTSTRAP_POLL;
@@ -49,10 +49,7 @@ pub(super) fn start(inner: &Arc<NodeState>, cluster: &Cluster) {
     let (Some(replicas), Some(node)) = (replicas.as_ref(), inner.layout.node_id) else { return };
     let data = &replicas.parts.data;
     let (disk, folder) = (data.disk.clone(), data.folder.join(CLUSTER_FOLDER));
-    let stored = read_file(&*disk, &folder.join(FILE_NAME)).and_then(|bytes| match bytes {
-        Some(bytes) => Ok(serde_json::from_slice(&bytes)?),
-        None => Ok(StoredZones::default()),
-    });
+    let stored = read_json(&*disk, &folder.join(FILE_NAME)).map(Option::unwrap_or_default);
     let stored = stored.unwrap_or_else(|error| {
         tracing::warn!(%error, file = FILE_NAME, "cannot read the stored zones; brokers name them again when they connect");
         StoredZones::default()
@@ -176,7 +173,7 @@ impl NodeState {
 
     /// The response of `GET /actuator/zones`. It needs no coordinator, which may be lost with a zone.
     pub(crate) fn zone_report(&self) -> Value {
-        match self.cluster.as_ref().and_then(|cluster| cluster.config()) {
+        match self.config() {
             Some(config) => self.zones().report(&config),
             None => json!({ "zones": [], "warnings": [] }),
         }

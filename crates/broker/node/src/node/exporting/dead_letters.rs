@@ -10,7 +10,7 @@ use skep_protocol::PartitionId;
 
 use crate::node::NodeState;
 use crate::node::exporting::{RESPONSE_TIMEOUT, unknown_exporter};
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{NodeRequest, call_all};
 
 /// The response of one partition's leader.
 #[derive(Debug, Serialize, Deserialize)]
@@ -42,18 +42,10 @@ impl NodeState {
             )));
         }
         let mut served = self.dead_letters_here(request);
-        if let Some(cluster) = &self.cluster
-            && let Some(config) = cluster.config()
-        {
-            let others = config.brokers.keys().copied().filter(|node| cluster.is_linked(*node));
-            let responses = others.map(async |node| {
-                let request = encode(&NodeRequest::DeadLetters(request.clone())).ok()?;
-                let response = cluster.manage(node, request, RESPONSE_TIMEOUT).await.ok()?;
-                decode::<Vec<Served>>(&response).ok()
-            });
-            served
-                .extend(futures::future::join_all(responses).await.into_iter().flatten().flatten());
-        }
+        let forwarded = NodeRequest::DeadLetters(request.clone());
+        let others =
+            call_all::<Vec<Served>>(self.cluster.as_deref(), &forwarded, RESPONSE_TIMEOUT).await;
+        served.extend(others.into_iter().flat_map(|(_, served)| served));
         if served.is_empty() {
             let exporters = self.exporters().await;
             if !exporters.contains_key(&request.exporter) {

@@ -16,7 +16,7 @@ use crate::limits::FORCE_REPORT_TIMEOUT;
 use crate::node::NodeState;
 use crate::node::force::assess::Reports;
 use crate::node::force::{BrokerLogs, Progress, ReplicaLog, assess};
-use crate::rpc::{NodeRequest, decode, encode};
+use crate::rpc::{NodeRequest, call};
 
 fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(error.to_string())
@@ -72,9 +72,7 @@ impl NodeState {
         &self,
         with: impl FnOnce(&DataFolder) -> io::Result<T>,
     ) -> Result<T, HostError> {
-        let replicas = self.replicas.lock();
-        let replicas = replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?;
-        with(&replicas.parts.data).map_err(failed)
+        with(&self.parts().map_err(failed)?.data).map_err(failed)
     }
 
     async fn read_stopped_logs(
@@ -86,9 +84,7 @@ impl NodeState {
         for (partition, _) in config.partitions_of(node) {
             self.finish_deletion(partition)?;
             let (stream, store) = {
-                let replicas = self.replicas.lock();
-                let parts =
-                    &replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?.parts;
+                let parts = self.parts().map_err(failed)?;
                 (parts.data.stream(partition), parts.data.store(partition).map_err(failed)?)
             };
             store.recover().map_err(failed)?;
@@ -115,12 +111,10 @@ impl NodeState {
         for (&id, &folder) in survivors.iter().filter(|(id, _)| **id != node) {
             let link = cluster.link(NodeName::Broker(id));
             let progress = match link.filter(|link| link.peer.claim().folder == folder) {
-                Some(_) => {
-                    cluster.manage(id, encode(&NodeRequest::Takeover)?, FORCE_REPORT_TIMEOUT).await
-                }
+                Some(_) => call(cluster, id, &NodeRequest::Takeover, FORCE_REPORT_TIMEOUT).await,
                 None => Err(RpcError::NotConnected(id)),
             };
-            match progress.and_then(|bytes| decode(&bytes)) {
+            match progress {
                 Ok(Progress::Planned(plan)) => return Ok(plan),
                 Ok(Progress::Stopped(logs)) => drop(reports.insert(id, logs)),
                 Err(_) => missing.push(id),

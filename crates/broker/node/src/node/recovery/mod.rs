@@ -24,11 +24,11 @@ use serde::{Deserialize, Serialize};
 use skep_backup::RestoreTarget;
 use skep_broker_api::{
     BackupStore, BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, Environment, FinishedChange, Mode,
-    Recovery, RecoveryReport, Refusal, Restore, RestorePhase,
+    Recovery, RecoveryReport, Refusal, Restore, RestorePhase, read_json,
 };
 use skep_cluster::{KnownConfig, assert_step};
 use skep_data_folder::{DataFolder, RECOVERY_FILE, begin_switch};
-use skep_env::{Disk, read_file, replace_file, task, watch};
+use skep_env::{Disk, replace_file, task, watch};
 use tokio::task::AbortHandle;
 
 use crate::config::store_of;
@@ -95,20 +95,11 @@ impl StoredRecovery {
     }
 
     fn read(disk: &dyn Disk, folder: &Path) -> io::Result<Self> {
-        let Some(bytes) = read_file(disk, &folder.join(RECOVERY_FILE))? else {
-            return Ok(Self::default());
-        };
-        Ok(serde_json::from_slice(&bytes)?)
+        Ok(read_json(disk, &folder.join(RECOVERY_FILE))?.unwrap_or_default())
     }
 }
 
 impl RunningNode {
-    /// The newest cluster configuration that this node knows. A standalone broker has that of a cluster of one.
-    #[must_use]
-    pub fn cluster_config(&self) -> Option<Arc<ClusterConfig>> {
-        self.0.current_config()
-    }
-
     /// Resolves when an online restore has been committed, and this broker has its data. Then shut the node down, call
     /// [`crate::finish_switch`] on its data folder, and start it again.
     pub async fn restored(&self) {
@@ -156,7 +147,7 @@ impl NodeState {
         self.cluster.as_ref().map_or(&self.recovery.standalone, |cluster| &cluster.parts.known)
     }
 
-    /// See [`RunningNode::cluster_config`]. The purges of a standalone broker are changes too.
+    /// The newest configuration, also of a standalone broker. Its purges are changes too.
     pub(super) fn current_config(&self) -> Option<Arc<ClusterConfig>> {
         let config = self.known().current()?;
         let last_id = config.last.as_ref().map(|change| change.id);
@@ -190,9 +181,8 @@ impl NodeState {
     /// Durably replaces a standalone broker's configuration, unless it has changed since `next` was derived from it.
     fn store_standalone(&self, next: ClusterConfig) -> Result<(), Refusal> {
         // The lock makes this a compare-and-swap.
-        let replicas = self.replicas.lock();
-        let data = replicas.as_ref().map(|replicas| &replicas.parts.data);
-        let data = data.ok_or_else(|| Refusal::unavailable("this node is stopping"))?;
+        let parts = self.parts()?;
+        let data = &parts.data;
         let Some(before) = self.known().current().filter(|it| it.version + 1 == next.version)
         else {
             return Err(Refusal::conflict("another change was made at the same time; try again"));
@@ -269,9 +259,7 @@ impl NodeState {
     fn restore_target(&self) -> Result<(Arc<dyn BackupStore>, RestoreTarget), Refusal> {
         let forming = || Refusal::unavailable("the cluster has not formed yet; try again");
         let facts = self.facts().ok_or_else(forming)?;
-        let replicas = self.replicas.lock();
-        let parts = replicas.as_ref().map(|replicas| &replicas.parts);
-        let parts = parts.ok_or_else(|| Refusal::unavailable("this node is stopping"))?;
+        let parts = self.parts()?;
         let store = store_of(&parts.config, &parts.data.disk);
         let store = store.ok_or_else(|| steps::no_store(parts.config.node_id))?;
         let has_documents = parts.config.backups.documents.is_some();
@@ -295,6 +283,8 @@ impl NodeState {
 
 #[cfg(test)]
 mod tests {
+    use skep_broker_api::Backend;
+
     use super::*;
 
     #[tokio::test]

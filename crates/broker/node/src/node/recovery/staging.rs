@@ -13,7 +13,7 @@ use skep_backup::{
 };
 use skep_broker_api::{
     BackupError, BackupStore, ClusterConfig, Environment, Recovery, Refusal, Restore, RestorePhase,
-    Staging,
+    Staging, read_json,
 };
 use skep_data_folder::{DataFolder, discard_staged, staged_folder};
 use skep_env::{Disk, read_file, replace_file};
@@ -71,8 +71,7 @@ pub(super) struct Stager {
 }
 
 fn read_report(disk: &dyn Disk, folder: &Path, token: u64) -> Option<Staging> {
-    let bytes = read_file(disk, &folder.join(REPORT_FILE)).ok()??;
-    serde_json::from_slice::<Staging>(&bytes).ok().filter(|it| it.token == token)
+    read_json::<Staging>(disk, &folder.join(REPORT_FILE)).ok()?.filter(|it| it.token == token)
 }
 
 fn discard_or_warn(disk: &dyn Disk, data: &Path) {
@@ -163,9 +162,7 @@ impl NodeState {
 
     fn staging_job(&self, config: &ClusterConfig, restore: &Restore) -> Result<Job, Refusal> {
         let (store, target) = self.restore_target()?;
-        let replicas = self.replicas.lock();
-        let parts = replicas.as_ref().map(|replicas| &replicas.parts);
-        let parts = parts.ok_or_else(|| Refusal::unavailable("this node is stopping"))?;
+        let parts = self.parts()?;
         let node_id = parts.config.node_id;
         // The brokers share the document store, and a restore only adds to it.
         let documents = parts.config.backups.documents.clone();

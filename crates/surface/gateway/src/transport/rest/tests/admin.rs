@@ -252,7 +252,7 @@ async fn the_exporting_status_is_the_one_in_effect() {
         admin.expect(204, "POST", path, Value::Null).await;
         assert_eq!(admin.get("/v2/exporting").await["status"], status);
     }
-    admin.broker.control_replicas(ReplicaControl::PauseExporting(true));
+    admin.broker.control_replicas(ReplicaControl::PauseExporting(true)).unwrap();
     assert_eq!(admin.get("/v2/exporting").await["status"], "PAUSED");
     admin.broker.shutdown().await;
 }

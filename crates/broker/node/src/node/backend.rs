@@ -1,12 +1,11 @@
 //! [`Backend`] for a running node.
 
 use std::collections::BTreeMap;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::FutureExt;
 use skep_broker_api::{
     Activation, Backend, BoxFuture, BrokerError, BrokerReport, ClockControl, ClockOffset,
     ClusterConfig, DataLoss, Delivery, DistributionStatus, JobStream, JobSubscription,
@@ -16,37 +15,13 @@ use skep_broker_api::{
 use skep_cluster::LeaderWaitTimeout;
 use skep_engine::Response;
 use skep_engine::read::{StateQuery, StateResult};
-use skep_partition::{JobStreamSpec, JobsAvailable};
+use skep_env::fault::Targets;
+use skep_partition::{JobStreamSpec, outage_of};
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
-use skep_view::{ViewRequest, ViewResponse};
+use skep_view::{View, ViewRequest, ViewResponse};
 
-use crate::node::RunningNode;
-
-struct Subscription(JobsAvailable);
-
-impl Future for Subscription {
-    type Output = Option<Box<dyn Delivery>>;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        Pin::new(&mut self.0)
-            .poll(context)
-            .map(|jobs| jobs.map(|jobs| Box::new(jobs) as Box<dyn Delivery>))
-    }
-}
-
-impl JobSubscription for Subscription {
-    fn park(&mut self, caller: Caller, request: JobBatchRecord) {
-        self.0.park(caller, request);
-    }
-
-    fn park_behind(&mut self, caller: Caller, request: &JobBatchRecord) -> bool {
-        self.0.park_behind(caller, request)
-    }
-
-    fn withdraw(&mut self) {
-        self.0.withdraw();
-    }
-}
+use crate::chaos;
+use crate::node::{RunningNode, response, stopped};
 
 #[async_trait]
 impl Backend for RunningNode {
@@ -63,7 +38,7 @@ impl Backend for RunningNode {
     }
 
     fn cluster_config(&self) -> Option<Arc<ClusterConfig>> {
-        Self::cluster_config(self)
+        self.0.current_config()
     }
 
     async fn submit(
@@ -81,7 +56,7 @@ impl Backend for RunningNode {
         command: Command,
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
-        Self::offer(self, partition, command, timeout).await
+        response(self.route(partition, command, timeout, LeaderWaitTimeout::None).await?)
     }
 
     fn dispatch(
@@ -92,7 +67,19 @@ impl Backend for RunningNode {
         waits_for_leader: bool,
     ) -> BoxFuture<'static, Result<Response, BrokerError>> {
         let wait = if waits_for_leader { LeaderWaitTimeout::Wait } else { LeaderWaitTimeout::None };
-        self.submit_without_timer(partition, command, timeout, wait)
+        if let Some(cluster) = self.0.cluster.clone() {
+            let command = Box::new(command);
+            return Box::pin(async move {
+                response(cluster.route(partition, command, timeout, wait, false).await?)
+            });
+        }
+        match self.accept(partition, command) {
+            Ok(receiver) => Box::pin(receiver.map(|received| match received {
+                Ok(result) => result.and_then(response),
+                Err(_) => Err(stopped()),
+            })),
+            Err(error) => Box::pin(std::future::ready(Err(error))),
+        }
     }
 
     async fn read(
@@ -114,7 +101,10 @@ impl Backend for RunningNode {
     }
 
     fn next_awaited(&self) -> u64 {
-        Self::next_awaited(self)
+        let count = self.0.awaited.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        // Each process counts from its random id, so a collision is improbable.
+        let process_id = self.0.cluster.as_ref().map_or(0, |cluster| cluster.parts.incarnation);
+        process_id.wrapping_add(count).max(1)
     }
 
     async fn activate_jobs(
@@ -129,7 +119,11 @@ impl Backend for RunningNode {
     }
 
     fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription> {
-        Box::new(Subscription(Self::jobs_available(self, job_type)))
+        let available = self.0.hub.announcements.wait(job_type);
+        if let Some(cluster) = &self.0.cluster {
+            cluster.subscribe_to_jobs(job_type);
+        }
+        Box::new(available)
     }
 
     fn open_job_stream(
@@ -165,16 +159,28 @@ impl Backend for RunningNode {
         streams.collect()
     }
 
-    fn fault_targets(&self) -> skep_env::fault::Targets {
-        Self::fault_targets(self)
+    /// Includes the nodes that are not reachable.
+    fn fault_targets(&self) -> Targets {
+        let config = self.0.config();
+        let brokers = config.iter().flat_map(|config| config.brokers.keys().copied());
+        let replicas = self.0.replicas.lock();
+        let readers = replicas.iter().flat_map(|replicas| &replicas.parts.config.readers);
+        let readers = readers.filter_map(|reader| outage_of(&**reader)).collect();
+        chaos::targets(self.0.layout.node_id, brokers, self.partitions(), readers)
     }
 
     fn upgrade_status(&self) -> UpgradeStatus {
-        Self::upgrade_status(self)
+        self.0.upgrade_status()
     }
 
     fn distributions(&self) -> Vec<DistributionStatus> {
-        Self::distributions(self)
+        match &self.0.cluster {
+            Some(cluster) => cluster.view.distributions(),
+            None => {
+                let members = self.0.registry.all();
+                members.iter().flat_map(|replica| replica.status.distributions()).collect()
+            }
+        }
     }
 
     fn incarnation(&self) -> Option<u64> {
@@ -189,12 +195,13 @@ impl Backend for RunningNode {
         Self::outages(self)
     }
 
+    /// A link counts as broken only after `BROKEN_LINK_DELAY`.
     fn broken_links(&self) -> Vec<u32> {
-        Self::broken_links(self)
+        self.0.broken_links()
     }
 
     fn restorability(&self) -> Option<skep_broker_api::Restorability> {
-        Self::restorability(self)
+        self.0.backups.lock().as_ref()?.restorability.borrow().clone()
     }
 
     fn fatal_error(&self) -> Option<String> {
@@ -210,7 +217,7 @@ impl Backend for RunningNode {
     }
 
     fn views(&self) -> Vec<skep_view::Report> {
-        Self::views(self)
+        self.0.view.as_ref().map_or_else(Vec::new, View::reports)
     }
 
     async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
@@ -230,11 +237,12 @@ impl Backend for RunningNode {
     }
 
     fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
-        self.try_control_replicas(control).map(drop)
+        Self::control_replicas(self, control)
     }
 
+    /// Brokers of earlier releases have none.
     fn clock_offsets(&self) -> Vec<ClockOffset> {
-        Self::clock_offsets(self)
+        self.0.control.clocks.filter.lock().offsets()
     }
 
     async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
