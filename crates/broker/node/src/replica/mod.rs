@@ -279,8 +279,6 @@ fn spawn(tasks: &dyn Tasks, name: &str, make: MakeBody) -> Result<Dedicated, Bro
 
 /// The settings and dependencies of one replica's thread.
 struct ReplicaSetup {
-    /// Keeps the data folder locked until the last replica has stopped.
-    parts: Arc<ReplicasParts>,
     member: Arc<ReplicaHandle>,
     membership: InitialMembership,
     forced: Option<ForcedMembership>,
@@ -292,6 +290,9 @@ struct ReplicaSetup {
     stream: StreamHandle,
     store: Store,
     space: Arc<DiskUsage>,
+    /// Keeps the data folder locked until the last replica has stopped. Declared after the handles to its files, so
+    /// that a failed start drops them first.
+    parts: Arc<ReplicasParts>,
     writer: mpsc::Sender<WriteJob>,
     memory: MemoryShare,
     partitions: u32,
@@ -326,7 +327,7 @@ async fn run(setup: ReplicaSetup) {
 }
 
 async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
-    let parts = setup.parts;
+    let parts = &*setup.parts;
     setup.store.recover()?;
     let stored = setup.store.stored_meta()?;
     let (id, inbox) = (setup.member.id, setup.member.inbox.clone());
@@ -409,7 +410,7 @@ async fn run_partition(setup: ReplicaSetup) -> Result<(), ReplicaFailure> {
     // A follower stops without waiting for its checkpoint. That write must not change the store under a restarted
     // replica.
     wait_for_checkpoints(&setup.writer).await;
-    drop(parts);
+    drop(setup.parts);
     Ok(())
 }
 
