@@ -3,7 +3,7 @@
 //!
 //! [`read()`] parses a tree within [limits]. A [`Report`] collects every violation with its element
 //! id, line and construct. A [`FileKind`] describes what differs between the formats, such as the
-//! names of their elements.
+//! names of their elements. [`depth_first`] finds cycles among the references of a model.
 //!
 //! This crate never interprets elements and does no IO. It takes text, not bytes: `skep-text`
 //! decodes them.
@@ -11,6 +11,7 @@
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
+mod graph;
 pub mod limits;
 mod node;
 mod read;
@@ -18,6 +19,7 @@ mod report;
 mod scan;
 mod violation;
 
+pub use graph::depth_first;
 pub use node::{Node, ZEEBE, nearest_element, nearest_id, text_of};
 pub use read::read;
 pub use report::{FileKind, Found, Purpose, Report};

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
-use crate::limits::{FILE_WARNINGS_MAX, VIOLATIONS_MAX};
+use crate::limits::{FILE_WARNINGS_MAX, ID_CHARACTERS_MAX, VIOLATIONS_MAX};
 use crate::node::{Lines, Node, nearest_element};
 use crate::shorten;
 use crate::violation::{Violation, Violations};
@@ -74,6 +74,22 @@ impl Report {
         }
         let violation = self.finding(node, reason);
         self.violations.push((position, violation));
+    }
+
+    /// [`Report::refuse`] for a reader that then has no result: always `None`.
+    pub fn refused<T>(&mut self, node: Node<'_>, reason: impl Into<String>) -> Option<T> {
+        self.refuse(node, reason);
+        None
+    }
+
+    /// Refuses an id that is too long to be a key.
+    pub fn check_id_length(&mut self, node: Node<'_>, id: &str) {
+        if id.chars().count() > ID_CHARACTERS_MAX {
+            let id = shorten(id);
+            let reason =
+                format!("the id `{id}` is longer than {ID_CHARACTERS_MAX} characters; shorten it");
+            self.refuse(node, reason);
+        }
     }
 
     /// Refuses to deploy the file because of this node. It can be run nonetheless, and some are deployed

@@ -66,3 +66,13 @@ fn trees_have_limits() {
     assert!(reason("<!DOCTYPE a><a/>").ends_with("remove the DOCTYPE"));
     assert!(reason("<a><b>").contains("it ends unexpectedly"));
 }
+
+#[test]
+fn the_search_reports_each_back_edge_and_finishes_successors_first() {
+    let edges: [&[usize]; 5] = [&[1, 3], &[2], &[1, 3], &[], &[4, 0]];
+    let mut cycles = Vec::new();
+    let postorder =
+        depth_first(5, |node| edges[node].iter().copied(), |it| cycles.push(it.to_vec()));
+    assert_eq!(cycles, [vec![1, 2], vec![4]]);
+    assert_eq!(postorder, [3, 2, 1, 0, 4]);
+}
