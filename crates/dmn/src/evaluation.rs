@@ -1,6 +1,5 @@
 //! What the evaluation of a decision gives: its output or why there is none, and the trace.
 
-use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -19,21 +18,14 @@ pub struct DecisionEvaluation {
 }
 
 /// Why a decision has no output.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct Failure {
     /// Id of the decision whose evaluation failed: the asked one or one that it requires.
     pub decision_id: Arc<str>,
     /// What went wrong, with expression, inputs and warnings, and what to do.
     pub message: String,
 }
-
-impl fmt::Display for Failure {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Failure {}
 
 /// What the logic of a decision is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -76,7 +76,7 @@ pub(crate) struct Invocation {
 }
 
 /// A boxed function definition.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct FunctionLogic {
     pub(crate) parameters: Box<[Arc<str>]>,
     pub(crate) parameter_types: Box<[TypeRef]>,
@@ -190,18 +190,6 @@ impl Boxed {
                 iteration.domain.collect_variables(found);
                 iteration.body.collect_variables(found);
             }
-        }
-    }
-}
-
-impl FunctionLogic {
-    /// A function that has no logic.
-    pub(crate) fn missing() -> FunctionLogic {
-        FunctionLogic {
-            parameters: Box::default(),
-            parameter_types: Box::default(),
-            body: None,
-            free: Box::default(),
         }
     }
 }

@@ -104,7 +104,6 @@ pub(crate) struct Knowledge {
     pub(crate) variable: Arc<str>,
     /// The type of its results.
     pub(crate) type_ref: TypeRef,
-    pub(crate) parameters: Box<[Arc<str>]>,
     pub(crate) logic: FunctionLogic,
     /// The names that it and the functions that it calls may read from around the call, in Camunda's
     /// dialect.
@@ -167,6 +166,12 @@ impl Target {
     /// The element as its own model sees it.
     pub(crate) fn own(self) -> Target {
         self.at(Place { import: None, ..self.place() })
+    }
+
+    /// Its index, if it is of this kind and not imported.
+    pub(crate) fn own_index(self, kind: fn(Place) -> Target) -> Option<usize> {
+        let index = self.place().index as usize;
+        (self == kind(Place::own(index))).then_some(index)
     }
 
     pub(crate) fn place(self) -> Place {
@@ -307,16 +312,14 @@ impl Model {
         environment: &Environment,
     ) -> Option<DecisionEvaluation> {
         let graph = self.graph();
-        let knowledge = graph.knowledge.iter().position(|found| {
-            [&found.name, &found.variable, &found.id].iter().any(|name| &***name == invocable)
-        });
-        let service = graph.services.iter().position(|found| {
-            [&found.name, &found.variable, &found.id].iter().any(|name| &***name == invocable)
-        });
-        let target = match (knowledge, service) {
-            (Some(index), _) => Target::Knowledge(Place::own(index)),
-            (None, Some(index)) => Target::Service(Place::own(index)),
-            (None, None) => return None,
+        let is_meant = |names: [&str; 3]| names.contains(&invocable);
+        let knowledge =
+            graph.knowledge.iter().position(|it| is_meant([&it.name, &it.variable, &it.id]));
+        let service =
+            graph.services.iter().position(|it| is_meant([&it.name, &it.variable, &it.id]));
+        let target = match knowledge {
+            Some(index) => Target::Knowledge(Place::own(index)),
+            None => Target::Service(Place::own(service?)),
         };
         Some(evaluate::invocable(self, target, arguments, environment))
     }
@@ -329,10 +332,6 @@ impl Model {
         &self.0.types
     }
 
-    pub(crate) fn imports(&self) -> &[Model] {
-        &self.0.imports
-    }
-
     /// Whether both are the same model in memory.
     pub(crate) fn is(&self, other: &Model) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
@@ -342,7 +341,7 @@ impl Model {
     pub(crate) fn model_of(&self, target: Target) -> Option<&Model> {
         match target.place().import {
             None => Some(self),
-            Some(import) => self.imports().get(import as usize),
+            Some(import) => self.0.imports.get(import as usize),
         }
     }
 

@@ -20,7 +20,6 @@ use skep_xml::{Violation, Violations, shorten};
 use elements::Elements;
 use reader::Reader;
 
-use crate::limits::ID_CHARACTERS_MAX;
 use crate::model::{Head, Model, Options};
 use crate::xml::{self, DMN_FILE, MODEL_NAMESPACES, Node, is_model, version_of};
 
@@ -142,12 +141,6 @@ fn definitions_id<'a>(reader: &mut Reader, root: Node<'a>) -> &'a str {
             ""
         }
     };
-    if id.chars().count() > ID_CHARACTERS_MAX {
-        let reason = format!(
-            "the id `{}` is longer than {ID_CHARACTERS_MAX} characters; shorten it",
-            shorten(id)
-        );
-        reader.refuse(root, reason);
-    }
+    reader.report.check_id_length(root, id);
     id
 }

@@ -35,73 +35,38 @@ impl Variables for Frame<'_> {
     }
 }
 
-/// The input value `?` of unary tests.
-pub(crate) struct Input<'a> {
-    outer: &'a dyn Variables,
-    value: &'a Value,
-}
+/// Variables that a closure looks up.
+struct Lookup<F>(F);
 
-impl<'a> Input<'a> {
-    pub(crate) fn new(outer: &'a dyn Variables, value: &'a Value) -> Input<'a> {
-        Input { outer, value }
-    }
-}
-
-impl Variables for Input<'_> {
+impl<F: Fn(&str) -> Option<Value>> Variables for Lookup<F> {
     fn get(&self, name: &str) -> Option<Value> {
-        if name == "?" { Some(self.value.clone()) } else { self.outer.get(name) }
+        (self.0)(name)
     }
+}
+
+/// The input value `?` of unary tests.
+pub(crate) fn with_input(outer: &dyn Variables, value: &Value) -> impl Variables {
+    Lookup(move |name: &str| if name == "?" { Some(value.clone()) } else { outer.get(name) })
 }
 
 /// The element of a list that a boxed filter looks at: `item`, and the names of its entries.
-pub(crate) struct Element<'a> {
-    outer: &'a dyn Variables,
-    value: &'a Value,
+pub(crate) fn with_item(outer: &dyn Variables, value: &Value) -> impl Variables {
+    Lookup(move |name: &str| {
+        let entry = value.as_context().and_then(|context| context.get(name));
+        entry.or_else(|| if name == "item" { Some(value.clone()) } else { outer.get(name) })
+    })
 }
 
-impl<'a> Element<'a> {
-    pub(crate) fn new(outer: &'a dyn Variables, value: &'a Value) -> Element<'a> {
-        Element { outer, value }
-    }
-}
-
-impl Variables for Element<'_> {
-    fn get(&self, name: &str) -> Option<Value> {
-        let entry = self.value.as_context().and_then(|context| context.get(name));
-        entry.or_else(|| match name {
-            "item" => Some(self.value.clone()),
-            _ => self.outer.get(name),
-        })
-    }
-}
-
-/// The element of a boxed iteration under its name, and the results so far as `partial`.
-pub(crate) struct Iterated<'a> {
-    outer: &'a dyn Variables,
-    name: &'a str,
-    value: &'a Value,
-    partial: &'a [Value],
-}
-
-impl<'a> Iterated<'a> {
-    pub(crate) fn new(
-        outer: &'a dyn Variables,
-        name: &'a str,
-        value: &'a Value,
-        partial: &'a [Value],
-    ) -> Iterated<'a> {
-        Iterated { outer, name, value, partial }
-    }
-}
-
-impl Variables for Iterated<'_> {
-    fn get(&self, name: &str) -> Option<Value> {
-        if name == self.name {
-            return Some(self.value.clone());
-        }
-        match name {
-            "partial" => Some(Value::from(self.partial.to_vec())),
-            _ => self.outer.get(name),
-        }
-    }
+/// The element of a boxed iteration as `variable`, and the results so far as `partial`.
+pub(crate) fn with_iterator(
+    outer: &dyn Variables,
+    variable: &str,
+    value: &Value,
+    partial: &[Value],
+) -> impl Variables {
+    Lookup(move |name: &str| match name {
+        _ if name == variable => Some(value.clone()),
+        "partial" => Some(Value::from(partial.to_vec())),
+        _ => outer.get(name),
+    })
 }

@@ -2,12 +2,12 @@
 //! converted where the standard says so (DMN 1.5, 10.3.2.9.4), else they are null.
 
 use std::collections::BTreeMap;
-use std::fmt;
+
 use std::sync::{Arc, OnceLock, Weak};
 
 use skep_feel::{EvaluationError, Expression, NamedType, NoVariables, Session, Type, Value};
 
-use crate::scope::Input;
+use crate::scope::with_input;
 
 /// A type with the name that the model uses for it.
 #[derive(Clone, Debug)]
@@ -44,19 +44,7 @@ pub(crate) struct ItemType {
 
 /// The item definitions of a model. They may refer to each other and to themselves, so that the
 /// types that FEEL sees only point here, without keeping it.
-#[derive(Debug, Default)]
-pub(crate) struct Items(OnceLock<Vec<ItemType>>);
-
-impl Items {
-    /// Completes the item definitions, once.
-    pub(crate) fn complete(&self, items: Vec<ItemType>) {
-        let _ = self.0.set(items);
-    }
-
-    pub(crate) fn get(&self, index: usize) -> Option<&ItemType> {
-        self.0.get()?.get(index)
-    }
-}
+type Items = OnceLock<Vec<ItemType>>;
 
 /// The types of a model by their names.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +62,7 @@ impl Types {
 
     /// The item definition of this name.
     pub(crate) fn item(&self, name: &str) -> Option<&ItemType> {
-        self.items.get(*self.by_name.get(name)?)
+        self.items.get()?.get(*self.by_name.get(name)?)
     }
 }
 
@@ -84,22 +72,16 @@ struct Reference {
     index: usize,
 }
 
-impl fmt::Debug for Reference {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "item definition {}", self.index)
-    }
-}
-
 impl NamedType for Reference {
     fn contains(&self, value: &Value, session: &mut Session<'_>) -> Result<bool, EvaluationError> {
         let Some(items) = self.items.upgrade() else { return Ok(false) };
-        let Some(item) = items.get(self.index) else { return Ok(false) };
+        let Some(item) = items.get().and_then(|all| all.get(self.index)) else { return Ok(false) };
         item.contains(value, session)
     }
 
     fn definition(&self) -> Type {
         let items = self.items.upgrade();
-        match items.as_ref().and_then(|items| items.get(self.index)) {
+        match items.as_ref().and_then(|items| items.get()?.get(self.index)) {
             Some(item) if item.is_collection => Type::list(item.base.clone()),
             Some(item) => item.base.clone(),
             None => Type::any(),
@@ -144,7 +126,7 @@ pub(crate) fn satisfies(
 ) -> Result<bool, EvaluationError> {
     let Some(tests) = tests else { return Ok(true) };
     let warnings = session.warning_count();
-    let outcome = tests.evaluate_in(&Input::new(&NoVariables, value), session)?;
+    let outcome = tests.evaluate_in(&with_input(&NoVariables, value), session)?;
     session.truncate_warnings(warnings);
     Ok(outcome.as_bool() == Some(true))
 }

@@ -42,7 +42,7 @@ pub(super) fn function_of(model: &Model, target: Target, scope: &dyn Variables) 
     let index = target.place().index as usize;
     let graph = model.graph();
     let parameters = match target {
-        Target::Knowledge(_) => graph.knowledge.get(index).map(|found| &found.parameters),
+        Target::Knowledge(_) => graph.knowledge.get(index).map(|found| &found.logic.parameters),
         _ => graph.services.get(index).map(|found| &found.parameters),
     };
     let parameters = parameters.map(|names| names.iter().cloned().collect()).unwrap_or_default();

@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 use super::evaluator::{Evaluated, Evaluator, shown};
 use crate::evaluation::{EvaluatedInput, EvaluatedOutput, MatchedRule};
 use crate::logic::{Cell, HitPolicy, InputClause, OutputClause, Rule, Table};
-use crate::scope::Input;
+use crate::scope::with_input;
 use crate::types::satisfies;
 
 /// The outputs of a rule that matched, in the order of the columns.
@@ -49,7 +49,7 @@ impl Evaluator<'_, '_> {
         traced: bool,
     ) -> Evaluated {
         for (clause, value) in table.inputs.iter().zip(inputs) {
-            if clause.allowed.is_some() && !self.is_allowed(clause, value)? {
+            if clause.allowed.is_some() && !self.all_allowed(value, clause.allowed.as_ref())? {
                 let (name, value) = (&clause.name, shown(value));
                 let message = format!("the value '{value}' of the input '{name}' is not allowed");
                 return self.no_result(&clause.id, message);
@@ -97,10 +97,6 @@ impl Evaluator<'_, '_> {
         self.coerce(value, &clause.type_ref, &clause.id)
     }
 
-    fn is_allowed(&mut self, clause: &InputClause, value: &Value) -> Evaluated<bool> {
-        self.all_allowed(value, clause.allowed.as_ref())
-    }
-
     /// Whether the value is allowed, or each of its elements if it is a list.
     fn all_allowed(&mut self, value: &Value, allowed: Option<&Expression>) -> Evaluated<bool> {
         if satisfies(value, allowed, self.session)? {
@@ -140,7 +136,7 @@ impl Evaluator<'_, '_> {
         input: &Value,
         scope: &dyn Variables,
     ) -> Evaluated<bool> {
-        match self.expression(&test.id, &test.expression, &Input::new(scope, input))? {
+        match self.expression(&test.id, &test.expression, &with_input(scope, input))? {
             Value::Boolean(result) => Ok(result),
             Value::Null => Ok(false),
             other => {

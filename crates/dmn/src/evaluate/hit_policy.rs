@@ -7,7 +7,7 @@ use skep_feel::{Expression, NoVariables, Value};
 use super::decision_table::{Matched, Outputs};
 use super::evaluator::{Evaluated, Evaluator, shown};
 use crate::logic::{Aggregation, HitPolicy, Table};
-use crate::scope::Input;
+use crate::scope::with_input;
 
 impl Evaluator<'_, '_> {
     /// The result of a table of which at least one rule matched.
@@ -134,7 +134,7 @@ impl Evaluator<'_, '_> {
         }
         let Some(expression) = aggregated(aggregation) else { return Ok(Value::Null) };
         let list = self.list_of(values)?;
-        self.expression(element, expression, &Input::new(&NoVariables, &list))
+        self.expression(element, expression, &with_input(&NoVariables, &list))
     }
 
     fn all_equal(&mut self, matched: &[Outputs]) -> Evaluated<bool> {

@@ -6,7 +6,7 @@ use skep_feel::{Dialect, Expression, List, NoVariables, Syntax, Value, Variables
 
 use super::evaluator::{Evaluated, Evaluator, shown};
 use crate::logic::{Boxed, Iteration};
-use crate::scope::{Element, Input, Iterated};
+use crate::scope::{with_input, with_item, with_iterator};
 
 /// The elements of the range `?`, parsed once.
 static ELEMENTS: LazyLock<Option<Expression>> = LazyLock::new(|| {
@@ -32,20 +32,21 @@ impl Evaluator<'_, '_> {
         let mut value = self.boxed(boxed, scope)?;
         if self.is_dmn() && matches!(value, Value::Range(_)) {
             let Some(elements) = &*ELEMENTS else { return Ok(None) };
-            value = self.expression(&boxed.id, elements, &Input::new(&NoVariables, &value))?;
+            let list = self.expression(&boxed.id, elements, &with_input(&NoVariables, &value))?;
+            value = list;
         }
         Ok(self.domain(boxed, value))
     }
 
     pub(super) fn for_each(&mut self, iteration: &Iteration, scope: &dyn Variables) -> Evaluated {
         let Some(domain) = self.iterated(&iteration.domain, scope)? else { return Ok(Value::Null) };
+        let Iteration { variable, body, .. } = iteration;
         let mut results = Vec::with_capacity(domain.len());
         for value in &domain {
             // What is read as `partial` is a copy of the results so far.
             let copied = if iteration.reads_partial { results.len() as u64 } else { 0 };
             self.session.spend_steps(1 + copied)?;
-            let scope = Iterated::new(scope, &iteration.variable, &value, &results);
-            let result = self.boxed(&iteration.body, &scope)?;
+            let result = self.boxed(body, &with_iterator(scope, variable, &value, &results))?;
             results.push(result);
         }
         self.list_of(results)
@@ -62,7 +63,7 @@ impl Evaluator<'_, '_> {
         let Some(domain) = self.iterated(&iteration.domain, scope)? else { return Ok(Value::Null) };
         for value in &domain {
             self.session.spend_steps(1)?;
-            let scope = Iterated::new(scope, &iteration.variable, &value, &[]);
+            let scope = with_iterator(scope, &iteration.variable, &value, &[]);
             match self.boxed(&iteration.body, &scope)? {
                 Value::Boolean(result) if result == decisive => return Ok(result.into()),
                 Value::Boolean(_) => {}
@@ -85,7 +86,8 @@ impl Evaluator<'_, '_> {
         let mut kept = Vec::new();
         for value in &domain {
             self.session.spend_steps(1)?;
-            match self.boxed(condition, &Element::new(scope, &value))? {
+            let result = self.boxed(condition, &with_item(scope, &value))?;
+            match result {
                 Value::Boolean(true) => kept.push(value),
                 Value::Boolean(false) => {}
                 other => return self.not_boolean(element, &other),

@@ -11,7 +11,7 @@ use crate::types::TypeRef;
 use crate::xml::{self, Node, child, children, children_named, tag};
 
 /// The names of the elements that are expressions.
-pub(super) const EXPRESSIONS: [&str; 12] = [
+const EXPRESSIONS: [&str; 12] = [
     "literalExpression",
     "decisionTable",
     "context",
@@ -31,23 +31,22 @@ pub(super) fn expressions<'a>(node: Node<'a>) -> impl Iterator<Item = Node<'a>> 
     children(node).filter(|child| EXPRESSIONS.contains(&tag(*child)))
 }
 
-/// The one expression in the node; refuses the node if there is none or more than one.
-pub(super) fn only<'a>(reader: &mut Reader, node: Node<'a>) -> Option<Node<'a>> {
+/// Refuses the children that are neither expressions nor among `others`.
+pub(super) fn check_children(reader: &mut Reader, node: Node<'_>, others: &[&str]) {
+    reader.check_children(node, &[&EXPRESSIONS, others].concat());
+}
+
+/// Reads the one expression in the node; refuses the node if there is none or more than one.
+pub(super) fn inner(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
     let mut found = expressions(node);
-    let first = found.next();
+    let Some(first) = found.next() else {
+        return reader
+            .refused(node, "there is no expression; add one, such as a literalExpression");
+    };
     if found.next().is_some() {
         reader.refuse(node, "there is more than one expression; keep one");
     }
-    if first.is_none() {
-        reader.refuse(node, "there is no expression; add one, such as a literalExpression");
-    }
-    first
-}
-
-/// The one expression in the node, read.
-pub(super) fn inner(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
-    let expression = only(reader, node)?;
-    read(reader, expression)
+    read(reader, first)
 }
 
 /// Reads an expression.
@@ -75,9 +74,10 @@ pub(super) fn read(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
 fn literal(reader: &mut Reader, node: Node<'_>, type_ref: TypeRef) -> Option<Boxed> {
     reader.check_children(node, &["text", "importedValues"]);
     if let Some(imported) = child(node, "importedValues") {
-        reader
-            .refuse(imported, "imported values are not supported; write them as FEEL into `text`");
-        return None;
+        return reader.refused(
+            imported,
+            "imported values are not supported; write them as FEEL into `text`",
+        );
     }
     // By the standard the text is optional: it is not decided yet.
     if reader.is_dmn() && child(node, "text").is_none_or(|text| xml::text_of(text).is_empty()) {
@@ -86,8 +86,8 @@ fn literal(reader: &mut Reader, node: Node<'_>, type_ref: TypeRef) -> Option<Box
     }
     let text = reader.text(node)?;
     if text.is_empty() {
-        reader.refuse(node, "the text of the expression is empty; write FEEL, such as `null`");
-        return None;
+        return reader
+            .refused(node, "the text of the expression is empty; write FEEL, such as `null`");
     }
     let expression = reader.expression(node, "the expression", &text)?;
     Some(Boxed { id: id_of(node), type_ref, logic: Logic::Literal(expression) })
@@ -103,8 +103,7 @@ fn context(reader: &mut Reader, node: Node<'_>) -> Option<Entries> {
     let (mut result, mut complete) = (None, true);
     let entries: Vec<Node<'_>> = children_named(node, "contextEntry").collect();
     for (position, entry) in entries.iter().enumerate() {
-        let allowed: Vec<&str> = EXPRESSIONS.iter().copied().chain(["variable"]).collect();
-        reader.check_children(*entry, &allowed);
+        check_children(reader, *entry, &["variable"]);
         let variable = child(*entry, "variable");
         // Its own value may read the name only if it is a function, which may call itself.
         let value = match variable {
@@ -121,8 +120,7 @@ fn context(reader: &mut Reader, node: Node<'_>) -> Option<Entries> {
             None if position + 1 < entries.len() => {
                 let reason =
                     "only the last entry may have no variable; add a `variable` with a name";
-                reader.refuse(*entry, reason);
-                None
+                reader.refused(*entry, reason)
             }
             None => inner(reader, *entry).map(|value| result = Some(value)),
         };
@@ -173,8 +171,7 @@ fn all(reader: &mut Reader, node: Node<'_>) -> Option<Box<[Boxed]>> {
 }
 
 fn invocation(reader: &mut Reader, node: Node<'_>) -> Option<Invocation> {
-    let allowed: Vec<&str> = EXPRESSIONS.iter().copied().chain(["binding"]).collect();
-    reader.check_children(node, &allowed);
+    check_children(reader, node, &["binding"]);
     let function = function(reader, node);
     if !reader.check_entries(node, "binding") {
         return None;
@@ -184,8 +181,7 @@ fn invocation(reader: &mut Reader, node: Node<'_>) -> Option<Invocation> {
     }
     let (mut bindings, mut complete) = (Vec::new(), true);
     for binding in children_named(node, "binding") {
-        let allowed: Vec<&str> = EXPRESSIONS.iter().copied().chain(["parameter"]).collect();
-        reader.check_children(binding, &allowed);
+        check_children(reader, binding, &["parameter"]);
         let Some(parameter) = child(binding, "parameter") else {
             reader.refuse(binding, "the binding has no parameter; add a `parameter` with a name");
             complete = false;
@@ -266,21 +262,13 @@ fn null(reader: &mut Reader, node: Node<'_>) -> Option<Boxed> {
 
 /// The expression in the child of this name, which has to be there.
 fn part(reader: &mut Reader, node: Node<'_>, name: &'static str) -> Option<Boxed> {
-    match child(node, name) {
-        Some(part) => {
-            reader.check_children(part, &EXPRESSIONS);
-            let type_ref = reader.type_of(part, "typeRef");
-            let mut boxed = inner(reader, part)?;
-            if !type_ref.is_any() {
-                boxed.type_ref = type_ref;
-            }
-            Some(boxed)
-        }
-        None => {
-            reader.refuse(node, format!("`{name}` is missing; add it with an expression"));
-            None
-        }
-    }
+    let Some(part) = child(node, name) else {
+        return reader.refused(node, format!("`{name}` is missing; add it with an expression"));
+    };
+    reader.check_children(part, &EXPRESSIONS);
+    let type_ref = reader.type_of(part, "typeRef");
+    let boxed = inner(reader, part)?;
+    Some(if type_ref.is_any() { boxed } else { Boxed { type_ref, ..boxed } })
 }
 
 fn conditional(reader: &mut Reader, node: Node<'_>) -> Option<Box<[Boxed; 3]>> {
@@ -321,8 +309,7 @@ pub(super) fn declare_entries(reader: &mut Reader, node: Node<'_>) {
     for inner in node.descendants() {
         let name = match tag(inner) {
             "contextEntry" => child(inner, "variable").and_then(|found| found.attribute("name")),
-            "column" | "itemComponent" => inner.attribute("name"),
-            "output" => inner.attribute("name"),
+            "column" | "itemComponent" | "output" => inner.attribute("name"),
             _ => None,
         };
         if let Some(name) = name {

@@ -30,12 +30,10 @@ pub(super) fn read(reader: &mut Reader, node: Node<'_>) -> Option<Table> {
         outputs.push(output(reader, node, clause, policy, several));
     }
     if outputs.is_empty() {
-        reader.refuse(node, "the table has no output; add an `output`");
-        return None;
+        return reader.refused(node, "the table has no output; add an `output`");
     }
     check_output_names(reader, node);
-    let rules = rules(reader, node, inputs.len(), outputs.len());
-    let rules = rules?;
+    let rules = rules(reader, node, inputs.len(), outputs.len())?;
     let tests = rules.iter().flat_map(|rule| rule.tests.iter().flatten());
     let bytes: usize = tests.map(|test| test.expression.text().len()).sum();
     let outputs: Box<[OutputClause]> = outputs.into_iter().collect::<Option<_>>()?;
@@ -64,8 +62,7 @@ fn hit_policy(reader: &mut Reader, node: Node<'_>) -> Option<HitPolicy> {
                 "there is no hit policy `{}`; use UNIQUE, FIRST, ANY, PRIORITY, RULE ORDER, OUTPUT ORDER or COLLECT",
                 shorten(other)
             );
-            reader.refuse(node, reason);
-            return None;
+            return reader.refused(node, reason);
         }
     };
     Some(policy)
@@ -81,14 +78,12 @@ fn aggregation(reader: &mut Reader, node: Node<'_>) -> Option<Option<Aggregation
         Some(other) => {
             let reason =
                 format!("there is no aggregation `{}`; use SUM, COUNT, MIN or MAX", shorten(other));
-            reader.refuse(node, reason);
-            return None;
+            return reader.refused(node, reason);
         }
     };
     if children_named(node, "output").nth(1).is_some() {
         let reason = "an aggregation needs a table with one output; remove the aggregation or the other outputs";
-        reader.refuse(node, reason);
-        return None;
+        return reader.refused(node, reason);
     }
     Some(Some(aggregation))
 }
@@ -96,39 +91,20 @@ fn aggregation(reader: &mut Reader, node: Node<'_>) -> Option<Option<Aggregation
 fn input(reader: &mut Reader, node: Node<'_>) -> Option<InputClause> {
     reader.check_children(node, &["inputExpression", "inputValues"]);
     let Some(expression) = child(node, "inputExpression") else {
-        reader.refuse(node, "the input has no expression; add an `inputExpression`");
-        return None;
+        return reader.refused(node, "the input has no expression; add an `inputExpression`");
     };
     let type_ref = reader.type_of(expression, "typeRef");
     let text = reader.text(expression)?;
     let label = node.attribute("label").map(str::trim).filter(|label| !label.is_empty());
-    let name = label.map_or_else(|| input_name(&text), Arc::from);
-    let allowed = allowed(reader, node, "inputValues");
+    // The beginning of the text stands for a missing label.
+    let beginning = || text.chars().take(INPUT_NAME_CHARACTERS_MAX).collect::<String>().into();
+    let name = label.map_or_else(beginning, Arc::from);
+    let allowed = reader.allowed_values(node, "inputValues");
     if text.is_empty() {
-        reader.refuse(expression, "the text of the input expression is empty; write FEEL");
-        return None;
+        return reader.refused(expression, "the text of the input expression is empty; write FEEL");
     }
     let parsed = reader.expression(expression, "the input expression", &text)?;
     Some(InputClause { id: id_of(node), name, type_ref, expression: parsed, allowed: allowed? })
-}
-
-/// The beginning of the text of an input expression, which stands for a label.
-fn input_name(text: &str) -> Arc<str> {
-    match text.char_indices().nth(INPUT_NAME_CHARACTERS_MAX) {
-        Some((at, _)) => text.get(..at).unwrap_or_default().into(),
-        None => text.into(),
-    }
-}
-
-/// The unary tests that the values of a column have to satisfy. Camunda does not look at them.
-fn allowed(reader: &mut Reader, node: Node<'_>, name: &'static str) -> Option<Option<Expression>> {
-    let values = child(node, name).filter(|_| reader.is_dmn());
-    let Some(values) = values else { return Some(None) };
-    let text = reader.text(values)?;
-    if text.is_empty() {
-        return Some(None);
-    }
-    reader.unary_tests(values, "the allowed values", &text).map(Some)
 }
 
 fn output(
@@ -148,7 +124,7 @@ fn output(
     // Of a table with one output, the name and the type may be those of the table.
     let label = label.or(table.attribute("outputLabel").filter(|_| !several && name.is_empty()));
     let type_ref = reader.type_of(node, "typeRef");
-    let allowed = allowed(reader, node, "outputValues");
+    let allowed = reader.allowed_values(node, "outputValues");
     let priorities = match policy {
         HitPolicy::Priority | HitPolicy::OutputOrder => priorities(reader, node, &type_ref),
         _ => Some(Vec::new()),
@@ -198,14 +174,12 @@ fn priorities(reader: &mut Reader, node: Node<'_>, type_ref: &TypeRef) -> Option
         }
         Some(_) => {
             let reason = format!("more than {ENTRIES_MAX} output values; shorten the list");
-            reader.refuse(node, reason);
-            None
+            reader.refused(node, reason)
         }
         None => {
             let reason =
                 "the output values have to be constants, as their order defines the priorities";
-            reader.refuse(node, reason);
-            None
+            reader.refused(node, reason)
         }
     }
 }
@@ -233,8 +207,7 @@ fn rules(
     if count > RULES_MAX {
         let reason =
             format!("the table has {count} rules, at most {RULES_MAX} are allowed; split it");
-        reader.refuse(node, reason);
-        return None;
+        return reader.refused(node, reason);
     }
     let read: Vec<Option<Rule>> = children_named(node, "rule")
         .map(|rule| {
@@ -283,8 +256,8 @@ fn cell(reader: &mut Reader, node: Node<'_>, is_test: bool) -> Option<Option<Cel
         if reader.is_dmn() {
             return Some(None);
         }
-        reader.refuse(node, "the text of the output entry is empty; write FEEL, such as `null`");
-        return None;
+        return reader
+            .refused(node, "the text of the output entry is empty; write FEEL, such as `null`");
     }
     let expression = match is_test {
         true => reader.unary_tests(node, "the tests of the input", &text)?,

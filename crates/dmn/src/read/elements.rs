@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_xml::shorten;
 
 use super::reader::{Reader, normalized};
-use crate::limits::{ELEMENTS_MAX, ID_CHARACTERS_MAX};
+use crate::limits::ELEMENTS_MAX;
 use crate::model::{Model, Place, Target};
 use crate::xml::{Node, child, children, tag};
 
@@ -100,23 +100,38 @@ impl<'a> Elements<'a> {
     }
 
     /// The element that the attribute `href` of the node points at. Refuses the node if there is
-    /// none; `wanted` says in words what it has to be.
+    /// none, or one that `fits` rejects; `wanted` says in words what it has to be.
     pub(super) fn resolve(
         &self,
         reader: &mut Reader,
         node: Node<'a>,
         wanted: &str,
+        fits: fn(Target) -> bool,
     ) -> Option<Target> {
         let href = reader.required(node, "href")?;
-        let found = self.find(href);
-        if found.is_none() {
-            let reason = format!(
+        let reason = match self.find(href) {
+            Some(target) if fits(target) => return Some(target),
+            Some(_) => format!("the referenced element is not {wanted}; correct the href"),
+            None => format!(
                 "`{}` points at no element of this file or of what it imports; it has to be the id of {wanted} behind a `#`",
                 shorten(href)
-            );
-            reader.refuse(node, reason);
+            ),
+        };
+        reader.refused(node, reason)
+    }
+
+    /// The input data or the decision that a reference points at, whichever its element demands.
+    pub(super) fn resolve_information(
+        &self,
+        reader: &mut Reader,
+        node: Node<'a>,
+    ) -> Option<Target> {
+        match tag(node) {
+            "requiredInput" | "inputData" => {
+                self.resolve(reader, node, "an input data", |it| matches!(it, Target::Input(_)))
+            }
+            _ => self.resolve(reader, node, "a decision", |it| matches!(it, Target::Decision(_))),
         }
-        found
     }
 
     fn find(&self, href: &str) -> Option<Target> {
@@ -143,20 +158,12 @@ fn head<'a>(reader: &mut Reader, node: Node<'a>) -> Option<Head<'a>> {
         // By the standard an id is optional; then the name identifies the element.
         None if reader.is_dmn() && name.is_some() => name.clone()?,
         None => {
-            reader.refuse(node, "the attribute `id` is missing or empty; set a unique id");
-            return None;
+            return reader.refused(node, "the attribute `id` is missing or empty; set a unique id");
         }
     };
-    if id.chars().count() > ID_CHARACTERS_MAX {
-        let reason = format!(
-            "the id `{}` is longer than {ID_CHARACTERS_MAX} characters; shorten it",
-            shorten(&id)
-        );
-        reader.refuse(node, reason);
-    }
+    reader.report.check_id_length(node, &id);
     let Some(name) = name else {
-        reader.refuse(node, "the attribute `name` is missing or empty; set it");
-        return None;
+        return reader.refused(node, "the attribute `name` is missing or empty; set it");
     };
     let variable = child(node, "variable").and_then(|variable| variable.attribute("name"));
     let variable = variable.map(normalized).filter(|name| !name.is_empty());

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::boxed::{self, EXPRESSIONS};
+use super::boxed;
 use super::reader::{Reader, normalized};
 use crate::logic::FunctionLogic;
 use crate::types::TypeRef;
@@ -11,8 +11,7 @@ use crate::xml::{Node, children_named};
 
 /// Reads a function definition.
 pub(super) fn definition(reader: &mut Reader, node: Node<'_>) -> Option<FunctionLogic> {
-    let allowed: Vec<&str> = EXPRESSIONS.iter().copied().chain(["formalParameter"]).collect();
-    reader.check_children(node, &allowed);
+    boxed::check_children(reader, node, &["formalParameter"]);
     if !reader.check_entries(node, "formalParameter") {
         return None;
     }
@@ -23,8 +22,7 @@ pub(super) fn definition(reader: &mut Reader, node: Node<'_>) -> Option<Function
         kind @ ("Java" | "PMML") => external(reader, node, kind),
         kind => {
             let reason = format!("unknown function kind `{kind}`; write FEEL");
-            reader.refuse(node, reason);
-            None
+            reader.refused(node, reason)
         }
     };
     reader.leave(scope);
@@ -70,6 +68,5 @@ fn external<T>(reader: &mut Reader, node: Node<'_>, kind: &str) -> Option<Option
         return Some(None);
     }
     let reason = format!("functions of the kind {kind} cannot be called here; write FEEL");
-    reader.refuse(node, reason);
-    None
+    reader.refused(node, reason)
 }

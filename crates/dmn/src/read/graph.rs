@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::boxed::{self, EXPRESSIONS};
+use super::boxed;
 use super::cycles;
 use super::elements::{Elements, Head};
 use super::free_names;
@@ -44,23 +44,17 @@ pub(super) fn read<'a>(reader: &mut Reader, elements: &Elements<'a>, root: Node<
         reader.functions.insert(head.name.clone(), Invocable { index, parameters });
     }
     let inputs = elements.inputs.iter().map(|head| input(reader, head)).collect();
-    let required: Vec<Requirements> = elements
-        .decisions
-        .iter()
-        .map(|head| requirements::read(reader, elements, head.node))
-        .collect();
-    cycles::check(reader, &elements.decisions, &required);
+    let required: Vec<_> =
+        elements.decisions.iter().map(|it| requirements::read(reader, elements, it.node)).collect();
+    cycles::check(reader, &elements.decisions, &required, Target::Decision);
     let mut graph = Graph { inputs, ..Graph::default() };
     for (head, required) in elements.decisions.iter().zip(required) {
         graph.decisions.extend(decision(reader, elements, head, required));
     }
-    let required: Vec<Requirements> = elements
-        .knowledge
-        .iter()
-        .map(|head| requirements::read(reader, elements, head.node))
-        .collect();
+    let required: Vec<_> =
+        elements.knowledge.iter().map(|it| requirements::read(reader, elements, it.node)).collect();
     if !reader.is_dmn() {
-        cycles::check(reader, &elements.knowledge, &required);
+        cycles::check(reader, &elements.knowledge, &required, Target::Knowledge);
     }
     for (index, (head, required)) in elements.knowledge.iter().zip(required).enumerate() {
         graph.knowledge.extend(knowledge(reader, elements, index, head, required));
@@ -96,8 +90,7 @@ fn decision<'a>(
     head: &Head<'a>,
     required: Requirements,
 ) -> Option<Decision> {
-    let allowed: Vec<&str> = EXPRESSIONS.into_iter().chain(DECISION_CHILDREN).collect();
-    reader.check_children(head.node, &allowed);
+    boxed::check_children(reader, head.node, &DECISION_CHILDREN);
     let type_ref = variable_type(reader, head.node);
     let mut bindings = requirements::bindings(reader, elements, &required);
     if !reader.is_dmn() {
@@ -141,13 +134,8 @@ fn declare(reader: &mut Reader, bindings: &[Binding]) {
 
 /// The value of the extension `zeebe:versionTag`, or empty.
 fn version_tag(node: Node<'_>) -> Arc<str> {
-    let extensions = child(node, "extensionElements");
-    let tag = extensions.and_then(|extensions| {
-        extensions.children().find(|extension| {
-            let name = extension.tag_name();
-            name.namespace() == Some(ZEEBE) && name.name() == "versionTag"
-        })
-    });
+    let mut extensions = child(node, "extensionElements").into_iter().flat_map(|it| it.children());
+    let tag = extensions.find(|it| it.has_tag_name((ZEEBE, "versionTag")));
     tag.and_then(|tag| tag.attribute("value")).unwrap_or_default().into()
 }
 
@@ -172,7 +160,7 @@ fn knowledge<'a>(
     let logic = match child(head.node, "encapsulatedLogic") {
         Some(logic) => function::definition(reader, logic),
         // It is not decided yet how it works; a call of it is null.
-        None => Some(FunctionLogic::missing()),
+        None => Some(FunctionLogic::default()),
     };
     reader.leave(scope);
     let logic = logic?;
@@ -181,7 +169,6 @@ fn knowledge<'a>(
         name: head.name.clone(),
         variable: head.variable.clone(),
         type_ref: reader.output_of(&type_ref),
-        parameters: logic.parameters.clone(),
         free: logic.free.clone(),
         logic,
         bindings: bindings.into(),
@@ -192,26 +179,14 @@ fn service<'a>(reader: &mut Reader, elements: &Elements<'a>, head: &Head<'a>) ->
     let allowed =
         ["variable", "outputDecision", "encapsulatedDecision", "inputDecision", "inputData"];
     reader.check_children(head.node, &allowed);
-    let mut list = |name: &'static str, wanted: &str| {
-        let mut targets = Vec::new();
-        for node in children_named(head.node, name) {
-            match elements.resolve(reader, node, wanted) {
-                Some(target @ Target::Input(_)) if name == "inputData" => targets.push(target),
-                Some(target @ Target::Decision(_)) if name != "inputData" => targets.push(target),
-                Some(_) => {
-                    let reason =
-                        format!("the referenced element is not {wanted}; correct the href");
-                    reader.refuse(node, reason);
-                }
-                None => {}
-            }
-        }
-        targets
+    let mut list = |name: &'static str| -> Vec<Target> {
+        let references = children_named(head.node, name);
+        references.filter_map(|node| elements.resolve_information(reader, node)).collect()
     };
-    let mut inputs = list("inputData", "an input data");
-    inputs.extend(list("inputDecision", "a decision"));
-    list("encapsulatedDecision", "a decision");
-    let outputs = list("outputDecision", "a decision");
+    let mut inputs = list("inputData");
+    inputs.extend(list("inputDecision"));
+    list("encapsulatedDecision");
+    let outputs = list("outputDecision");
     if outputs.is_empty() {
         reader.refuse(head.node, "the decision service has no `outputDecision`; add one");
     }

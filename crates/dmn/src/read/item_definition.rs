@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use skep_feel::{Expression, Type};
+use skep_feel::Type;
 use skep_xml::shorten;
 
 use super::boxed::text_child;
@@ -34,7 +34,7 @@ pub(super) fn read_all(reader: &mut Reader, root: Node<'_>, imports: &[(Arc<str>
     let read: Vec<ItemType> =
         definitions.iter().map(|node| item(reader, &mut items, *node)).collect();
     check_cycles(reader, &definitions);
-    reader.types.items.complete(read.into_iter().chain(items.items).collect());
+    let _ = reader.types.items.set(read.into_iter().chain(items.items).collect());
 }
 
 /// The components that need item definitions of their own, behind those of the file.
@@ -85,8 +85,8 @@ fn item(reader: &mut Reader, items: &mut Items, node: Node<'_>) -> ItemType {
         base,
         output,
         is_collection: is_collection(node),
-        allowed: tests(reader, node, "allowedValues"),
-        constraint: tests(reader, node, "typeConstraint"),
+        allowed: reader.allowed_values(node, "allowedValues").flatten(),
+        constraint: reader.allowed_values(node, "typeConstraint").flatten(),
     }
 }
 
@@ -113,15 +113,6 @@ fn function_type(reader: &mut Reader, node: Node<'_>, result: &TypeRef) -> Type 
     let parameters = children_named(node, "parameters");
     let parameters = parameters.map(|found| reader.type_of(found, "typeRef").declared).collect();
     Type::function(parameters, result.declared.clone())
-}
-
-fn tests(reader: &mut Reader, node: Node<'_>, name: &'static str) -> Option<Expression> {
-    let values = child(node, name)?;
-    let text = reader.text(values)?;
-    if text.is_empty() {
-        return None;
-    }
-    reader.unary_tests(values, "the allowed values", &text)
 }
 
 /// Refuses types that are only aliases of one another, which no value could be of.

@@ -86,6 +86,11 @@ impl Reader {
         self.report.refuse(node, reason);
     }
 
+    /// [`Reader::refuse`] where there is no result then: always `None`.
+    pub(crate) fn refused<T>(&mut self, node: Node<'_>, reason: impl Into<String>) -> Option<T> {
+        self.report.refused(node, reason)
+    }
+
     /// Makes the name known to the parser of FEEL, until the scope is left. Camunda's FEEL needs no
     /// names.
     pub(crate) fn declare(&mut self, name: &str) {
@@ -172,6 +177,22 @@ impl Reader {
         })
     }
 
+    /// The unary tests in the child of this name, if there are any. `None`: refused.
+    pub(crate) fn allowed_values(
+        &mut self,
+        node: Node<'_>,
+        name: &'static str,
+    ) -> Option<Option<Expression>> {
+        // Camunda does not look at them.
+        let Some(values) = xml::child(node, name).filter(|_| self.is_dmn()) else {
+            return Some(None);
+        };
+        match self.text(values)?.as_str() {
+            "" => Some(None),
+            text => self.unary_tests(values, "the allowed values", text).map(Some),
+        }
+    }
+
     fn syntax(&self) -> Syntax<'_> {
         Syntax { dialect: self.dialect, names: &self.names }
     }
@@ -199,8 +220,7 @@ impl Reader {
                     .split_whitespace()
                     .all(|word| word.chars().all(char::is_alphanumeric));
                 let quoted = is_words.then(|| format!("\"{}\"", error.text.trim()));
-                self.refuse(node, format!("{}: {error}", complaint(quoted)));
-                None
+                self.refused(node, format!("{}: {error}", complaint(quoted)))
             }
         }
     }
@@ -212,8 +232,7 @@ impl Reader {
             Some(text) => Some(xml::text_of(text)),
             None => {
                 let reason = "the `text` is missing; write FEEL into a child element `text`";
-                self.refuse(node, reason);
-                None
+                self.refused(node, reason)
             }
         }
     }
@@ -298,8 +317,7 @@ impl Reader {
             Some(value) if !value.is_empty() => Some(value),
             _ => {
                 let reason = format!("the attribute `{attribute}` is missing or empty; set it");
-                self.refuse(node, reason);
-                None
+                self.refused(node, reason)
             }
         }
     }

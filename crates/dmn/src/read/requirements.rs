@@ -13,8 +13,6 @@ use crate::xml::{Node, child, children, children_named, tag};
 /// The requirements of one element.
 #[derive(Debug, Default)]
 pub(super) struct Requirements {
-    /// Whether they are those of a decision.
-    pub(super) is_of_decision: bool,
     /// Decisions and inputs, in the order of the file.
     pub(super) information: Vec<Target>,
     /// Business knowledge models and decision services, in the order of the file.
@@ -27,8 +25,7 @@ pub(super) fn read<'a>(
     elements: &Elements<'a>,
     node: Node<'a>,
 ) -> Requirements {
-    let mut requirements =
-        Requirements { is_of_decision: tag(node) == "decision", ..Requirements::default() };
+    let mut requirements = Requirements::default();
     let kinds = ["informationRequirement", "knowledgeRequirement"];
     if !kinds.map(|kind| reader.check_entries(node, kind)).iter().all(|few| *few) {
         return requirements;
@@ -42,21 +39,7 @@ pub(super) fn read<'a>(
             reader.refuse(requirement, reason);
             continue;
         };
-        let wanted = if tag(required) == decisions { "a decision" } else { "an input data" };
-        let target = elements.resolve(reader, required, wanted);
-        let fits = matches!(
-            (tag(required), target),
-            ("requiredDecision", Some(Target::Decision(_)))
-                | ("requiredInput", Some(Target::Input(_)))
-        );
-        match target {
-            Some(target) if fits => push(&mut requirements.information, target),
-            Some(_) => {
-                let reason = format!("the referenced element is not {wanted}; correct the href");
-                reader.refuse(required, reason);
-            }
-            None => {}
-        }
+        push(&mut requirements.information, elements.resolve_information(reader, required));
     }
     for requirement in children_named(node, "knowledgeRequirement") {
         reader.check_children(requirement, &["requiredKnowledge"]);
@@ -65,16 +48,8 @@ pub(super) fn read<'a>(
             continue;
         };
         let wanted = "a business knowledge model or decision service";
-        match elements.resolve(reader, required, wanted) {
-            Some(target @ (Target::Knowledge(_) | Target::Service(_))) => {
-                push(&mut requirements.knowledge, target);
-            }
-            Some(_) => {
-                let reason = format!("the referenced element is not {wanted}; correct the href");
-                reader.refuse(required, reason);
-            }
-            None => {}
-        }
+        let fits = |it| matches!(it, Target::Knowledge(_) | Target::Service(_));
+        push(&mut requirements.knowledge, elements.resolve(reader, required, wanted, fits));
     }
     authority(reader, elements, node);
     requirements
@@ -86,16 +61,15 @@ pub(super) fn authority<'a>(reader: &mut Reader, elements: &Elements<'a>, node: 
         for required in children(requirement).filter(|child| child.has_attribute("href")) {
             let href = required.attribute("href").unwrap_or_default();
             if !elements.is_documentation(href) {
-                elements.resolve(reader, required, "a knowledge source, decision or input data");
+                let wanted = "a knowledge source, decision or input data";
+                elements.resolve(reader, required, wanted, |_| true);
             }
         }
     }
 }
 
-fn push(list: &mut Vec<Target>, target: Target) {
-    if !list.contains(&target) {
-        list.push(target);
-    }
+fn push(list: &mut Vec<Target>, target: Option<Target>) {
+    list.extend(target.filter(|it| !list.contains(it)));
 }
 
 /// The names under which an element sees what it requires: those of the variables.

@@ -10,7 +10,7 @@ pub use self::agents::{
     AGENT_SUB_PROCESS_1, AGENT_SUB_PROCESS_2, AGENT_TASK_1, AGENT_TASK_2, MCP_CLIENT,
     agent_elements,
 };
-use crate::xml::{BPMN_FILE, bpmn_children, is_bpmn, zeebe_children};
+use crate::xml::{BPMN_FILE, bpmn_children, extensions, is_bpmn, zeebe_children};
 
 /// The type of the outbound e-mail connector.
 pub const EMAIL: &str = "io.camunda:email:1";
@@ -95,13 +95,14 @@ impl Usage {
     }
 }
 
-fn extensions<'a>(element: Node<'a>, name: &'static str) -> impl Iterator<Item = Node<'a>> {
-    let lists = bpmn_children(element).filter(|it| is_bpmn(*it, "extensionElements"));
-    lists.flat_map(zeebe_children).filter(move |it| it.tag_name().name() == name)
-}
-
 fn pair(node: Node<'_>, name: &str, value: &str) -> Option<(String, String)> {
     Some((node.attribute(name)?.to_owned(), node.attribute(value).unwrap_or_default().to_owned()))
+}
+
+/// The target and source text of the inputs in a `zeebe:ioMapping`.
+fn inputs(mapping: Node<'_>) -> impl Iterator<Item = (String, String)> {
+    let inputs = zeebe_children(mapping).filter(|it| it.tag_name().name() == "input");
+    inputs.filter_map(|it| pair(it, "target", "source"))
 }
 
 /// A job type in Camunda's namespace, or one with headers that only connector runtimes read.
@@ -159,11 +160,7 @@ pub fn usages(xml: &str) -> Vec<Usage> {
                         .flat_map(zeebe_children)
                         .filter_map(|it| pair(it, "key", "value"))
                         .collect(),
-                    inputs: extensions(element, "ioMapping")
-                        .flat_map(zeebe_children)
-                        .filter(|it| it.tag_name().name() == "input")
-                        .filter_map(|it| pair(it, "target", "source"))
-                        .collect(),
+                    inputs: extensions(element, "ioMapping").flat_map(inputs).collect(),
                 }
             }));
         }
@@ -176,15 +173,10 @@ pub fn usages(xml: &str) -> Vec<Usage> {
 pub fn input_mappings(xml: &str) -> BTreeMap<(String, String), Vec<(String, String)>> {
     let Ok(document) = skep_xml::read(xml, &BPMN_FILE) else { return BTreeMap::new() };
     let of_element = |element: Node<'_>| {
-        let mappings = zeebe_children(extensions(element, "ioMapping").next()?);
-        let inputs = mappings
-            .filter(|it| it.tag_name().name() == "input")
-            .filter_map(|it| pair(it, "target", "source"));
+        let inputs = inputs(extensions(element, "ioMapping").next()?);
         let process = element.ancestors().find(|it| is_bpmn(*it, "process"))?;
-        Some((
-            (process.attribute("id")?.to_owned(), element.attribute("id")?.to_owned()),
-            inputs.collect(),
-        ))
+        let ids = (process.attribute("id")?.to_owned(), element.attribute("id")?.to_owned());
+        Some((ids, inputs.collect()))
     };
     document.descendants().filter_map(of_element).collect()
 }

@@ -31,13 +31,11 @@ use std::sync::Arc;
 
 use skep_xml::{Purpose, Report, Violation, Violations, shorten};
 
-use crate::limits::ID_CHARACTERS_MAX;
-use crate::model::{Element, ElementKind, EventDefinition, Process, Scope, SequenceFlow};
+use crate::model::{Element, ElementIndex, ElementKind, Process, SequenceFlow};
 use crate::xml::{BPMN, BPMN_FILE, Node, bpmn_children, is_bpmn};
 
 use draft::ProcessDraft;
 use globals::Globals;
-use tag::Tag;
 
 /// Reads a whole file.
 pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violations> {
@@ -59,7 +57,7 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
     for process in executable {
         let mut draft = scope::read(&mut report, process);
         elements::read(&mut report, &globals, &mut draft);
-        rules::check(&mut report, &globals, &mut draft);
+        rules::check(&mut report, &globals, &draft);
         camunda::check(&mut report, process);
         camunda7::check(&mut report, process);
         let warnings = report.take_warnings();
@@ -76,12 +74,11 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
         let node = draft.elements.first().map(|root| root.node);
         match finish(&report, draft, warnings) {
             Some(process) => processes.push(process),
-            None => {
-                if report.violations_count() == 0 {
-                    let reason = "the process cannot be read; please report this file as a bug";
-                    report.refuse(node.unwrap_or(definitions), reason);
-                }
+            None if report.violations_count() == 0 => {
+                let reason = "the process cannot be read; please report this file as a bug";
+                report.refuse(node.unwrap_or(definitions), reason);
             }
+            None => {}
         }
     }
     if report.violations_count() > 0 && origin::is_camunda_7(definitions) {
@@ -102,12 +99,8 @@ fn check_ids(report: &mut Report, definitions: Node<'_>) {
         let Some(id) = node.attribute("id") else { continue };
         if id.trim().is_empty() {
             report.refuse(node, "the id is empty; set a unique id");
-        } else if id.chars().count() > ID_CHARACTERS_MAX {
-            let reason = format!(
-                "the id `{}` is longer than {ID_CHARACTERS_MAX} characters; shorten it",
-                shorten(id)
-            );
-            report.refuse(node, reason);
+        } else {
+            report.check_id_length(node, id);
         }
         if !seen.insert(id) {
             let reason = format!("the id `{}` is used more than once in this file", shorten(id));
@@ -151,12 +144,8 @@ fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) ->
             condition: flow.condition,
         });
     }
-    let ids = elements.iter().enumerate();
-    let elements_by_id = ids
-        .map(|(position, element)| {
-            (Arc::clone(&element.id), crate::model::ElementIndex(draft::count(position)))
-        })
-        .collect();
+    let ids = elements.iter().map(|element| Arc::clone(&element.id));
+    let elements_by_id = ids.zip((0..).map(ElementIndex)).collect();
     let has_inclusive_joins = elements.iter().any(|element| {
         matches!(element.kind, ElementKind::InclusiveGateway(_)) && element.incoming.len() > 1
     });
@@ -177,27 +166,4 @@ fn finish(report: &Report, draft: ProcessDraft<'_>, warnings: Vec<Violation>) ->
         elements_by_id,
         warnings,
     })
-}
-
-/// The start events of a scope, from the kinds that were read.
-fn scope_of(draft: &ProcessDraft<'_>, children: &[crate::model::ElementIndex]) -> Scope {
-    let mut scope = Scope::default();
-    for (index, child) in draft.select(children) {
-        match child.tag {
-            Tag::StartEvent => {}
-            Tag::EventSubProcess => {
-                scope.event_sub_processes.push(index);
-                continue;
-            }
-            _ => continue,
-        }
-        match &child.kind {
-            Some(ElementKind::StartEvent(EventDefinition::None)) => {
-                scope.none_start.get_or_insert(index);
-            }
-            Some(_) => scope.event_starts.push(index),
-            None => {}
-        }
-    }
-    scope
 }

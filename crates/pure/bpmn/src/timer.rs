@@ -11,8 +11,6 @@ mod cycle;
 mod date;
 mod interval;
 
-use std::fmt;
-
 use jiff::tz::TimeZone;
 
 pub use cron::Cron;
@@ -24,7 +22,8 @@ use skep_xml::shorten;
 use crate::limits::TIMER_BYTES_MAX;
 
 /// Why a text is not a date, duration or cycle. Displays with the text and what to write instead.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{reason}")]
 pub struct TimerError {
     /// What is wrong and what to do.
     pub reason: String,
@@ -35,14 +34,6 @@ impl TimerError {
         TimerError { reason: reason.into() }
     }
 }
-
-impl fmt::Display for TimerError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.reason)
-    }
-}
-
-impl std::error::Error for TimerError {}
 
 /// When a timer with this ISO-8601 duration that starts now is due. Negative durations are allowed:
 /// the timer is due at once.

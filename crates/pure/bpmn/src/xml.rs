@@ -30,6 +30,25 @@ pub(crate) fn bpmn_children<'a>(node: Node<'a>) -> impl Iterator<Item = Node<'a>
     node.children().filter(|child| child.tag_name().namespace() == Some(BPMN))
 }
 
+/// The first child that is the element `name` of the BPMN namespace.
+pub(crate) fn bpmn_child<'a>(node: Node<'a>, name: &str) -> Option<Node<'a>> {
+    node.children().find(|child| is_bpmn(*child, name))
+}
+
+pub(crate) fn has_child(node: Node<'_>, name: &str) -> bool {
+    bpmn_child(node, name).is_some()
+}
+
+/// The `bpmn:extensionElements` of an element.
+pub(crate) fn extension_lists<'a>(node: Node<'a>) -> impl Iterator<Item = Node<'a>> {
+    node.children().filter(|child| is_bpmn(*child, "extensionElements"))
+}
+
+/// The Zeebe extension elements of an element that have this name.
+pub(crate) fn extensions<'a>(node: Node<'a>, name: &'static str) -> impl Iterator<Item = Node<'a>> {
+    extension_lists(node).flat_map(zeebe_children).filter(move |it| it.tag_name().name() == name)
+}
+
 /// Child elements in the Zeebe namespace.
 pub(crate) fn zeebe_children<'a>(node: Node<'a>) -> impl Iterator<Item = Node<'a>> {
     node.children().filter(|child| child.tag_name().namespace() == Some(ZEEBE))

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::extensions;
-use crate::xml::BPMN_FILE;
+use crate::xml::{BPMN_FILE, extensions};
 
 /// The type of the AI agent as a task, in version 1.
 pub const AGENT_TASK_1: &str = "io.camunda.agenticai:aiagent:1";

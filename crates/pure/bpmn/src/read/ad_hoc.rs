@@ -5,7 +5,7 @@ use skep_xml::Report;
 use crate::model::{AdHocSubProcess, ElementKind, Scope};
 use crate::read::extensions::Extensions;
 use crate::read::multi_instance::{collected, completion_condition};
-use crate::read::scope::is_true;
+use crate::read::scope::is_true_or_absent;
 use crate::read::tasks::job_task;
 use crate::read::value::expression;
 use crate::xml::Node;
@@ -39,26 +39,13 @@ pub(crate) fn read<'a>(
                     completionCondition are ignored";
         report.warn(node, text);
     }
-    let cancel_remaining_instances = node
-        .attribute("cancelRemainingInstances")
-        .is_none_or(|_| is_true(node, "cancelRemainingInstances"));
     Some(ElementKind::AdHocSubProcess(Box::new(AdHocSubProcess {
         scope: Scope::default(),
         job,
         active_elements,
         completion_condition,
-        cancel_remaining_instances,
+        cancel_remaining_instances: is_true_or_absent(node, "cancelRemainingInstances"),
         output,
         tools: super::tools::read(report, node),
     })))
-}
-
-/// The same with what can start inside.
-pub(crate) fn with_scope(kind: Option<ElementKind>, scope: Scope) -> Option<ElementKind> {
-    match kind {
-        Some(ElementKind::AdHocSubProcess(ad_hoc)) => {
-            Some(ElementKind::AdHocSubProcess(Box::new(AdHocSubProcess { scope, ..*ad_hoc })))
-        }
-        other => other,
-    }
 }

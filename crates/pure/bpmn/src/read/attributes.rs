@@ -3,6 +3,7 @@
 
 use skep_xml::{Report, shorten};
 
+use crate::read::tag::{ScopeChild, scope_child};
 use crate::xml::{Node, ZEEBE};
 
 /// Attributes that are `true` or `false`.
@@ -20,6 +21,10 @@ const BOOLEANS: [&str; 11] = [
     "waitForCompletion",
 ];
 
+/// Attributes of every activity.
+const OF_ACTIVITIES: [&str; 4] =
+    ["isForCompensation", "startQuantity", "completionQuantity", "default"];
+
 /// Whether the name is one that modelers keep for themselves: of element templates, of their settings.
 pub(crate) fn is_of_modeler(name: &str) -> bool {
     name.starts_with("modeler")
@@ -27,11 +32,15 @@ pub(crate) fn is_of_modeler(name: &str) -> bool {
 
 /// Refuses attributes that the element does not have. Those of other namespaces are left alone.
 pub(crate) fn check(report: &mut Report, node: Node<'_>) {
-    let own = own_attributes(node.tag_name().name());
+    let element = node.tag_name().name();
+    let own = own_attributes(element);
+    let is_activity =
+        matches!(scope_child(element), ScopeChild::FlowNode(tag) if tag.is_activity());
     for attribute in node.attributes() {
         let name = attribute.name();
         let is_known = match (attribute.namespace(), own) {
             (Some(ZEEBE), _) => is_of_modeler(name),
+            (None, _) if is_activity && OF_ACTIVITIES.contains(&name) => true,
             (None, Some(own)) => matches!(name, "id" | "name") || own.contains(&name),
             (None, None) | (Some(_), _) => true,
         };
@@ -50,59 +59,22 @@ pub(crate) fn check(report: &mut Report, node: Node<'_>) {
     }
 }
 
-/// Attributes of an element beside id and name; nothing for elements without a meaning.
+/// Attributes of an element beside id, name and those of every activity; nothing for elements without a meaning.
 fn own_attributes(element: &str) -> Option<&'static [&'static str]> {
     Some(match element {
         "process" => &["processType", "isClosed", "isExecutable", "definitionalCollaborationRef"],
-        "subProcess" => &[
-            "isForCompensation",
-            "startQuantity",
-            "completionQuantity",
-            "default",
-            "triggeredByEvent",
-        ],
-        "adHocSubProcess" => &[
-            "isForCompensation",
-            "startQuantity",
-            "completionQuantity",
-            "default",
-            "triggeredByEvent",
-            "ordering",
-            "cancelRemainingInstances",
-        ],
+        "subProcess" => &["triggeredByEvent"],
+        "adHocSubProcess" => &["triggeredByEvent", "ordering", "cancelRemainingInstances"],
         "multiInstanceLoopCharacteristics" => {
             &["isSequential", "behavior", "oneBehaviorEventRef", "noneBehaviorEventRef"]
         }
-        "task" | "manualTask" => {
-            &["isForCompensation", "startQuantity", "completionQuantity", "default"]
+        "task" | "manualTask" => &[],
+        "userTask" | "businessRuleTask" => &["implementation"],
+        "scriptTask" => &["scriptFormat"],
+        "callActivity" => &["calledElement"],
+        "serviceTask" | "sendTask" | "receiveTask" => {
+            &["implementation", "operationRef", "messageRef", "instantiate"]
         }
-        "userTask" | "businessRuleTask" => &[
-            "isForCompensation",
-            "startQuantity",
-            "completionQuantity",
-            "default",
-            "implementation",
-        ],
-        "scriptTask" => {
-            &["isForCompensation", "startQuantity", "completionQuantity", "default", "scriptFormat"]
-        }
-        "callActivity" => &[
-            "isForCompensation",
-            "startQuantity",
-            "completionQuantity",
-            "default",
-            "calledElement",
-        ],
-        "serviceTask" | "sendTask" | "receiveTask" => &[
-            "isForCompensation",
-            "startQuantity",
-            "completionQuantity",
-            "default",
-            "implementation",
-            "operationRef",
-            "messageRef",
-            "instantiate",
-        ],
         "startEvent" => &["parallelMultiple", "isInterrupting"],
         "intermediateCatchEvent" => &["parallelMultiple"],
         "boundaryEvent" => &["parallelMultiple", "cancelActivity", "attachedToRef"],

@@ -2,7 +2,7 @@
 
 use skep_xml::{Report, shorten};
 
-use crate::xml::{BPMN, Node, ZEEBE, bpmn_children, is_bpmn, zeebe_children};
+use crate::xml::{BPMN, Node, ZEEBE, extensions};
 
 /// The namespaces of their extensions, each with its usual prefix.
 pub(super) const NAMESPACES: [(&str, &str); 5] = [
@@ -127,15 +127,10 @@ pub(crate) fn check(report: &mut Report, top: Node<'_>) {
 
 /// Parts of BPMN that Camunda 7 runs, and that are not read here.
 fn check_standard(report: &mut Report, node: Node<'_>) {
-    let has_extension = |owner: Node<'_>, name: &str| {
-        let holders = bpmn_children(owner).filter(|it| is_bpmn(*it, "extensionElements"));
-        holders.flat_map(zeebe_children).any(|it| it.tag_name().name() == name)
-    };
+    let has_job = |task| extensions(task, "taskDefinition").next().is_some();
     let has_text = node.text().is_some_and(|it| !it.trim().is_empty());
     let text = match node.tag_name().name() {
-        "script"
-            if has_text && node.parent().is_some_and(|it| has_extension(it, "taskDefinition")) =>
-        {
+        "script" if has_text && node.parent().is_some_and(has_job) => {
             "this script does not run; the job worker has to do its work"
         }
         "script" if has_text => {

@@ -21,14 +21,12 @@ pub(crate) fn handler(
     else {
         let reason = "a compensation boundary event needs an association to its compensation \
                       handler; add one";
-        report.refuse(event.node, reason);
-        return None;
+        return report.refused(event.node, reason);
     };
     let is_task = handler.tag.is_activity() || handler.tag == Tag::Unsupported;
     if !is_task || !is_true(handler.node, "isForCompensation") || handler.scope != event.scope {
         let reason = "the association of a compensation boundary event has to lead to a task of the same scope with isForCompensation=\"true\"";
-        report.refuse(event.node, reason);
-        return None;
+        return report.refused(event.node, reason);
     }
     Some(index)
 }

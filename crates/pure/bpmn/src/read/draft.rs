@@ -12,7 +12,7 @@ use crate::read::tag::Tag;
 use crate::xml::Node;
 
 /// A process while it is read. Indexes are those of the finished [`crate::Process`].
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct ProcessDraft<'a> {
     pub(crate) elements: Vec<ElementDraft<'a>>,
     pub(crate) flows: Vec<FlowDraft<'a>>,
@@ -102,12 +102,12 @@ impl<'a> ProcessDraft<'a> {
         (0..count(self.elements.len())).map(ElementIndex)
     }
 
-    /// Indexes and drafts of the elements in `indexes`.
-    pub(crate) fn select<'d>(
-        &'d self,
-        indexes: &'d [ElementIndex],
-    ) -> impl Iterator<Item = (ElementIndex, &'d ElementDraft<'a>)> {
-        indexes.iter().filter_map(|index| Some((*index, self.element(*index)?)))
+    /// The elements at these indexes.
+    pub(crate) fn select(
+        &self,
+        indexes: &[ElementIndex],
+    ) -> impl Iterator<Item = &ElementDraft<'a>> {
+        indexes.iter().filter_map(|index| self.element(*index))
     }
 
     /// Elements behind the outgoing flows, in the order of the flows.

@@ -16,13 +16,12 @@ use crate::read::listeners;
 use crate::read::mappings;
 use crate::read::multi_instance;
 use crate::read::references;
-use crate::read::scope::is_true;
-use crate::read::scope_of;
+use crate::read::scope::{is_true, is_true_or_absent};
 use crate::read::tag::Tag;
 use crate::read::tasks;
 use crate::read::user_tasks;
 use crate::read::value::{expression_text, static_text};
-use crate::xml::Node;
+use crate::xml::{Node, has_child};
 
 /// Reads all elements of a process. Boundary events are attached, scopes know their start events.
 pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut ProcessDraft<'a>) {
@@ -38,7 +37,9 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
             report.refuse(node, "has no id; set a unique id");
         }
         let host = match tag {
-            Tag::EndEvent | Tag::IntermediateThrowEvent if events::is_message_event(node) => {
+            Tag::EndEvent | Tag::IntermediateThrowEvent
+                if has_child(node, "messageEventDefinition") =>
+            {
                 Host::ThrownMessage(tag)
             }
             tag => Host::Element(tag),
@@ -51,13 +52,10 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
         let kind = kind(report, globals, draft, index, node, tag, &extensions);
         listeners::check_reachable(report, node, kind.as_ref(), &listeners);
         if let Some(ElementKind::BoundaryEvent(boundary)) = &kind {
-            let (host, handler) = match boundary.definition {
-                EventDefinition::Compensation { .. } => {
-                    (boundary.attached_to, compensation::handler(report, draft, index))
-                }
-                _ => (boundary.attached_to, None),
-            };
-            if let Some(activity) = draft.element_mut(host) {
+            let compensates = matches!(boundary.definition, EventDefinition::Compensation { .. });
+            let handler =
+                compensates.then(|| compensation::handler(report, draft, index)).flatten();
+            if let Some(activity) = draft.element_mut(boundary.attached_to) {
                 activity.boundary_events.push(index);
                 activity.compensation_handler = activity.compensation_handler.or(handler);
             }
@@ -82,32 +80,48 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
 /// Processes and sub-processes need the kinds of their start events, which come after them.
 fn read_scopes(draft: &mut ProcessDraft<'_>) {
     for index in draft.indexes() {
-        let Some(element) = draft.element(index) else { continue };
-        let (tag, node) = (element.tag, element.node);
-        if !tag.is_scope() {
-            continue;
-        }
+        let Some(element) = draft.element(index).filter(|it| it.tag.is_scope()) else { continue };
         let scope = scope_of(draft, &element.children);
-        let interrupting = scope.event_starts.first().and_then(|start| {
-            let node = draft.element(*start)?.node;
-            Some(node.attribute("isInterrupting").is_none_or(|_| is_true(node, "isInterrupting")))
-        });
+        let kind = match element.tag {
+            Tag::Process => Some(ElementKind::Process(scope)),
+            Tag::SubProcess => Some(ElementKind::SubProcess(scope)),
+            Tag::EventSubProcess => event_sub_process(draft, scope),
+            _ => {
+                if let Some(Some(ElementKind::AdHocSubProcess(ad_hoc))) =
+                    draft.element_mut(index).map(|it| &mut it.kind)
+                {
+                    ad_hoc.scope = scope;
+                }
+                continue;
+            }
+        };
         if let Some(element) = draft.element_mut(index) {
-            element.kind = match tag {
-                Tag::Process => Some(ElementKind::Process(scope)),
-                Tag::SubProcess => Some(ElementKind::SubProcess(scope)),
-                Tag::EventSubProcess => event_sub_process(scope, interrupting),
-                _ => ad_hoc::with_scope(element.kind.take(), scope),
-            };
-            debug_assert!(element.node == node, "elements keep their place");
+            element.kind = kind;
         }
     }
 }
 
+/// The start events and event sub-processes among the children of a scope.
+fn scope_of(draft: &ProcessDraft<'_>, children: &[ElementIndex]) -> Scope {
+    let mut scope = Scope::default();
+    for &index in children {
+        let Some(child) = draft.element(index) else { continue };
+        match &child.kind {
+            Some(ElementKind::StartEvent(EventDefinition::None)) => {
+                scope.none_start.get_or_insert(index);
+            }
+            Some(ElementKind::StartEvent(_)) => scope.event_starts.push(index),
+            _ if child.tag == Tag::EventSubProcess => scope.event_sub_processes.push(index),
+            _ => {}
+        }
+    }
+    scope
+}
+
 /// One without a start event is refused by the rules.
-fn event_sub_process(scope: Scope, interrupting: Option<bool>) -> Option<ElementKind> {
+fn event_sub_process(draft: &ProcessDraft<'_>, scope: Scope) -> Option<ElementKind> {
     let start = *scope.event_starts.first()?;
-    let interrupting = interrupting?;
+    let interrupting = is_true_or_absent(draft.element(start)?.node, "isInterrupting");
     Some(ElementKind::EventSubProcess(EventSubProcess { scope, start, interrupting }))
 }
 
@@ -138,9 +152,7 @@ fn kind<'a>(
             let position = match around {
                 Some(Tag::Process) => Position::Start,
                 Some(Tag::EventSubProcess) => {
-                    let interrupting = node
-                        .attribute("isInterrupting")
-                        .is_none_or(|_| is_true(node, "isInterrupting"));
+                    let interrupting = is_true_or_absent(node, "isInterrupting");
                     Position::EventSubProcessStart { interrupting }
                 }
                 _ => Position::SubProcessStart,
@@ -239,8 +251,7 @@ fn exclusive_gateway<'a>(
             "the default flow `{}` does not leave this gateway; name one of its outgoing flows",
             shorten(default)
         );
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     };
     Some(ExclusiveGateway { default_flow: Some(flow) })
 }

@@ -9,13 +9,13 @@ use crate::model::{
 };
 use crate::read::draft::ProcessDraft;
 use crate::read::extensions::{Extensions, Host};
-use crate::read::globals::{Globals, MessageUse};
-use crate::read::scope::is_true;
+use crate::read::globals::{ERROR, ESCALATION, Globals, MessageUse};
+use crate::read::scope::is_true_or_absent;
 use crate::read::tag::{Tag, refused_child};
 use crate::read::tasks::job_task;
 use crate::read::value::{braced_hint, expression, required_value, static_text};
 use crate::timer;
-use crate::xml::{Node, bpmn_children, construct_of, is_bpmn, text_of};
+use crate::xml::{Node, bpmn_child, bpmn_children, construct_of, text_of};
 
 /// Where an event stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,19 +60,16 @@ pub(crate) fn definition<'a>(
     let Some(definition) = definitions.next() else { return event.none(report) };
     if definitions.next().is_some() {
         let reason = "has more than one event definition; an event can have one trigger";
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     let name = definition.tag_name().name();
     if let Some(reason) = unsupported(name) {
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     if position == Position::SubProcessStart {
         let reason = "a start event of an embedded sub-process cannot have a trigger; put an \
                       intermediate catch event after a none start event";
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     match name {
         "messageEventDefinition" => event.message(report, definition),
@@ -84,10 +81,7 @@ pub(crate) fn definition<'a>(
         "compensateEventDefinition" => event.compensation(report, definition),
         "conditionalEventDefinition" => event.conditional(report, definition),
         "terminateEventDefinition" => event.terminate(report, definition),
-        _ => {
-            report.refuse(node, "this event definition is not known here; remove it");
-            None
-        }
+        _ => report.refused(node, "this event definition is not known here; remove it"),
     }
 }
 
@@ -105,11 +99,6 @@ fn unsupported(name: &str) -> Option<&'static str> {
 }
 
 impl<'a> Event<'_, 'a> {
-    fn refuse(&self, report: &mut Report, reason: &str) -> Option<EventDefinition> {
-        report.refuse(self.node, reason);
-        None
-    }
-
     fn refuse_here(
         &self,
         report: &mut Report,
@@ -117,27 +106,25 @@ impl<'a> Event<'_, 'a> {
         instead: &str,
     ) -> Option<EventDefinition> {
         let position = construct_of(self.node);
-        self.refuse(report, &format!("a {position} cannot have {what}; {instead}"))
+        report.refused(self.node, format!("a {position} cannot have {what}; {instead}"))
     }
 
     fn none(&self, report: &mut Report) -> Option<EventDefinition> {
-        match self.position {
+        let reason = match self.position {
             Position::Start | Position::SubProcessStart | Position::Throw | Position::End => {
-                Some(EventDefinition::None)
+                return Some(EventDefinition::None);
             }
-            Position::Catch => self.refuse(
-                report,
-                "an intermediate catch event needs a trigger; add a message, timer or signal event definition",
-            ),
-            Position::EventSubProcessStart { .. } => self.refuse(
-                report,
-                "the start event of an event sub-process needs a trigger; add a message, timer, signal, error or escalation event definition",
-            ),
-            Position::Boundary { .. } => self.refuse(
-                report,
-                "a boundary event needs a trigger; add a message, timer, signal or error event definition",
-            ),
-        }
+            Position::Catch => {
+                "an intermediate catch event needs a trigger; add a message, timer or signal event definition"
+            }
+            Position::EventSubProcessStart { .. } => {
+                "the start event of an event sub-process needs a trigger; add a message, timer, signal, error or escalation event definition"
+            }
+            Position::Boundary { .. } => {
+                "a boundary event needs a trigger; add a message, timer, signal or error event definition"
+            }
+        };
+        report.refused(self.node, reason)
     }
 
     fn message(&self, report: &mut Report, definition: Node<'a>) -> Option<EventDefinition> {
@@ -188,7 +175,7 @@ impl<'a> Event<'_, 'a> {
         };
         let timer = timer_event(report, self.node, definition)?;
         if Some(timer.kind) == unfit {
-            return self.refuse(report, reason);
+            return report.refused(self.node, reason);
         }
         Some(EventDefinition::Timer(timer))
     }
@@ -221,12 +208,12 @@ impl<'a> Event<'_, 'a> {
                     let reason = "an event that catches errors is always interrupting; remove cancelActivity or isInterrupting";
                     report.refuse(self.node, reason);
                 }
-                let code = self.globals.caught_error(report, self.node, definition)?;
-                Some(EventDefinition::Error { code: code.map(Value::Static) })
+                let code = self.globals.caught_code(report, self.node, definition, &ERROR)?;
+                Some(EventDefinition::Error { code })
             }
             Position::End => {
                 check_definition(report, definition, &[]);
-                let code = self.globals.thrown_error(report, self.node, definition)?;
+                let code = self.globals.thrown_code(report, self.node, definition, &ERROR)?;
                 Some(EventDefinition::Error { code: Some(code) })
             }
         }
@@ -236,11 +223,11 @@ impl<'a> Event<'_, 'a> {
         check_definition(report, definition, &[]);
         match self.position {
             Position::EventSubProcessStart { .. } | Position::Boundary { .. } => {
-                let code = self.globals.caught_escalation(report, self.node, definition)?;
-                Some(EventDefinition::Escalation { code: code.map(Value::Static) })
+                let code = self.globals.caught_code(report, self.node, definition, &ESCALATION)?;
+                Some(EventDefinition::Escalation { code })
             }
             Position::Throw | Position::End => {
-                let code = self.globals.thrown_escalation(report, self.node, definition)?;
+                let code = self.globals.thrown_code(report, self.node, definition, &ESCALATION)?;
                 Some(EventDefinition::Escalation { code: Some(code) })
             }
             Position::Start | Position::SubProcessStart | Position::Catch => {
@@ -258,8 +245,8 @@ impl<'a> Event<'_, 'a> {
         }
         let name = definition.attribute("name").unwrap_or_default();
         if name.trim().is_empty() {
-            return self.refuse(
-                report,
+            return report.refused(
+                self.node,
                 "the link has no name; set the same name on its throw and catch events",
             );
         }
@@ -269,9 +256,7 @@ impl<'a> Event<'_, 'a> {
 
     fn compensation(&self, report: &mut Report, definition: Node<'a>) -> Option<EventDefinition> {
         check_definition(report, definition, &[]);
-        if definition.attribute("waitForCompletion").is_some()
-            && !is_true(definition, "waitForCompletion")
-        {
+        if !is_true_or_absent(definition, "waitForCompletion") {
             let reason =
                 "a compensation throw event always waits for completion; remove waitForCompletion";
             report.refuse(self.node, reason);
@@ -298,9 +283,7 @@ impl<'a> Event<'_, 'a> {
             return self.refuse_here(report, "a condition", instead);
         }
         let extensions = Extensions::read(report, definition, Host::Condition);
-        let mut conditions =
-            bpmn_children(definition).filter(|child| is_bpmn(*child, "condition")).map(text_of);
-        let text = conditions.next().unwrap_or_default();
+        let text = bpmn_child(definition, "condition").map(text_of).unwrap_or_default();
         let condition = expression(report, self.node, "the condition", &text)?;
         let filter = extensions.one(report, "conditionalFilter");
         let list = |name: &str| -> Vec<Arc<str>> {
@@ -312,7 +295,7 @@ impl<'a> Event<'_, 'a> {
         if let Some(event) = events.iter().find(|event| !matches!(&***event, "create" | "update")) {
             let event = shorten(event);
             let reason = format!("variableEvents has `{event}`; use `create`, `update` or both");
-            return self.refuse(report, &reason);
+            return report.refused(self.node, reason);
         }
         let on = |event: &str| events.is_empty() || events.iter().any(|one| **one == *event);
         Some(EventDefinition::Conditional(ConditionalEvent {
@@ -350,11 +333,6 @@ fn check_definition(report: &mut Report, definition: Node<'_>, known: &[&str]) {
             report.refuse(child, refused_child(name));
         }
     }
-}
-
-/// Whether an event has a message event definition.
-pub(crate) fn is_message_event(event: Node<'_>) -> bool {
-    bpmn_children(event).any(|child| is_bpmn(child, "messageEventDefinition"))
 }
 
 /// Reads a boundary event; the activity that it is attached to is in the same scope.
@@ -395,16 +373,14 @@ fn attached_activity<'a>(
                 "is attached to `{reference}` ({}), which is not an activity of the same scope; attach it to a task, sub-process or call activity",
                 construct_of(activity.node)
             );
-            report.refuse(event, reason);
-            None
+            report.refused(event, reason)
         }
         None => {
             let reason = format!(
                 "is attached to `{}`, which is not an element of this process; set attachedToRef to an activity",
                 shorten(reference)
             );
-            report.refuse(event, reason);
-            None
+            report.refused(event, reason)
         }
     }
 }
@@ -425,8 +401,7 @@ fn timer_event<'a>(
     let mut found = bpmn_children(definition).filter_map(|node| Some((kind_of(node)?, node)));
     let (Some((kind, node)), None) = (found.next(), found.next()) else {
         let reason = "a timer needs exactly one of timeDate, timeDuration and timeCycle";
-        report.refuse(event, reason);
-        return None;
+        return report.refused(event, reason);
     };
     let what = format!("the {}", node.tag_name().name());
     let value = required_value(report, event, &what, Some(&text_of(node)))?;
@@ -437,8 +412,8 @@ fn timer_event<'a>(
             TimerKind::Cycle => timer::Cycle::parse(text).map(|_| ()),
         };
         if let Err(error) = checked {
-            report.refuse(event, format!("{what} is not valid: {error}{}", braced_hint(text)));
-            return None;
+            return report
+                .refused(event, format!("{what} is not valid: {error}{}", braced_hint(text)));
         }
     }
     Some(TimerEvent { kind, value })

@@ -4,7 +4,7 @@ use skep_xml::Report;
 
 use crate::read::attributes;
 use crate::read::tag::Tag;
-use crate::xml::{BPMN, Node, ZEEBE, bpmn_children, construct_of, is_bpmn};
+use crate::xml::{BPMN, Node, ZEEBE, construct_of, extension_lists, zeebe_children};
 
 /// Where extension elements are found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,15 +35,12 @@ impl<'a> Extensions<'a> {
     /// and unknown attributes of the node.
     pub(crate) fn read(report: &mut Report, node: Node<'a>, host: Host) -> Extensions<'a> {
         attributes::check(report, node);
-        for child in node.children().filter(|child| child.tag_name().namespace() == Some(ZEEBE)) {
+        for child in zeebe_children(node) {
             report.refuse(child, "has to be inside bpmn:extensionElements; move it there");
         }
         let mut found = Vec::new();
 
-        let holders = bpmn_children(node).filter(|child| is_bpmn(*child, "extensionElements"));
-        let children = holders.flat_map(|holder| holder.children().filter(Node::is_element));
-        let children: Vec<Node<'a>> = children.collect();
-        for child in children {
+        for child in extension_lists(node).flat_map(|list| list.children()) {
             match child.tag_name().namespace() {
                 Some(ZEEBE) => match judge(host, child.tag_name().name()) {
                     Judgement::Supported(attributes) => {
@@ -105,95 +102,73 @@ enum Judgement {
 
 /// What to do with a Zeebe extension element on a host.
 fn judge(host: Host, name: &str) -> Judgement {
-    use Judgement::{Ignored, Misplaced, Refused, Supported};
-    let is_job = match host {
-        Host::ThrownMessage(_) => true,
-        Host::Element(tag) => matches!(
-            tag,
-            Tag::ServiceTask
-                | Tag::SendTask
-                | Tag::ScriptTask
-                | Tag::BusinessRuleTask
-                | Tag::AdHocSubProcess
-        ),
-        Host::MultiInstance | Host::Condition | Host::Message | Host::Other => false,
-    };
     let tag = match host {
         Host::Element(tag) | Host::ThrownMessage(tag) => Some(tag),
         Host::MultiInstance | Host::Condition | Host::Message | Host::Other => None,
     };
+    let is = |wanted: Tag| tag == Some(wanted);
+    let throws_message = matches!(host, Host::ThrownMessage(_));
+    let is_task = [Tag::ServiceTask, Tag::SendTask, Tag::ScriptTask, Tag::BusinessRuleTask]
+        .into_iter()
+        .any(is);
+    let is_job = throws_message || is_task || is(Tag::AdHocSubProcess);
+    let on = |is_its_host: bool, attributes: &'static [&'static str]| match is_its_host {
+        true => Judgement::Supported(attributes),
+        false => Judgement::Misplaced,
+    };
     match name {
-        "properties" => Ignored,
-        modeler if attributes::is_of_modeler(modeler) => Ignored,
-        "taskDefinition" if is_job => Supported(&["type", "retries"]),
-        "jobPriorityDefinition" if is_job || tag == Some(Tag::Process) => Supported(&["priority"]),
-        "taskHeaders" if is_job || tag == Some(Tag::UserTask) => Supported(&[]),
-        "ioMapping" if tag.is_some_and(allows_mappings) => Supported(&[]),
-        "script" if tag == Some(Tag::ScriptTask) => Supported(&["expression", "resultVariable"]),
-        "calledElement" if tag == Some(Tag::CallActivity) => Supported(&[
-            "processId",
-            "propagateAllChildVariables",
-            "propagateAllParentVariables",
-            "businessId",
-            "bindingType",
-            "versionTag",
-        ]),
-        "calledDecision" if tag == Some(Tag::BusinessRuleTask) => {
-            Supported(&["decisionId", "resultVariable", "bindingType", "versionTag"])
+        "properties" => Judgement::Ignored,
+        modeler if attributes::is_of_modeler(modeler) => Judgement::Ignored,
+        "taskDefinition" => on(is_job, &["type", "retries"]),
+        "jobPriorityDefinition" => on(is_job || is(Tag::Process), &["priority"]),
+        "taskHeaders" => on(is_job || is(Tag::UserTask), &[]),
+        "ioMapping" => on(tag.is_some_and(allows_mappings), &[]),
+        "script" => on(is(Tag::ScriptTask), &["expression", "resultVariable"]),
+        "calledElement" => on(
+            is(Tag::CallActivity),
+            &[
+                "processId",
+                "propagateAllChildVariables",
+                "propagateAllParentVariables",
+                "businessId",
+                "bindingType",
+                "versionTag",
+            ],
+        ),
+        "calledDecision" => on(
+            is(Tag::BusinessRuleTask),
+            &["decisionId", "resultVariable", "bindingType", "versionTag"],
+        ),
+        "assignmentDefinition" => {
+            on(is(Tag::UserTask), &["assignee", "candidateGroups", "candidateUsers"])
         }
-        "assignmentDefinition" if tag == Some(Tag::UserTask) => {
-            Supported(&["assignee", "candidateGroups", "candidateUsers"])
-        }
-        "taskSchedule" if tag == Some(Tag::UserTask) => Supported(&["dueDate", "followUpDate"]),
-        "formDefinition" if matches!(tag, Some(Tag::UserTask | Tag::StartEvent)) => {
-            Supported(&["formKey", "formId", "externalReference", "bindingType", "versionTag"])
-        }
-        "userTask" | "taskListeners" if tag == Some(Tag::UserTask) => Supported(&[]),
-        "priorityDefinition" if tag == Some(Tag::UserTask) => Supported(&["priority"]),
-        "executionListeners" if tag.is_some() => Supported(&[]),
-        "linkedResources" if tag == Some(Tag::ServiceTask) => Supported(&[]),
-        "adHoc" if tag == Some(Tag::AdHocSubProcess) => {
-            Supported(&["activeElementsCollection", "outputCollection", "outputElement"])
-        }
-        "loopCharacteristics" if host == Host::MultiInstance => {
-            Supported(&["inputCollection", "inputElement", "outputCollection", "outputElement"])
-        }
-        "conditionalFilter" if host == Host::Condition => {
-            Supported(&["variableNames", "variableEvents"])
-        }
-        "subscription" if host == Host::Message => Supported(&["correlationKey"]),
-        "versionTag" if tag == Some(Tag::Process) => Supported(&["value"]),
-        "userTaskForm" if tag == Some(Tag::Process) => Supported(&["id"]),
-        "agentDefinition" if matches!(tag, Some(Tag::ServiceTask | Tag::AdHocSubProcess)) => {
-            Supported(&["agentType"])
-        }
-        "publishMessage" if matches!(host, Host::ThrownMessage(_)) => Refused(
+        "taskSchedule" => on(is(Tag::UserTask), &["dueDate", "followUpDate"]),
+        "formDefinition" => on(
+            is(Tag::UserTask) || is(Tag::StartEvent),
+            &["formKey", "formId", "externalReference", "bindingType", "versionTag"],
+        ),
+        "userTask" | "taskListeners" => on(is(Tag::UserTask), &[]),
+        "priorityDefinition" => on(is(Tag::UserTask), &["priority"]),
+        "executionListeners" => on(tag.is_some(), &[]),
+        "linkedResources" => on(is(Tag::ServiceTask), &[]),
+        "adHoc" => on(
+            is(Tag::AdHocSubProcess),
+            &["activeElementsCollection", "outputCollection", "outputElement"],
+        ),
+        "loopCharacteristics" => on(
+            host == Host::MultiInstance,
+            &["inputCollection", "inputElement", "outputCollection", "outputElement"],
+        ),
+        "conditionalFilter" => on(host == Host::Condition, &["variableNames", "variableEvents"]),
+        "subscription" => on(host == Host::Message, &["correlationKey"]),
+        "versionTag" => on(is(Tag::Process), &["value"]),
+        "userTaskForm" => on(is(Tag::Process), &["id"]),
+        "agentDefinition" => on(is(Tag::ServiceTask) || is(Tag::AdHocSubProcess), &["agentType"]),
+        "publishMessage" if throws_message => Judgement::Refused(
             "publishing a message from a model is not supported; use zeebe:taskDefinition and a job worker that publishes it",
         ),
-        "agentDefinition"
-        | "publishMessage"
-        | "taskDefinition"
-        | "taskHeaders"
-        | "ioMapping"
-        | "script"
-        | "calledElement"
-        | "calledDecision"
-        | "assignmentDefinition"
-        | "taskSchedule"
-        | "formDefinition"
-        | "userTask"
-        | "taskListeners"
-        | "priorityDefinition"
-        | "jobPriorityDefinition"
-        | "executionListeners"
-        | "linkedResources"
-        | "adHoc"
-        | "loopCharacteristics"
-        | "conditionalFilter"
-        | "subscription"
-        | "versionTag"
-        | "userTaskForm" => Misplaced,
-        _ => Refused("this Zeebe extension is not known; remove it"),
+        "publishMessage" => Judgement::Misplaced,
+        _ => Judgement::Refused("this Zeebe extension is not known; remove it"),
     }
 }
 

@@ -3,7 +3,6 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use skep_feel::{Environment, Evaluation, Expression, NoVariables};
 use skep_xml::{Report, shorten};
@@ -15,17 +14,52 @@ use crate::read::scope::{find_by_reference, is_true};
 use crate::read::value::{expression, required_value, static_text, value};
 use crate::xml::{Node, bpmn_children};
 
-/// Messages, signals, errors and escalations of a file by their id.
+/// A kind of root element that events refer to.
+pub(crate) struct Kind {
+    /// The name of the element.
+    name: &'static str,
+    /// The attribute of an event that refers to it.
+    reference: &'static str,
+    /// Its attribute by which throw and catch events match.
+    key: &'static str,
+    /// The violation of an event that needs one and names none.
+    missing: &'static str,
+}
+
+const MESSAGE: Kind = Kind {
+    name: "message",
+    reference: "messageRef",
+    key: "name",
+    missing: "has to name a message; set messageRef to a bpmn:message",
+};
+const SIGNAL: Kind = Kind {
+    name: "signal",
+    reference: "signalRef",
+    key: "name",
+    missing: "has to name a signal; set signalRef to a bpmn:signal",
+};
+pub(crate) const ERROR: Kind = Kind {
+    name: "error",
+    reference: "errorRef",
+    key: "errorCode",
+    missing: "has to name an error; set errorRef to a bpmn:error with a code",
+};
+pub(crate) const ESCALATION: Kind = Kind {
+    name: "escalation",
+    reference: "escalationRef",
+    key: "escalationCode",
+    missing: "has to name an escalation; set escalationRef to a bpmn:escalation with a code",
+};
+
+/// Messages, signals, errors and escalations of a file.
 #[derive(Debug, Default)]
 pub(crate) struct Globals<'a> {
-    messages: BTreeMap<&'a str, Node<'a>>,
-    signals: BTreeMap<&'a str, Node<'a>>,
-    errors: BTreeMap<&'a str, Node<'a>>,
-    escalations: BTreeMap<&'a str, Node<'a>>,
+    /// By the name of the element, then by id.
+    nodes: BTreeMap<&'a str, BTreeMap<&'a str, Node<'a>>>,
     /// By where the message is in the file.
     read_messages: RefCell<BTreeMap<usize, Message>>,
     /// By where the error or escalation is in the file.
-    read_codes: RefCell<BTreeMap<usize, Code>>,
+    read_codes: RefCell<BTreeMap<usize, Optional<Value>>>,
 }
 
 /// A message that has been read. What is `None` was refused, unless said otherwise.
@@ -34,24 +68,15 @@ struct Message {
     name: Option<Value>,
     /// The name if a process can start with it.
     constant_name: Option<Value>,
-    correlation_key: CorrelationKey,
+    correlation_key: Optional<Expression>,
 }
 
+/// A correlation key or a code, which only some uses need.
 #[derive(Clone, Debug)]
-enum CorrelationKey {
-    /// There is no subscription, which some uses allow.
+enum Optional<T> {
     Absent,
     Refused,
-    Key(Expression),
-}
-
-/// The code of an error or escalation that has been read.
-#[derive(Clone, Debug)]
-enum Code {
-    /// Missing or empty.
-    Absent,
-    Refused,
-    Given(Value),
+    Given(T),
 }
 
 /// Which event uses a message or a signal.
@@ -70,17 +95,8 @@ impl<'a> Globals<'a> {
         for child in bpmn_children(definitions) {
             let id = child.attribute("id").unwrap_or_default();
             match child.tag_name().name() {
-                "message" => {
-                    globals.messages.entry(id).or_insert(child);
-                }
-                "signal" => {
-                    globals.signals.entry(id).or_insert(child);
-                }
-                "error" => {
-                    globals.errors.entry(id).or_insert(child);
-                }
-                "escalation" => {
-                    globals.escalations.entry(id).or_insert(child);
+                name @ ("message" | "signal" | "error" | "escalation") => {
+                    globals.nodes.entry(name).or_default().entry(id).or_insert(child);
                 }
                 "process"
                 | "collaboration"
@@ -131,6 +147,30 @@ impl<'a> Globals<'a> {
         globals
     }
 
+    fn find(&self, kind: &Kind, reference: &str) -> Option<Node<'a>> {
+        find_by_reference(self.nodes.get(kind.name)?, reference)
+    }
+
+    /// The element that `holder` has to refer to; `event` is named in the reasons.
+    fn resolve(
+        &self,
+        report: &mut Report,
+        event: Node<'a>,
+        holder: Node<'a>,
+        kind: &Kind,
+    ) -> Option<Node<'a>> {
+        let Kind { name, reference: attribute, .. } = kind;
+        let Some(reference) = holder.attribute(*attribute).filter(|it| !it.is_empty()) else {
+            return report.refused(event, kind.missing);
+        };
+        self.find(kind, reference).or_else(|| {
+            let reference = shorten(reference);
+            let reason =
+                format!("{attribute} names `{reference}`, which is not a bpmn:{name} of this file");
+            report.refused(event, reason)
+        })
+    }
+
     /// Reads the message that `holder` refers to; `event` is named in the reasons.
     pub(crate) fn message(
         &self,
@@ -139,19 +179,7 @@ impl<'a> Globals<'a> {
         holder: Node<'a>,
         used_by: MessageUse,
     ) -> Option<MessageEvent> {
-        let reference = holder.attribute("messageRef").unwrap_or_default();
-        if reference.is_empty() {
-            report.refuse(event, "has to name a message; set messageRef to a bpmn:message");
-            return None;
-        }
-        let Some(message) = find_by_reference(&self.messages, reference) else {
-            let reason = format!(
-                "messageRef names `{}`, which is not a bpmn:message of this file",
-                shorten(reference)
-            );
-            report.refuse(event, reason);
-            return None;
-        };
+        let message = self.resolve(report, event, holder, &MESSAGE)?;
         let Message { name, constant_name, correlation_key } =
             self.read_message(report, message, used_by);
         let name = match used_by {
@@ -159,17 +187,16 @@ impl<'a> Globals<'a> {
             MessageUse::Catch => name,
         };
         let correlation_key = match (correlation_key, used_by) {
-            (CorrelationKey::Key(key), _) => Some(key),
-            (CorrelationKey::Absent, MessageUse::ProcessStart) => None,
-            (CorrelationKey::Absent, MessageUse::Catch) => {
+            (Optional::Given(key), _) => Some(key),
+            (Optional::Absent, MessageUse::ProcessStart) => None,
+            (Optional::Absent, MessageUse::Catch) => {
                 let reason = format!(
                     "waits for the message `{}`, which has no correlation key; add a zeebe:subscription with a correlationKey to it",
                     shorten(message.attribute("name").unwrap_or_default())
                 );
-                report.refuse(event, reason);
-                return None;
+                return report.refused(event, reason);
             }
-            (CorrelationKey::Refused, _) => return None,
+            (Optional::Refused, _) => return None,
         };
         Some(MessageEvent { name: name?, correlation_key })
     }
@@ -182,19 +209,7 @@ impl<'a> Globals<'a> {
         definition: Node<'a>,
         used_by: MessageUse,
     ) -> Option<SignalEvent> {
-        let reference = definition.attribute("signalRef").unwrap_or_default();
-        if reference.is_empty() {
-            report.refuse(event, "has to name a signal; set signalRef to a bpmn:signal");
-            return None;
-        }
-        let Some(signal) = find_by_reference(&self.signals, reference) else {
-            let reason = format!(
-                "signalRef names `{}`, which is not a bpmn:signal of this file",
-                shorten(reference)
-            );
-            report.refuse(event, reason);
-            return None;
-        };
+        let signal = self.resolve(report, event, definition, &SIGNAL)?;
         Extensions::read(report, signal, Host::Other);
         let name = required_value(report, signal, "the signal name", signal.attribute("name"))?;
         let name = match (&name, used_by) {
@@ -214,11 +229,11 @@ impl<'a> Globals<'a> {
             let name =
                 required_value(report, message, "the message name", message.attribute("name"));
             let correlation_key = match extensions.one(report, "subscription") {
-                None => CorrelationKey::Absent,
+                None => Optional::Absent,
                 Some(subscription) => {
                     let key = subscription.attribute("correlationKey").unwrap_or_default();
                     expression(report, subscription, "the correlation key", key)
-                        .map_or(CorrelationKey::Refused, CorrelationKey::Key)
+                        .map_or(Optional::Refused, Optional::Given)
                 }
             };
             Message { name, constant_name: None, correlation_key }
@@ -226,8 +241,7 @@ impl<'a> Globals<'a> {
         if used_by == MessageUse::ProcessStart && read.constant_name.is_none() {
             read.constant_name = match &read.name {
                 Some(Value::Expression(name)) => constant_name(report, message, "message", name),
-                Some(Value::Static(name)) => Some(Value::Static(Arc::clone(name))),
-                None => None,
+                name => name.clone(),
             };
             // A name that is not constant is refused once, and not evaluated again.
             if read.constant_name.is_none() {
@@ -239,150 +253,72 @@ impl<'a> Globals<'a> {
 
     /// The name of the message or signal that `holder` refers to as it stands in the file, and which it is.
     pub(crate) fn awaited_name(&self, holder: Node<'a>) -> Option<(&'static str, &'a str)> {
-        let (kind, node) = match (holder.attribute("messageRef"), holder.attribute("signalRef")) {
-            (Some(reference), _) => ("message", find_by_reference(&self.messages, reference)?),
-            (None, Some(reference)) => ("signal", find_by_reference(&self.signals, reference)?),
-            (None, None) => return None,
-        };
-        Some((kind, node.attribute("name")?))
+        let kind = [MESSAGE, SIGNAL].into_iter().find(|it| holder.has_attribute(it.reference))?;
+        let node = self.find(&kind, holder.attribute(kind.reference)?)?;
+        Some((kind.name, node.attribute(kind.key)?))
     }
 
-    /// Code of an error that is caught; `None` inside catches every code.
-    pub(crate) fn caught_error(
+    /// The code of an error or escalation that is caught; `None` inside catches every code.
+    pub(crate) fn caught_code(
         &self,
         report: &mut Report,
         event: Node<'a>,
         definition: Node<'a>,
-    ) -> Option<Option<Arc<str>>> {
-        self.caught(report, event, definition, &self.errors, &ERROR)
-    }
-
-    /// Code of an error that is thrown.
-    pub(crate) fn thrown_error(
-        &self,
-        report: &mut Report,
-        event: Node<'a>,
-        definition: Node<'a>,
-    ) -> Option<Value> {
-        self.thrown(report, event, definition, &self.errors, &ERROR)
-    }
-
-    /// Code of an escalation that is caught; `None` inside catches every code.
-    pub(crate) fn caught_escalation(
-        &self,
-        report: &mut Report,
-        event: Node<'a>,
-        definition: Node<'a>,
-    ) -> Option<Option<Arc<str>>> {
-        self.caught(report, event, definition, &self.escalations, &ESCALATION)
-    }
-
-    /// Code of an escalation that is thrown.
-    pub(crate) fn thrown_escalation(
-        &self,
-        report: &mut Report,
-        event: Node<'a>,
-        definition: Node<'a>,
-    ) -> Option<Value> {
-        self.thrown(report, event, definition, &self.escalations, &ESCALATION)
-    }
-
-    fn caught(
-        &self,
-        report: &mut Report,
-        event: Node<'a>,
-        definition: Node<'a>,
-        nodes: &BTreeMap<&'a str, Node<'a>>,
-        kind: &Thrown,
-    ) -> Option<Option<Arc<str>>> {
-        let reference = definition.attribute(kind.reference).filter(|text| !text.is_empty());
-        let Some(reference) = reference else { return Some(None) };
-        let (node, code) = self.code(report, event, reference, nodes, kind)?;
-        match code {
-            Code::Absent => Some(None),
-            Code::Given(Value::Static(code)) => Some(Some(code)),
-            Code::Given(Value::Expression(_)) => {
+        kind: &Kind,
+    ) -> Option<Option<Value>> {
+        if definition.attribute(kind.reference).is_none_or(str::is_empty) {
+            return Some(None);
+        }
+        let node = self.resolve(report, event, definition, kind)?;
+        match self.read_code(report, node, kind) {
+            Optional::Absent => Some(None),
+            Optional::Given(Value::Expression(_)) => {
                 let reason = format!(
                     "catches an {} whose code is the expression `{}`; only static codes can be caught",
                     kind.name,
-                    shorten(node.attribute(kind.code).unwrap_or_default())
+                    shorten(node.attribute(kind.key).unwrap_or_default())
                 );
-                report.refuse(event, reason);
-                None
+                report.refused(event, reason)
             }
-            Code::Refused => None,
+            Optional::Given(code) => Some(Some(code)),
+            Optional::Refused => None,
         }
     }
 
-    fn thrown(
+    /// The code of an error or escalation that is thrown.
+    pub(crate) fn thrown_code(
         &self,
         report: &mut Report,
         event: Node<'a>,
         definition: Node<'a>,
-        nodes: &BTreeMap<&'a str, Node<'a>>,
-        kind: &Thrown,
+        kind: &Kind,
     ) -> Option<Value> {
-        let Thrown { name, reference: attribute, .. } = kind;
-        let reference = definition.attribute(*attribute).filter(|text| !text.is_empty());
-        let Some(reference) = reference else {
-            let reason =
-                format!("has to name an {name}; set {attribute} to a bpmn:{name} with a code");
-            report.refuse(event, reason);
-            return None;
-        };
-        let (node, code) = self.code(report, event, reference, nodes, kind)?;
-        match code {
-            Code::Given(code) => Some(code),
-            Code::Absent => {
+        let node = self.resolve(report, event, definition, kind)?;
+        match self.read_code(report, node, kind) {
+            Optional::Given(code) => Some(code),
+            Optional::Absent => {
+                let name = kind.name;
                 let reason = format!("the {name} code is missing or empty, but is thrown; set it");
-                report.refuse(node, reason);
-                None
+                report.refused(node, reason)
             }
-            Code::Refused => None,
+            Optional::Refused => None,
         }
     }
 
-    /// Finds an error or escalation and reads its code, or remembers it.
-    fn code(
-        &self,
-        report: &mut Report,
-        event: Node<'a>,
-        reference: &str,
-        nodes: &BTreeMap<&'a str, Node<'a>>,
-        kind: &Thrown,
-    ) -> Option<(Node<'a>, Code)> {
-        let Thrown { name, reference: attribute, code } = kind;
-        let Some(node) = find_by_reference(nodes, reference) else {
-            let reason = format!(
-                "{attribute} names `{}`, which is not a bpmn:{name} of this file",
-                shorten(reference)
-            );
-            report.refuse(event, reason);
-            return None;
-        };
+    /// Reads the code of an error or escalation, or remembers it.
+    fn read_code(&self, report: &mut Report, node: Node<'a>, kind: &Kind) -> Optional<Value> {
         let mut read_codes = self.read_codes.borrow_mut();
         let code = read_codes.entry(node.range().start).or_insert_with(|| {
             Extensions::read(report, node, Host::Other);
-            match node.attribute(*code) {
-                None | Some("") => Code::Absent,
-                Some(text) => value(report, node, &format!("the {name} code"), text)
-                    .map_or(Code::Refused, Code::Given),
+            match node.attribute(kind.key) {
+                None | Some("") => Optional::Absent,
+                Some(text) => value(report, node, &format!("the {} code", kind.name), text)
+                    .map_or(Optional::Refused, Optional::Given),
             }
         });
-        Some((node, code.clone()))
+        code.clone()
     }
 }
-
-/// What errors and escalations are called, and the attributes that tell of them.
-struct Thrown {
-    name: &'static str,
-    reference: &'static str,
-    code: &'static str,
-}
-
-const ERROR: Thrown = Thrown { name: "error", reference: "errorRef", code: "errorCode" };
-const ESCALATION: Thrown =
-    Thrown { name: "escalation", reference: "escalationRef", code: "escalationCode" };
 
 /// A start event of a process is subscribed when nothing runs yet: its message name is evaluated
 /// once, at deployment, without variables (rule 12).
@@ -402,8 +338,7 @@ fn constant_name(
             let reason = format!(
                 "the name of a {kind} that starts a process has to be a string without variables; write it as static text"
             );
-            report.refuse(node, reason);
-            None
+            report.refused(node, reason)
         }
     }
 }

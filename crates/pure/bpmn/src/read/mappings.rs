@@ -58,10 +58,7 @@ fn source(report: &mut Report, mapping: Node<'_>, is_input: bool) -> Option<Valu
     let is_empty = text.trim().is_empty() || expression_text(text) == Some("");
     match is_empty {
         true if is_input => Expression::parse("null").ok().map(Value::Expression),
-        true => {
-            report.refuse(mapping, "the source is missing or empty; set it");
-            None
-        }
+        true => report.refused(mapping, "the source is missing or empty; set it"),
         false => content(report, mapping, "the source", text),
     }
 }

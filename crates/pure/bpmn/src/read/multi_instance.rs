@@ -10,22 +10,19 @@ use crate::read::extensions::{Extensions, Host};
 use crate::read::scope::is_true;
 use crate::read::tag::{Tag, refused_child};
 use crate::read::value::{expression, expression_text, variable_path};
-use crate::xml::{Node, bpmn_children, is_bpmn, text_of};
+use crate::xml::{Node, bpmn_child, text_of};
 
 /// Reads the marker of an activity, if it has one.
 pub(crate) fn read(report: &mut Report, node: Node<'_>, tag: Tag) -> Option<Box<MultiInstance>> {
-    let marker =
-        bpmn_children(node).find(|child| is_bpmn(*child, "multiInstanceLoopCharacteristics"))?;
+    let marker = bpmn_child(node, "multiInstanceLoopCharacteristics")?;
     if !tag.is_activity() {
-        report.refuse(marker, refused_child("multiInstanceLoopCharacteristics"));
-        return None;
+        return report.refused(marker, refused_child("multiInstanceLoopCharacteristics"));
     }
     let extensions = Extensions::read(report, marker, Host::MultiInstance);
     let Some(characteristics) = extensions.one(report, "loopCharacteristics") else {
         let reason = "needs an input collection; add a zeebe:loopCharacteristics with an \
                       inputCollection to its extension elements";
-        report.refuse(marker, reason);
-        return None;
+        return report.refused(marker, reason);
     };
     let text = |name: &str| characteristics.attribute(name).unwrap_or_default();
     let input_collection =
@@ -86,8 +83,7 @@ pub(crate) fn collected(report: &mut Report, holder: Node<'_>) -> Option<Option<
             let reason = format!(
                 "outputCollection and outputElement need each other; set {missing} or remove both"
             );
-            report.refuse(holder, reason);
-            None
+            report.refused(holder, reason)
         }
     }
 }
@@ -97,7 +93,7 @@ pub(crate) fn completion_condition(
     report: &mut Report,
     holder: Node<'_>,
 ) -> Option<Option<Expression>> {
-    let node = bpmn_children(holder).find(|child| is_bpmn(*child, "completionCondition"));
+    let node = bpmn_child(holder, "completionCondition");
     let Some(node) = node.filter(|node| !text_of(*node).trim().is_empty()) else {
         return Some(None);
     };

@@ -4,7 +4,7 @@ use crate::model::{ElementKind, EventDefinition, Listening, NewerConstruct};
 use crate::read::draft::{ElementDraft, ProcessDraft};
 use crate::read::scope::find_by_reference;
 use crate::read::value::expression_text;
-use crate::xml::{bpmn_children, is_bpmn};
+use crate::xml::extension_lists;
 
 /// The first construct of a valid process that needs the highest feature level.
 pub(crate) fn find(draft: &ProcessDraft<'_>) -> Option<NewerConstruct> {
@@ -31,11 +31,11 @@ fn of_level_4(draft: &ProcessDraft<'_>, element: &ElementDraft<'_>) -> Option<&'
 }
 
 fn of_level_3(element: &ElementDraft<'_>) -> Option<&'static str> {
-    let holders = bpmn_children(element.node).filter(|it| is_bpmn(*it, "extensionElements"));
-    let has_tag_expression = holders.flat_map(|it| it.descendants()).any(|it| {
-        it.attribute("bindingType") == Some("versionTag")
-            && it.attribute("versionTag").and_then(expression_text).is_some()
-    });
+    let has_tag_expression =
+        extension_lists(element.node).flat_map(|it| it.descendants()).any(|it| {
+            it.attribute("bindingType") == Some("versionTag")
+                && it.attribute("versionTag").and_then(expression_text).is_some()
+        });
     let has_business_id = matches!(&element.kind, Some(ElementKind::CallActivity(call)) if call.business_id.is_some());
     let constructs = [
         (element.inputs.iter().any(|it| !it.secrets.is_empty()), "a secret reference"),

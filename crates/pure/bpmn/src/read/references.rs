@@ -1,15 +1,13 @@
 //! What refers to something else that is deployed: call activities and business rule tasks.
 
-use std::sync::Arc;
-
 use skep_feel::Expression;
 use skep_xml::{Report, shorten};
 
 use crate::limits::BUSINESS_ID_CHARS_MAX;
 use crate::model::{Binding, CallActivity, CalledDecision, ElementKind, Value};
 use crate::read::extensions::Extensions;
-use crate::read::tasks::job_task;
-use crate::read::value::{expression_text, required_value, static_text, value, variable_path};
+use crate::read::tasks::{is_job, job_task, result_variable};
+use crate::read::value::{expression_text, required_value, static_text, value};
 use crate::xml::Node;
 
 /// Reads a business rule task: a decision or a job, not both (rule 17).
@@ -18,42 +16,15 @@ pub(crate) fn business_rule_task<'a>(
     node: Node<'a>,
     extensions: &Extensions<'a>,
 ) -> Option<ElementKind> {
-    let (has_decision, has_job) =
-        (extensions.has("calledDecision"), extensions.has("taskDefinition"));
-    match (has_decision, has_job) {
-        (true, true) => {
-            let reason = "has both zeebe:calledDecision and zeebe:taskDefinition; keep one";
-            report.refuse(node, reason);
-            None
-        }
-        (false, false) => {
-            let reason = "needs an implementation; add zeebe:calledDecision with a decisionId, or zeebe:taskDefinition for a job worker";
-            report.refuse(node, reason);
-            None
-        }
-        (false, true) => job_task(report, node, extensions).map(ElementKind::BusinessRuleTaskJob),
-        (true, false) => {
-            if extensions.has("taskHeaders") {
-                report.warn(node, "task headers have no meaning without a job");
-            }
-            let called = extensions.one(report, "calledDecision")?;
-            called_decision(report, called).map(ElementKind::BusinessRuleTaskDecision)
-        }
+    if is_job(report, node, extensions, "calledDecision", "a decisionId")? {
+        return job_task(report, node, extensions).map(ElementKind::BusinessRuleTaskJob);
     }
-}
-
-fn called_decision(report: &mut Report, called: Node<'_>) -> Option<CalledDecision> {
-    let id = called.attribute("decisionId");
-    let decision_id = required_value(report, called, "the decisionId", id);
-    let result = called.attribute("resultVariable").unwrap_or_default();
-    let path = variable_path(report, called, "the result variable", result);
-    let binding = binding(report, called);
-    path?;
-    Some(CalledDecision {
-        decision_id: decision_id?,
-        result_variable: Arc::from(result),
-        binding: binding?,
-    })
+    let called = extensions.one(report, "calledDecision")?;
+    let id = required_value(report, called, "the decisionId", called.attribute("decisionId"));
+    let result = result_variable(report, called);
+    let binding = binding(report, called)?;
+    let decision = CalledDecision { decision_id: id?, result_variable: result?, binding };
+    Some(ElementKind::BusinessRuleTaskDecision(decision))
 }
 
 /// Reads a call activity.
@@ -64,13 +35,11 @@ pub(crate) fn call_activity<'a>(
 ) -> Option<ElementKind> {
     let Some(called) = extensions.one(report, "calledElement") else {
         let reason = "needs a process to call; add a zeebe:calledElement with a processId to its extension elements";
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     };
     let process_id = required_value(report, called, "the processId", called.attribute("processId"));
-    let propagate_all_child_variables = boolean(report, called, "propagateAllChildVariables", true);
-    let propagate_all_parent_variables =
-        boolean(report, called, "propagateAllParentVariables", true);
+    let propagate_all_child_variables = boolean(report, called, "propagateAllChildVariables");
+    let propagate_all_parent_variables = boolean(report, called, "propagateAllParentVariables");
     let binding = binding(report, called);
     let business_id = business_id(report, called);
     Some(ElementKind::CallActivity(CallActivity {
@@ -92,15 +61,14 @@ fn business_id(report: &mut Report, called: Node<'_>) -> Option<Value> {
     Some(value)
 }
 
-fn boolean(report: &mut Report, node: Node<'_>, attribute: &str, default: bool) -> Option<bool> {
+/// Reads a boolean whose default is true.
+fn boolean(report: &mut Report, node: Node<'_>, attribute: &str) -> Option<bool> {
     match node.attribute(attribute).map(str::trim) {
-        None => Some(default),
-        Some("true" | "1") => Some(true),
+        None | Some("true" | "1") => Some(true),
         Some("false" | "0") => Some(false),
         Some(other) => {
             let reason = format!("`{attribute}` is `{}`; set `true` or `false`", shorten(other));
-            report.refuse(node, reason);
-            None
+            report.refused(node, reason)
         }
     }
 }
@@ -119,8 +87,7 @@ pub(crate) fn binding(report: &mut Report, node: Node<'_>) -> Option<Binding> {
         }
         ("versionTag", None) => {
             let reason = "bindingType `versionTag` needs a tag; set versionTag";
-            report.refuse(node, reason);
-            None
+            report.refused(node, reason)
         }
         ("latest" | "deployment", tag) => {
             if tag.is_some() {
@@ -134,8 +101,7 @@ pub(crate) fn binding(report: &mut Report, node: Node<'_>) -> Option<Binding> {
                 "bindingType `{}` is not known; use `latest`, `deployment` or `versionTag`",
                 shorten(other)
             );
-            report.refuse(node, reason);
-            None
+            report.refused(node, reason)
         }
     }
 }

@@ -8,20 +8,22 @@ use crate::read::draft::{ElementDraft, ProcessDraft};
 use crate::read::globals::Globals;
 use crate::read::scope::is_true;
 use crate::read::tag::Tag;
-use crate::xml::{Node, bpmn_children, is_bpmn};
+use crate::xml::{Node, bpmn_children, has_child, is_bpmn};
 
 mod events;
 mod loops;
 
 /// Checks a process whose elements have been read. An element that could not be read has its reason
 /// already; rules that need its kind leave it out.
-pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut ProcessDraft<'a>) {
-    for index in draft.indexes() {
-        let Some(element) = draft.element(index) else { continue };
+pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &ProcessDraft<'a>) {
+    for element in &draft.elements {
         match element.tag {
             Tag::Process => {
                 check_process_starts(report, draft, element);
-                check_process_start_names(report, globals, draft, element);
+                // Rule 12: a message or signal starts a process at one place.
+                let starts = start_events(draft, element).map(|start| start.node);
+                let place = "of another start event of this process";
+                refuse_repeated_names(report, globals, starts, place);
                 events::check_start_conditions(report, draft, element);
             }
             Tag::SubProcess => check_sub_process_start(report, draft, element),
@@ -31,7 +33,7 @@ pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut 
             Tag::BoundaryEvent => {
                 refuse_incoming(report, element, "a boundary event");
 
-                if has_definition(element.node, "compensateEventDefinition") {
+                if has_child(element.node, "compensateEventDefinition") {
                     refuse_outgoing(report, element, "a compensation boundary event");
                 }
             }
@@ -78,19 +80,13 @@ fn refuse_outgoing(report: &mut Report, element: &ElementDraft<'_>, what: &str) 
     }
 }
 
-fn has_definition(event: Node<'_>, name: &str) -> bool {
-    bpmn_children(event).any(|child| is_bpmn(child, name))
-}
-
 /// Rule 24: something to do, and no order of its own.
 fn check_ad_hoc(report: &mut Report, draft: &ProcessDraft<'_>, ad_hoc: &ElementDraft<'_>) {
-    let children: Vec<_> = draft.select(&ad_hoc.children).map(|(_, child)| child).collect();
-    if !children.iter().any(|child| child.tag.is_activity() || child.tag == Tag::Unsupported) {
+    let children = || draft.select(&ad_hoc.children);
+    if !children().any(|child| child.tag.is_activity() || child.tag == Tag::Unsupported) {
         report.refuse(ad_hoc.node, "an ad-hoc sub-process needs at least one activity inside");
     }
-    let is_start_or_end =
-        |child: &&&ElementDraft<'_>| matches!(child.tag, Tag::StartEvent | Tag::EndEvent);
-    if let Some(event) = children.iter().find(is_start_or_end) {
+    if let Some(event) = children().find(|it| matches!(it.tag, Tag::StartEvent | Tag::EndEvent)) {
         let reason = "an ad-hoc sub-process has no start and end events; remove it";
         report.refuse(event.node, reason);
     }
@@ -100,8 +96,7 @@ fn start_events<'d, 'a>(
     draft: &'d ProcessDraft<'a>,
     scope: &'d ElementDraft<'a>,
 ) -> impl Iterator<Item = &'d ElementDraft<'a>> {
-    let children = draft.select(&scope.children).map(|(_, child)| child);
-    children.filter(|child| child.tag == Tag::StartEvent)
+    draft.select(&scope.children).filter(|child| child.tag == Tag::StartEvent)
 }
 
 /// Whether this is a refused element that stands where a start event would.
@@ -115,7 +110,7 @@ fn has_trigger(event: Node<'_>) -> bool {
 
 /// Rule 3: at least one start event, at most one without a trigger.
 fn check_process_starts(report: &mut Report, draft: &ProcessDraft<'_>, process: &ElementDraft<'_>) {
-    let starts_refused = draft.select(&process.children).any(|(_, child)| might_start(child));
+    let starts_refused = draft.select(&process.children).any(might_start);
     if start_events(draft, process).next().is_none() && !starts_refused {
         report.refuse(process.node, "the process has no start event; add one");
     }
@@ -126,17 +121,6 @@ fn check_process_starts(report: &mut Report, draft: &ProcessDraft<'_>, process: 
     }
 }
 
-/// Rule 12: a message or signal starts a process at one place.
-fn check_process_start_names<'a>(
-    report: &mut Report,
-    globals: &Globals<'a>,
-    draft: &ProcessDraft<'a>,
-    process: &ElementDraft<'a>,
-) {
-    let starts = start_events(draft, process).map(|start| start.node);
-    refuse_repeated_names(report, globals, starts, "of another start event of this process");
-}
-
 /// Rule 4: exactly one start event, without a trigger.
 fn check_sub_process_start(
     report: &mut Report,
@@ -144,7 +128,7 @@ fn check_sub_process_start(
     sub_process: &ElementDraft<'_>,
 ) {
     let starts = start_events(draft, sub_process).count();
-    let starts_refused = draft.select(&sub_process.children).any(|(_, child)| might_start(child));
+    let starts_refused = draft.select(&sub_process.children).any(might_start);
     if starts != 1 && !starts_refused {
         let reason = format!(
             "a sub-process needs exactly one start event without a trigger, this has {starts}"
@@ -209,7 +193,7 @@ fn warn_of_unreached(report: &mut Report, draft: &ProcessDraft<'_>) {
         let around = element.scope.and_then(|scope| draft.element(scope));
         let is_chosen = around.is_some_and(|scope| scope.tag == Tag::AdHocSubProcess);
         let is_called = is_true(element.node, "isForCompensation")
-            || has_definition(element.node, "linkEventDefinition");
+            || has_child(element.node, "linkEventDefinition");
         if !starts_itself && !is_chosen && !is_called {
             report.warn(
                 element.node,
@@ -231,7 +215,7 @@ fn check_event_based_gateway<'a>(
         report.refuse(gateway.node, reason);
     }
     let targets = draft.targets_of(gateway);
-    for (_, target) in draft.select(&targets) {
+    for target in draft.select(&targets) {
         match target.tag {
             Tag::IntermediateCatchEvent if target.incoming.len() > 1 => {
                 let reason = format!(
@@ -241,7 +225,7 @@ fn check_event_based_gateway<'a>(
                 );
                 report.refuse(target.node, reason);
             }
-            Tag::IntermediateCatchEvent if !has_definition(target.node, "linkEventDefinition") => {}
+            Tag::IntermediateCatchEvent if !has_child(target.node, "linkEventDefinition") => {}
             Tag::Unsupported => {}
             _ => {
                 let reason = format!(
@@ -253,7 +237,7 @@ fn check_event_based_gateway<'a>(
             }
         }
     }
-    let events = draft.select(&targets).map(|(_, target)| target.node);
+    let events = draft.select(&targets).map(|target| target.node);
     let place = format!("of another event after the event-based gateway `{}`", gateway.id);
     refuse_repeated_names(report, globals, events, &place);
 }
@@ -265,15 +249,13 @@ fn check_boundary_events<'a>(
     draft: &ProcessDraft<'a>,
     activity: &ElementDraft<'a>,
 ) {
-    let events: Vec<_> = draft.select(&activity.boundary_events).map(|(_, event)| event).collect();
+    let events = || draft.select(&activity.boundary_events);
     let own_message = (activity.tag == Tag::ReceiveTask).then_some(activity.node);
-    let waiting = own_message.into_iter().chain(events.iter().map(|event| event.node));
+    let waiting = own_message.into_iter().chain(events().map(|event| event.node));
     let place = format!("of `{}` or of another boundary event of it", activity.id);
     refuse_repeated_names(report, globals, waiting, &place);
 
-    let compensates =
-        |event: &&&ElementDraft<'_>| has_definition(event.node, "compensateEventDefinition");
-    for event in events.iter().filter(compensates).skip(1) {
+    for event in events().filter(|it| has_child(it.node, "compensateEventDefinition")).skip(1) {
         let reason = format!(
             "`{}` has another compensation boundary event; keep one, with a sub-process as its handler for several steps",
             activity.id
@@ -281,14 +263,14 @@ fn check_boundary_events<'a>(
         report.refuse_deployment(event.node, reason);
     }
 
-    let catching = draft.select(&activity.boundary_events).filter_map(|(_, event)| {
+    let catching = events().filter_map(|event| {
         let Some(ElementKind::BoundaryEvent(boundary)) = &event.kind else { return None };
         Some((event.node, &boundary.definition))
     });
     let place = format!("another boundary event of `{}`", activity.id);
     events::refuse_repeated_codes(report, catching, &place);
-    for (_, event) in draft.select(&activity.boundary_events) {
-        let escalates = has_definition(event.node, "escalationEventDefinition");
+    for event in events() {
+        let escalates = has_child(event.node, "escalationEventDefinition");
         let has_inside =
             matches!(activity.tag, Tag::SubProcess | Tag::AdHocSubProcess | Tag::CallActivity);
         if escalates && !has_inside {

@@ -15,16 +15,8 @@ use crate::xml::{Node, bpmn_children, construct_of, is_bpmn, text_of};
 /// Finds everything in a process and connects it.
 pub(crate) fn read<'a>(report: &mut Report, process: Node<'a>) -> ProcessDraft<'a> {
     let root = ElementDraft::new(process, Tag::Process, None);
-    let mut draft = ProcessDraft {
-        elements: Vec::new(),
-        flows: Vec::new(),
-        elements_by_id: std::iter::once((root.id, ElementIndex::PROCESS)).collect(),
-        flows_by_id: BTreeMap::new(),
-        version_tag: None,
-        start_form: None,
-        job_priority: None,
-        associations: BTreeMap::new(),
-    };
+    let mut draft = ProcessDraft::default();
+    draft.elements_by_id.insert(root.id, ElementIndex::PROCESS);
     draft.elements.push(root);
     walk(report, &mut draft, ElementIndex::PROCESS, process);
     connect(report, &mut draft);
@@ -225,8 +217,8 @@ fn resolve(
 ) -> Option<ElementIndex> {
     let reference = flow.attribute(attribute).unwrap_or_default();
     if reference.is_empty() {
-        report.refuse(flow, format!("`{attribute}` is missing; connect the sequence flow"));
-        return None;
+        return report
+            .refused(flow, format!("`{attribute}` is missing; connect the sequence flow"));
     }
     let found = draft.elements_by_id.get(reference).copied();
     let Some(index) = found.filter(|index| *index != ElementIndex::PROCESS) else {
@@ -234,15 +226,13 @@ fn resolve(
             "`{attribute}` names `{}`, which is not a flow node of this process; connect the sequence flow",
             shorten(reference)
         );
-        report.refuse(flow, reason);
-        return None;
+        return report.refused(flow, reason);
     };
     if draft.element(index).and_then(|element| element.scope) != Some(scope) {
         let reason = format!(
             "`{attribute}` names `{reference}`, which is in another sub-process; a sequence flow cannot leave its scope"
         );
-        report.refuse(flow, reason);
-        return None;
+        return report.refused(flow, reason);
     }
     Some(index)
 }
@@ -339,4 +329,9 @@ pub(crate) fn find_by_reference<T: Copy>(map: &BTreeMap<&str, T>, reference: &st
 /// Whether a boolean attribute of XML is true.
 pub(crate) fn is_true(node: Node<'_>, attribute: &str) -> bool {
     node.attribute(attribute).is_some_and(|value| matches!(value.trim(), "true" | "1"))
+}
+
+/// As [`is_true`] for an attribute whose default is true.
+pub(crate) fn is_true_or_absent(node: Node<'_>, attribute: &str) -> bool {
+    !node.has_attribute(attribute) || is_true(node, attribute)
 }

@@ -15,7 +15,7 @@ use crate::read::scope::is_true;
 use crate::read::value::{
     bounded_text, braced_hint, expression, required_value, static_text, value, variable_path,
 };
-use crate::xml::{Node, bpmn_children, is_bpmn, text_of, zeebe_children};
+use crate::xml::{Node, bpmn_child, text_of, zeebe_children};
 
 /// Start of the header keys that the engine itself writes (rule 25).
 const RESERVED_HEADERS: &str = "io.camunda.zeebe:";
@@ -31,8 +31,7 @@ pub(crate) fn job_task<'a>(
     let Some(definition) = extensions.one(report, "taskDefinition") else {
         let reason =
             "needs a job type; add a zeebe:taskDefinition with a type to its extension elements";
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     };
     let priority = job_priority(report, extensions);
     Some(JobTask { priority, ..job_of(report, definition, headers, linked_resources)? })
@@ -50,8 +49,7 @@ pub(crate) fn agent(report: &mut Report, extensions: &Extensions<'_>) -> Option<
                 "the agentType `{}` is not known; use `aiAgentSubProcess`, `aiAgentTask` or `external`",
                 shorten(other)
             );
-            report.refuse(definition, reason);
-            None
+            report.refused(definition, reason)
         }
     }
 }
@@ -68,8 +66,7 @@ pub(crate) fn job_priority(report: &mut Report, extensions: &Extensions<'_>) -> 
             i32::MIN,
             i32::MAX
         );
-        report.refuse(definition, reason);
-        return None;
+        return report.refused(definition, reason);
     }
     Some(value)
 }
@@ -121,22 +118,17 @@ fn linked_resources(report: &mut Report, extensions: &Extensions<'_>) -> Vec<Lin
 
 fn retries(report: &mut Report, definition: Node<'_>, text: &str) -> Option<Value> {
     let value = value(report, definition, "the number of retries", text)?;
-    if let Value::Static(text) = &value
-        && text.trim().parse::<i32>().is_ok_and(|retries| retries >= 0)
-    {
+    let Value::Static(text) = &value else { return Some(value) };
+    if text.trim().parse::<i32>().is_ok_and(|retries| retries >= 0) {
         return Some(Value::Static(Arc::from(text.trim())));
     }
-    if let Value::Static(text) = &value {
-        let reason = format!(
-            "the number of retries `{}` is not an integer from 0 to {}{}",
-            shorten(text),
-            i32::MAX,
-            braced_hint(text)
-        );
-        report.refuse(definition, reason);
-        return None;
-    }
-    Some(value)
+    let reason = format!(
+        "the number of retries `{}` is not an integer from 0 to {}{}",
+        shorten(text),
+        i32::MAX,
+        braced_hint(text)
+    );
+    report.refused(definition, reason)
 }
 
 /// Static headers, in document order.
@@ -200,43 +192,54 @@ pub(crate) fn script_task<'a>(
     node: Node<'a>,
     extensions: &Extensions<'a>,
 ) -> Option<ElementKind> {
-    let body = bpmn_children(node).find(|child| is_bpmn(*child, "script"));
+    let body = bpmn_child(node, "script");
     if body.is_some_and(|body| !text_of(body).is_empty()) {
         report.warn(
             node,
             "the bpmn:script is not run; zeebe:script or the job worker of its type decides",
         );
     }
-    let (has_script, has_job) = (extensions.has("script"), extensions.has("taskDefinition"));
-    match (has_script, has_job) {
-        (true, true) => {
-            let reason = "has both zeebe:script and zeebe:taskDefinition; keep one";
-            report.refuse(node, reason);
-            None
-        }
-        (false, false) => {
-            let reason = "needs an implementation; add zeebe:script with a FEEL expression, or zeebe:taskDefinition for a job worker";
-            report.refuse(node, reason);
-            None
-        }
-        (false, true) => job_task(report, node, extensions).map(ElementKind::ScriptTaskJob),
-        (true, false) => {
-            if extensions.has("taskHeaders") {
-                report.warn(node, "task headers have no meaning without a job");
-            }
-            let script = extensions.one(report, "script")?;
-            let text = script.attribute("expression").unwrap_or_default();
-            let expression = expression(report, script, "the script expression", text);
-            let result = script.attribute("resultVariable").unwrap_or_default();
-            let path = variable_path(report, script, "the result variable", result);
-            path?;
-            let (expression, result_variable) = (expression?, Arc::from(result));
-            Some(ElementKind::ScriptTaskExpression(ScriptExpression {
-                expression,
-                result_variable,
-            }))
-        }
+    if is_job(report, node, extensions, "script", "a FEEL expression")? {
+        return job_task(report, node, extensions).map(ElementKind::ScriptTaskJob);
     }
+    let script = extensions.one(report, "script")?;
+    let text = script.attribute("expression").unwrap_or_default();
+    let expression = expression(report, script, "the script expression", text);
+    let result_variable = result_variable(report, script)?;
+    Some(ElementKind::ScriptTaskExpression(ScriptExpression {
+        expression: expression?,
+        result_variable,
+    }))
+}
+
+/// Whether a job implements a task, and not the extension `other`, which needs `content`. It has exactly one of them.
+pub(crate) fn is_job(
+    report: &mut Report,
+    node: Node<'_>,
+    extensions: &Extensions<'_>,
+    other: &str,
+    content: &str,
+) -> Option<bool> {
+    let has_job = extensions.has("taskDefinition");
+    if has_job == extensions.has(other) {
+        let reason = match has_job {
+            true => format!("has both zeebe:{other} and zeebe:taskDefinition; keep one"),
+            false => format!(
+                "needs an implementation; add zeebe:{other} with {content}, or zeebe:taskDefinition for a job worker"
+            ),
+        };
+        return report.refused(node, reason);
+    }
+    if !has_job && extensions.has("taskHeaders") {
+        report.warn(node, "task headers have no meaning without a job");
+    }
+    Some(has_job)
+}
+
+/// Reads the `resultVariable` of a script or a called decision.
+pub(crate) fn result_variable(report: &mut Report, node: Node<'_>) -> Option<Arc<str>> {
+    let name = node.attribute("resultVariable").unwrap_or_default();
+    variable_path(report, node, "the result variable", name).map(|_| name.into())
 }
 
 /// Reads a receive task.

@@ -7,7 +7,7 @@ use skep_feel::{Expression, Value};
 use skep_xml::Report;
 
 use crate::model::Tool;
-use crate::xml::{Node, ZEEBE, bpmn_children, is_bpmn, text_of};
+use crate::xml::{Node, ZEEBE, bpmn_child, bpmn_children, extension_lists, text_of};
 
 /// The arguments of `fromAi()` after the value.
 const DETAILS: [&str; 4] = ["description", "type", "schema", "options"];
@@ -19,7 +19,7 @@ pub(crate) fn read(report: &mut Report, ad_hoc: Node<'_>) -> BTreeMap<Arc<str>, 
 }
 
 fn tool(report: &mut Report, node: Node<'_>) -> Tool {
-    let documentation = bpmn_children(node).find(|child| is_bpmn(*child, "documentation"));
+    let documentation = bpmn_child(node, "documentation");
     let properties = extensions(node, "property").filter_map(|property| {
         let name = property.attribute("name").filter(|name| !name.is_empty())?;
         Some((name.to_owned(), property.attribute("value").unwrap_or_default().to_owned()))
@@ -64,8 +64,6 @@ fn parameters(report: &mut Report, node: Node<'_>) -> Vec<Vec<(&'static str, Val
 
 /// The Zeebe extension elements of this name that belong to the node itself.
 fn extensions<'a>(node: Node<'a>, name: &'static str) -> impl Iterator<Item = Node<'a>> {
-    let holders = bpmn_children(node).filter(|child| is_bpmn(*child, "extensionElements"));
-    holders
-        .flat_map(|holder| holder.descendants())
-        .filter(move |child| child.has_tag_name((ZEEBE, name)))
+    let nested = extension_lists(node).flat_map(|list| list.descendants());
+    nested.filter(move |child| child.has_tag_name((ZEEBE, name)))
 }

@@ -14,6 +14,9 @@ use crate::xml::Node;
 /// Highest priority of a user task (rule 26).
 const PRIORITY_MAX: i64 = 100;
 
+/// Reads an attribute from its element, name and text.
+type AttributeReader = fn(&mut Report, Node<'_>, &str, &str) -> Option<Value>;
+
 /// Reads a user task.
 pub(crate) fn user_task<'a>(
     report: &mut Report,
@@ -23,20 +26,17 @@ pub(crate) fn user_task<'a>(
     let is_native = extensions.one(report, "userTask").is_some();
     let assignment = extensions.one(report, "assignmentDefinition");
     let schedule = extensions.one(report, "taskSchedule");
-    let attribute = |holder: Option<Node<'a>>, name: &str| {
-        let holder = holder?;
-        Some((holder, holder.attribute(name).filter(|text| !text.trim().is_empty())?))
+    let mut read = |holder: Option<Node<'a>>, name: &str, reader: AttributeReader| {
+        let text = holder?.attribute(name).filter(|text| !text.trim().is_empty())?;
+        reader(report, holder?, name, text)
     };
-    let assignee = attribute(assignment, "assignee")
-        .and_then(|(holder, text)| value(report, holder, "the assignee", text));
-    let candidate_groups = attribute(assignment, "candidateGroups")
-        .and_then(|(holder, text)| candidates(report, holder, "candidateGroups", text));
-    let candidate_users = attribute(assignment, "candidateUsers")
-        .and_then(|(holder, text)| candidates(report, holder, "candidateUsers", text));
-    let due_date = attribute(schedule, "dueDate")
-        .and_then(|(holder, text)| date(report, holder, "dueDate", text));
-    let follow_up_date = attribute(schedule, "followUpDate")
-        .and_then(|(holder, text)| date(report, holder, "followUpDate", text));
+    let assignee = read(assignment, "assignee", |report, node, _, text| {
+        value(report, node, "the assignee", text)
+    });
+    let candidate_groups = read(assignment, "candidateGroups", candidates);
+    let candidate_users = read(assignment, "candidateUsers", candidates);
+    let due_date = read(schedule, "dueDate", date);
+    let follow_up_date = read(schedule, "followUpDate", date);
     let form = extensions
         .one(report, "formDefinition")
         .and_then(|form| read_form(report, form, is_native));
@@ -75,8 +75,7 @@ fn read_form(report: &mut Report, form: Node<'_>, is_native: bool) -> Option<For
     let text = |name: &str| form.attribute(name).filter(|text| !text.trim().is_empty());
     match (text("formId"), text("externalReference"), text("formKey")) {
         (Some(_), Some(_), _) => {
-            report.refuse(form, "has both formId and externalReference; keep one");
-            None
+            report.refused(form, "has both formId and externalReference; keep one")
         }
         (Some(id), None, _) => {
             let id = value(report, form, "the formId", id);
@@ -88,18 +87,15 @@ fn read_form(report: &mut Report, form: Node<'_>, is_native: bool) -> Option<For
         }
         (None, Some(_), _) => {
             let reason = "externalReference is for user tasks with zeebe:userTask; use formKey";
-            report.refuse(form, reason);
-            None
+            report.refused(form, reason)
         }
         (None, None, Some(_)) if is_native => {
             let reason = "a user task with zeebe:userTask cannot have a formKey; use formId for a deployed form, or externalReference";
-            report.refuse(form, reason);
-            None
+            report.refused(form, reason)
         }
         (None, None, Some(key)) => static_text(report, form, "the form key", key).map(Form::Key),
         (None, None, None) => {
-            report.refuse(form, "names no form; set formId or formKey, or remove the form");
-            None
+            report.refused(form, "names no form; set formId or formKey, or remove the form")
         }
     }
 }
@@ -112,8 +108,7 @@ fn read_priority(report: &mut Report, holder: Node<'_>) -> Option<Value> {
     {
         let text = shorten(text);
         let reason = format!("the priority `{text}` is not an integer from 0 to {PRIORITY_MAX}");
-        report.refuse(holder, reason);
-        return None;
+        return report.refused(holder, reason);
     }
     Some(priority)
 }
@@ -128,8 +123,7 @@ fn candidates(report: &mut Report, node: Node<'_>, what: &str, text: &str) -> Op
             "{what} `{}` is not a list of names separated by commas: a name is empty",
             shorten(list)
         );
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     Some(value)
 }
@@ -139,8 +133,7 @@ fn date(report: &mut Report, node: Node<'_>, what: &str, text: &str) -> Option<V
     if let Value::Static(text) = &value
         && let Err(error) = timer::parse_date(text)
     {
-        report.refuse(node, format!("{what} is not valid: {error}{}", braced_hint(text)));
-        return None;
+        return report.refused(node, format!("{what} is not valid: {error}{}", braced_hint(text)));
     }
     Some(value)
 }

@@ -70,10 +70,7 @@ pub(crate) fn required_value(
 ) -> Option<Value> {
     match text {
         Some(text) if !text.trim().is_empty() => value(report, node, what, text),
-        _ => {
-            report.refuse(node, format!("{what} is missing or empty; set it"));
-            None
-        }
+        _ => report.refused(node, format!("{what} is missing or empty; set it")),
     }
 }
 
@@ -87,8 +84,7 @@ pub(crate) fn expression(
     match expression_text(text) {
         Some(feel) => parse_feel(report, node, what, feel),
         None if text.trim().is_empty() => {
-            report.refuse(node, format!("{what} is missing or empty; set a FEEL expression"));
-            None
+            report.refused(node, format!("{what} is missing or empty; set a FEEL expression"))
         }
         None => {
             let instead = match translate::to_feel(text) {
@@ -102,8 +98,7 @@ pub(crate) fn expression(
                 "{what} is the static text `{}`, but has to be a FEEL expression; {instead}",
                 shorten(text)
             );
-            report.refuse(node, reason);
-            None
+            report.refused(node, reason)
         }
     }
 }
@@ -130,8 +125,7 @@ pub(crate) fn bounded_text(
         let bytes = text.len();
         let reason =
             format!("{what} has {bytes} bytes, at most {bytes_max} are allowed; shorten it");
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     Some(Arc::from(text))
 }
@@ -145,14 +139,13 @@ pub(crate) fn variable_path(
 ) -> Option<Vec<Arc<str>>> {
     let text = static_text(report, node, what, text)?;
     if text.is_empty() {
-        report.refuse(node, format!("{what} is missing or empty; name the variable to write"));
-        return None;
+        return report
+            .refused(node, format!("{what} is missing or empty; name the variable to write"));
     }
     let segments: Vec<&str> = text.split('.').collect();
     if segments.len() > TARGET_SEGMENTS_MAX {
         let reason = format!("{what} nests more than {TARGET_SEGMENTS_MAX} names; flatten it");
-        report.refuse(node, reason);
-        return None;
+        return report.refused(node, reason);
     }
     for segment in &segments {
         if !is_name(segment) {
@@ -162,16 +155,14 @@ pub(crate) fn variable_path(
                 shorten(&text),
                 shorten(segment)
             );
-            report.refuse(node, reason);
-            return None;
+            return report.refused(node, reason);
         }
     }
     if RESERVED_WORDS.contains(&&*text) {
-        report.refuse(
+        return report.refused(
             node,
             format!("{what} `{text}` is a reserved word of FEEL; choose another name"),
         );
-        return None;
     }
     Some(segments.into_iter().map(Arc::from).collect())
 }
@@ -184,8 +175,8 @@ fn is_name(segment: &str) -> bool {
 
 fn parse_feel(report: &mut Report, node: Node<'_>, what: &str, feel: &str) -> Option<Expression> {
     if feel.is_empty() {
-        report.refuse(node, format!("{what} is an empty expression; write FEEL after the `=`"));
-        return None;
+        return report
+            .refused(node, format!("{what} is an empty expression; write FEEL after the `=`"));
     }
     match Expression::parse(feel) {
         Ok(expression) if !report.is_for_deployment() => Some(expression),
@@ -200,8 +191,7 @@ fn parse_feel(report: &mut Report, node: Node<'_>, what: &str, feel: &str) -> Op
             let instead = translate::to_feel(feel).map_or_else(String::new, |feel| {
                 format!(", but another language; write `={feel}`")
             });
-            report.refuse(node, format!("{what} is not valid FEEL{instead}: {error}"));
-            None
+            report.refused(node, format!("{what} is not valid FEEL{instead}: {error}"))
         }
     }
 }

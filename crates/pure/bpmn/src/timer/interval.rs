@@ -133,23 +133,11 @@ fn read(text: &str) -> Option<Interval> {
                 (true, 'S') => add(&mut interval.time_ms, whole, 1_000)?,
                 _ => return None,
             }
-            if fraction_ms != 0 {
-                if !(is_time && unit == 'S') {
-                    return None;
-                }
-                interval.time_ms = interval.time_ms.checked_add(fraction_ms)?;
-            }
-            Some(())
+            // Only seconds have a fraction.
+            add(&mut interval.time_ms, fraction_ms, 1)
         })?;
     }
-    if is_negative {
-        interval = Interval {
-            months: interval.months.checked_neg()?,
-            days: interval.days.checked_neg()?,
-            time_ms: interval.time_ms.checked_neg()?,
-        };
-    }
-    Some(interval)
+    interval.times(if is_negative { -1 } else { 1 })
 }
 
 fn add(total: &mut i64, whole: i64, factor: i64) -> Option<()> {

@@ -141,17 +141,9 @@ impl<'a> Events<'a> {
     /// Workers throw errors, and called processes escalations too.
     fn can_throw(&self, index: ElementIndex, thrown: &EventDefinition) -> bool {
         self.graph.budget.spend(1);
-        let has_job = match &self.graph.element(index).kind {
-            ElementKind::CallActivity(_) => return true,
-            ElementKind::AdHocSubProcess(it) => it.job.is_some(),
-            ElementKind::ServiceTask(_)
-            | ElementKind::SendTask(_)
-            | ElementKind::ScriptTaskJob(_)
-            | ElementKind::BusinessRuleTaskJob(_)
-            | ElementKind::UserTaskJob(_) => true,
-            other => matches!(other.event(), Some(EventDefinition::MessageJob(_))),
-        };
-        has_job && matches!(thrown, EventDefinition::Error { .. })
+        let kind = &self.graph.element(index).kind;
+        matches!(kind, ElementKind::CallActivity(_))
+            || kind.has_job() && matches!(thrown, EventDefinition::Error { .. })
     }
 
     pub(super) fn throw(&self, from: ElementIndex, thrown: &EventDefinition) -> Throw {

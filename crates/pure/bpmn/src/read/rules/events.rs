@@ -35,9 +35,9 @@ pub(super) fn check_scope<'a>(
     scope: &ElementDraft<'a>,
 ) {
     let event_sub_processes =
-        draft.select(&scope.children).filter(|(_, child)| child.tag == Tag::EventSubProcess);
+        draft.select(&scope.children).filter(|child| child.tag == Tag::EventSubProcess);
     let starts: Vec<&ElementDraft<'a>> =
-        event_sub_processes.flat_map(|(_, child)| start_events(draft, child)).collect();
+        event_sub_processes.flat_map(|child| start_events(draft, child)).collect();
     if !starts.is_empty() {
         let nodes = starts.iter().map(|start| start.node);
         refuse_repeated_names(
@@ -87,7 +87,7 @@ pub(super) fn refuse_repeated_codes<'d, 'a: 'd>(
 /// Rule 14: a link leads to one place of the same scope.
 fn check_links(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDraft<'_>) {
     let mut caught = BTreeSet::new();
-    for (_, child) in draft.select(&scope.children) {
+    for child in draft.select(&scope.children) {
         if let Some(ElementKind::IntermediateCatchEvent(EventDefinition::Link { name })) =
             &child.kind
             && !caught.insert(name.clone())
@@ -98,7 +98,7 @@ fn check_links(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDra
             report.refuse(child.node, reason);
         }
     }
-    for (_, child) in draft.select(&scope.children) {
+    for child in draft.select(&scope.children) {
         if let Some(ElementKind::IntermediateThrowEvent(EventDefinition::Link { name })) =
             &child.kind
             && !caught.contains(name)
@@ -135,7 +135,7 @@ pub(super) fn check_start_conditions(
 
 /// Rule 15: what is named to be compensated can be.
 fn check_compensated(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDraft<'_>) {
-    for (_, child) in draft.select(&scope.children) {
+    for child in draft.select(&scope.children) {
         let Some(
             ElementKind::IntermediateThrowEvent(EventDefinition::Compensation { activity })
             | ElementKind::EndEvent(EventDefinition::Compensation { activity }),
