@@ -1,6 +1,7 @@
 //! The tree that parsing gives and evaluation walks: names are resolved to slots, functions to
 //! built-ins.
 
+use std::cmp::Ordering;
 use std::iter::once;
 use std::sync::Arc;
 
@@ -101,6 +102,19 @@ pub(crate) enum Comparison {
 }
 
 impl Comparison {
+    /// Whether it is true of operands in this order.
+    #[inline(always)]
+    pub(crate) fn holds(self, order: Ordering) -> bool {
+        match self {
+            Comparison::Equal => order.is_eq(),
+            Comparison::NotEqual => order.is_ne(),
+            Comparison::Less => order.is_lt(),
+            Comparison::LessEqual => order.is_le(),
+            Comparison::Greater => order.is_gt(),
+            Comparison::GreaterEqual => order.is_ge(),
+        }
+    }
+
     /// How it is written.
     pub(crate) fn symbol(self) -> &'static str {
         match self {

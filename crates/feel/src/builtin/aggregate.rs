@@ -12,9 +12,9 @@ pub(super) static FUNCTIONS: &[Overload] = &[
     Overload::new("count", &["list"], count),
     Overload::variadic("min", &["list"], |call| extreme(call, Ordering::Less)),
     Overload::variadic("max", &["list"], |call| extreme(call, Ordering::Greater)),
-    Overload::variadic("sum", &["list"], sum),
-    Overload::variadic("product", &["list"], product),
-    Overload::variadic("mean", &["list"], mean),
+    Overload::variadic("sum", &["list"], |call| reduce(call, sum_of)),
+    Overload::variadic("product", &["list"], |call| reduce(call, product_of)),
+    Overload::variadic("mean", &["list"], |call| reduce(call, mean_of)),
     Overload::variadic("median", &["list"], median),
     Overload::variadic("stddev", &["list"], stddev),
     Overload::variadic("mode", &["list"], mode),
@@ -76,24 +76,14 @@ fn mean_of(numbers: &[Number]) -> Option<Number> {
     sum_of(numbers)?.checked_div(Number::from(numbers.len()))
 }
 
-fn sum(call: &mut Call<'_, '_>) -> Outcome {
-    let numbers = numbers(call)?;
-    if numbers.is_empty() { Ok(Value::Null) } else { number_value(sum_of(&numbers)) }
+fn product_of(numbers: &[Number]) -> Option<Number> {
+    numbers.iter().try_fold(Number::ONE, |product, number| product.checked_mul(*number))
 }
 
-fn product(call: &mut Call<'_, '_>) -> Outcome {
+/// One number made of all; null for an empty list.
+fn reduce(call: &mut Call<'_, '_>, of: fn(&[Number]) -> Option<Number>) -> Outcome {
     let numbers = numbers(call)?;
-    if numbers.is_empty() {
-        return Ok(Value::Null);
-    }
-    let product =
-        numbers.iter().try_fold(Number::ONE, |product, number| product.checked_mul(*number));
-    number_value(product)
-}
-
-fn mean(call: &mut Call<'_, '_>) -> Outcome {
-    let numbers = numbers(call)?;
-    if numbers.is_empty() { Ok(Value::Null) } else { number_value(mean_of(&numbers)) }
+    if numbers.is_empty() { Ok(Value::Null) } else { number_value(of(&numbers)) }
 }
 
 fn median(call: &mut Call<'_, '_>) -> Outcome {

@@ -3,7 +3,7 @@
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::{Failure, shown};
 use crate::temporal::{Time, Zone};
-use crate::value::{parse_json, write_json};
+use crate::value::write_json;
 use crate::{Context, Dialect, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
@@ -128,7 +128,7 @@ fn dmn_json_text(value: &Value) -> Option<String> {
 fn from_json(call: &mut Call<'_, '_>) -> Outcome {
     let text = call.text(0)?;
     call.evaluator.steps(text.len() as u64 / 8)?;
-    match parse_json(text) {
+    match Value::from_json(text) {
         Some(value) => {
             call.evaluator.bytes(value.extent().bytes)?;
             Ok(value)

@@ -27,6 +27,8 @@ use crate::{Context, Dialect, List, Number, Value};
 /// What a built-in function gives.
 type Outcome = Result<Value, Failure>;
 
+type Implementation = fn(&mut Call<'_, '_>) -> Outcome;
+
 /// One way to call a built-in function.
 pub(crate) struct Overload {
     pub(crate) name: &'static str,
@@ -42,14 +44,14 @@ pub(crate) struct Overload {
     named_only: bool,
     /// Whether the result depends on the clock or the random source.
     pub(crate) impure: bool,
-    pub(crate) function: fn(&mut Call<'_, '_>) -> Outcome,
+    pub(crate) function: Implementation,
 }
 
 impl Overload {
     const fn new(
         name: &'static str,
         parameters: &'static [&'static str],
-        function: fn(&mut Call<'_, '_>) -> Outcome,
+        function: Implementation,
     ) -> Overload {
         Overload {
             name,
@@ -66,7 +68,7 @@ impl Overload {
     const fn variadic(
         name: &'static str,
         parameters: &'static [&'static str],
-        function: fn(&mut Call<'_, '_>) -> Outcome,
+        function: Implementation,
     ) -> Overload {
         Overload { variadic: true, ..Overload::new(name, parameters, function) }
     }
@@ -74,7 +76,7 @@ impl Overload {
     const fn impure(
         name: &'static str,
         parameters: &'static [&'static str],
-        function: fn(&mut Call<'_, '_>) -> Outcome,
+        function: Implementation,
     ) -> Overload {
         Overload { impure: true, ..Overload::new(name, parameters, function) }
     }

@@ -2,108 +2,68 @@
 
 use std::cmp::Ordering;
 
-use super::{Call, Outcome, Overload, null};
+use super::{Call, Implementation, Outcome, Overload, null};
 use crate::evaluate::{Failure, shown};
 use crate::node::Comparison;
 use crate::value::order;
-use crate::{Dialect, Range, Value};
+use crate::{Dialect, Value};
 
 // With both names, Camunda's `before` and `after` take `point` first, whatever the order of the call.
 pub(super) static FUNCTIONS: &[Overload] = &[
-    Overload::new("before", &["a", "b"], before_of).only(Dialect::Camunda),
-    Overload::new("before", &["point1", "point2"], before_of),
-    Overload::new("before", &["point", "range"], before_of),
-    Overload::new("before", &["range", "point"], before_of).only(Dialect::Dmn),
-    Overload::new("before", &["range1", "range2"], before_of),
-    Overload::new("after", &["a", "b"], after_of).only(Dialect::Camunda),
-    Overload::new("after", &["point1", "point2"], after_of),
-    Overload::new("after", &["point", "range"], after_of),
-    Overload::new("after", &["range", "point"], after_of).only(Dialect::Dmn),
-    Overload::new("after", &["range1", "range2"], after_of),
-    Overload::new("meets", &["range1", "range2"], meets_of),
-    Overload::new("met by", &["range1", "range2"], met_by_of),
-    Overload::new("overlaps", &["range1", "range2"], overlaps_of),
-    Overload::new("overlaps before", &["range1", "range2"], overlaps_before_of),
-    Overload::new("overlaps after", &["range1", "range2"], overlaps_after_of),
-    Overload::new("finishes", &["a", "b"], finishes_of).only(Dialect::Camunda),
-    Overload::new("finishes", &["point", "range"], finishes_of),
-    Overload::new("finishes", &["range1", "range2"], finishes_of),
-    Overload::new("finished by", &["a", "b"], finished_by_of).only(Dialect::Camunda),
-    Overload::new("finished by", &["range", "point"], finished_by_of),
-    Overload::new("finished by", &["range1", "range2"], finished_by_of),
-    Overload::new("includes", &["a", "b"], includes_of).only(Dialect::Camunda),
-    Overload::new("includes", &["range", "point"], includes_of),
-    Overload::new("includes", &["range1", "range2"], includes_of),
-    Overload::new("during", &["a", "b"], during_of).only(Dialect::Camunda),
-    Overload::new("during", &["point", "range"], during_of),
-    Overload::new("during", &["range1", "range2"], during_of),
-    Overload::new("starts", &["a", "b"], starts_of).only(Dialect::Camunda),
-    Overload::new("starts", &["point", "range"], starts_of),
-    Overload::new("starts", &["range1", "range2"], starts_of),
-    Overload::new("started by", &["a", "b"], started_by_of).only(Dialect::Camunda),
-    Overload::new("started by", &["range", "point"], started_by_of),
-    Overload::new("started by", &["range1", "range2"], started_by_of),
-    Overload::new("coincides", &["a", "b"], coincides_of).only(Dialect::Camunda),
-    Overload::new("coincides", &["point1", "point2"], coincides_of),
-    Overload::new("coincides", &["range1", "range2"], coincides_of),
+    Overload::new("before", &["a", "b"], BEFORE).only(Dialect::Camunda),
+    Overload::new("before", &["point1", "point2"], BEFORE),
+    Overload::new("before", &["point", "range"], BEFORE),
+    Overload::new("before", &["range", "point"], BEFORE).only(Dialect::Dmn),
+    Overload::new("before", &["range1", "range2"], BEFORE),
+    Overload::new("after", &["a", "b"], AFTER).only(Dialect::Camunda),
+    Overload::new("after", &["point1", "point2"], AFTER),
+    Overload::new("after", &["point", "range"], AFTER),
+    Overload::new("after", &["range", "point"], AFTER).only(Dialect::Dmn),
+    Overload::new("after", &["range1", "range2"], AFTER),
+    Overload::new("meets", &["range1", "range2"], MEETS),
+    Overload::new("met by", &["range1", "range2"], MET_BY),
+    Overload::new("overlaps", &["range1", "range2"], OVERLAPS),
+    Overload::new("overlaps before", &["range1", "range2"], OVERLAPS_BEFORE),
+    Overload::new("overlaps after", &["range1", "range2"], OVERLAPS_AFTER),
+    Overload::new("finishes", &["a", "b"], FINISHES).only(Dialect::Camunda),
+    Overload::new("finishes", &["point", "range"], FINISHES),
+    Overload::new("finishes", &["range1", "range2"], FINISHES),
+    Overload::new("finished by", &["a", "b"], FINISHED_BY).only(Dialect::Camunda),
+    Overload::new("finished by", &["range", "point"], FINISHED_BY),
+    Overload::new("finished by", &["range1", "range2"], FINISHED_BY),
+    Overload::new("includes", &["a", "b"], INCLUDES).only(Dialect::Camunda),
+    Overload::new("includes", &["range", "point"], INCLUDES),
+    Overload::new("includes", &["range1", "range2"], INCLUDES),
+    Overload::new("during", &["a", "b"], DURING).only(Dialect::Camunda),
+    Overload::new("during", &["point", "range"], DURING),
+    Overload::new("during", &["range1", "range2"], DURING),
+    Overload::new("starts", &["a", "b"], STARTS).only(Dialect::Camunda),
+    Overload::new("starts", &["point", "range"], STARTS),
+    Overload::new("starts", &["range1", "range2"], STARTS),
+    Overload::new("started by", &["a", "b"], STARTED_BY).only(Dialect::Camunda),
+    Overload::new("started by", &["range", "point"], STARTED_BY),
+    Overload::new("started by", &["range1", "range2"], STARTED_BY),
+    Overload::new("coincides", &["a", "b"], COINCIDES).only(Dialect::Camunda),
+    Overload::new("coincides", &["point1", "point2"], COINCIDES),
+    Overload::new("coincides", &["range1", "range2"], COINCIDES),
     Overload::new("range", &["from"], range).only(Dialect::Dmn),
 ];
 
-fn before_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Any, before)
-}
-
-fn after_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Any, |a, b| before(b, a))
-}
-
-fn meets_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Ranges, meets)
-}
-
-fn met_by_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Ranges, |a, b| meets(b, a))
-}
-
-fn overlaps_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Ranges, overlaps)
-}
-
-fn overlaps_before_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Ranges, overlaps_before)
-}
-
-fn overlaps_after_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Ranges, |a, b| overlaps_before(b, a))
-}
-
-fn finishes_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::InRange, finishes)
-}
-
-fn finished_by_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::OfRange, |a, b| finishes(b, a))
-}
-
-fn includes_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::OfRange, includes)
-}
-
-fn during_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::InRange, |a, b| includes(b, a))
-}
-
-fn starts_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::InRange, starts)
-}
-
-fn started_by_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::OfRange, |a, b| starts(b, a))
-}
-
-fn coincides_of(call: &mut Call<'_, '_>) -> Outcome {
-    relate(call, Shape::Alike, coincides)
-}
+const BEFORE: Implementation = |call| relate(call, Shape::Any, before);
+const AFTER: Implementation = |call| relate(call, Shape::Any, |a, b| before(b, a));
+const MEETS: Implementation = |call| relate(call, Shape::Ranges, meets);
+const MET_BY: Implementation = |call| relate(call, Shape::Ranges, |a, b| meets(b, a));
+const OVERLAPS: Implementation = |call| relate(call, Shape::Ranges, overlaps);
+const OVERLAPS_BEFORE: Implementation = |call| relate(call, Shape::Ranges, overlaps_before);
+const OVERLAPS_AFTER: Implementation =
+    |call| relate(call, Shape::Ranges, |a, b| overlaps_before(b, a));
+const FINISHES: Implementation = |call| relate(call, Shape::InRange, finishes);
+const FINISHED_BY: Implementation = |call| relate(call, Shape::OfRange, |a, b| finishes(b, a));
+const INCLUDES: Implementation = |call| relate(call, Shape::OfRange, includes);
+const DURING: Implementation = |call| relate(call, Shape::InRange, |a, b| includes(b, a));
+const STARTS: Implementation = |call| relate(call, Shape::InRange, starts);
+const STARTED_BY: Implementation = |call| relate(call, Shape::OfRange, |a, b| starts(b, a));
+const COINCIDES: Implementation = |call| relate(call, Shape::Alike, coincides);
 
 /// What the standard has a relation for: points, ranges, or a point and a range.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -144,27 +104,12 @@ struct Interval<'a> {
 
 impl<'a> Interval<'a> {
     fn of(value: &'a Value, dialect: Dialect) -> Interval<'a> {
-        match value {
-            Value::Range(range) => {
-                let Range { start, start_included, end, end_included, .. } = &**range;
-                Interval {
-                    start,
-                    start_included: *start_included,
-                    end,
-                    end_included: *end_included,
-                    is_point: false,
-                    dialect,
-                }
-            }
-            point => Interval {
-                start: point,
-                start_included: true,
-                end: point,
-                end_included: true,
-                is_point: true,
-                dialect,
-            },
-        }
+        let (start, start_included, end, end_included) = match value {
+            Value::Range(it) => (&it.start, it.start_included, &it.end, it.end_included),
+            point => (point, true, point, true),
+        };
+        let is_point = !matches!(value, Value::Range(_));
+        Interval { start, start_included, end, end_included, is_point, dialect }
     }
 }
 
@@ -181,12 +126,8 @@ fn relate(
     if !dialect.is_dmn() && ![left, right].into_iter().all(has_comparable_endpoints) {
         return Err(Failure::Arguments);
     }
-    let left = Interval::of(call.argument(0), dialect);
-    let right = Interval::of(call.argument(1), dialect);
-    match relation(&left, &right) {
-        Some(result) => Ok(Value::Boolean(result)),
-        None => Err(Failure::Arguments),
-    }
+    let result = relation(&Interval::of(left, dialect), &Interval::of(right, dialect));
+    result.map(Value::Boolean).ok_or(Failure::Arguments)
 }
 
 /// False for a range such as `[1..null]`, even if a relation needs only one of its endpoints.

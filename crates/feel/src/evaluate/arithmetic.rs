@@ -68,22 +68,15 @@ impl Evaluator<'_> {
         span: Span,
     ) -> Value {
         let (left, right) = (shown(left), shown(right));
-        let kind = WarningKind::InvalidType;
-        match operator {
-            Operator::Add => self.warn(kind, span, format_args!("Can't add '{right}' to '{left}'")),
-            Operator::Subtract => {
-                self.warn(kind, span, format_args!("Can't subtract '{right}' from '{left}'"));
-            }
-            Operator::Multiply => {
-                self.warn(kind, span, format_args!("Can't multiply '{left}' by '{right}'"));
-            }
-            Operator::Divide => {
-                self.warn(kind, span, format_args!("Can't divide '{left}' by '{right}'"));
-            }
-            Operator::Power => {
-                self.warn(kind, span, format_args!("Can't raise '{left}' to '{right}'"));
-            }
-        }
+        let (verb, first, preposition, second) = match operator {
+            Operator::Add => ("add", right, "to", left),
+            Operator::Subtract => ("subtract", right, "from", left),
+            Operator::Multiply => ("multiply", left, "by", right),
+            Operator::Divide => ("divide", left, "by", right),
+            Operator::Power => ("raise", left, "to", right),
+        };
+        let message = format_args!("Can't {verb} '{first}' {preposition} '{second}'");
+        self.warn(WarningKind::InvalidType, span, message);
         Value::Null
     }
 

@@ -54,30 +54,19 @@ impl Evaluator<'_> {
             let mut call = Call { evaluator: self, arguments: &unwrapped, regex };
             outcome = (overload.function)(&mut call);
         }
-        match outcome {
-            Ok(value) => self.checked(value),
-            Err(Failure::Stop(stop)) => Err(stop),
-            Err(Failure::Null(reason)) => {
-                self.warn_failure(overload.name, &reason, span);
-                Ok(Value::Null)
-            }
+        let reason = match outcome {
+            Ok(value) => return self.checked(value),
+            Err(Failure::Stop(stop)) => return Err(stop),
+            Err(Failure::Null(reason)) => reason,
             Err(Failure::Arguments) => {
                 let arguments: Vec<String> =
                     arguments.iter().map(|argument| format!("'{}'", shown(argument))).collect();
-                let reason = format!("Illegal arguments: {}", arguments.join(", "));
-                self.warn_failure(overload.name, &reason, span);
-                Ok(Value::Null)
+                format!("Illegal arguments: {}", arguments.join(", "))
             }
-        }
-    }
-
-    #[cold]
-    fn warn_failure(&mut self, name: &str, reason: &str, span: Span) {
-        self.warn(
-            WarningKind::FunctionInvocationFailure,
-            span,
-            format_args!("Failed to invoke function '{name}': {reason}"),
-        );
+        };
+        let message = format_args!("Failed to invoke function '{}': {reason}", overload.name);
+        self.warn(WarningKind::FunctionInvocationFailure, span, message);
+        Ok(Value::Null)
     }
 
     pub(super) fn function_literal(&mut self, literal: &FunctionLiteral) -> Evaluated {

@@ -9,7 +9,7 @@ use crate::value::{equal, order};
 use crate::{Dialect, Range, Value, WarningKind};
 
 /// What a comparison says; none if the values cannot be compared, as those of different types.
-pub(super) fn compare_values(
+fn compare_values(
     comparison: Comparison,
     left: &Value,
     right: &Value,
@@ -18,10 +18,7 @@ pub(super) fn compare_values(
     match comparison {
         Comparison::Equal => equal(left, right, dialect).ok(),
         Comparison::NotEqual => equal(left, right, dialect).ok().map(|equal| !equal),
-        Comparison::LessEqual => order(left, right, dialect).map(Ordering::is_le),
-        Comparison::GreaterEqual => order(left, right, dialect).map(Ordering::is_ge),
-        Comparison::Less => order(left, right, dialect).map(Ordering::is_lt),
-        Comparison::Greater => order(left, right, dialect).map(Ordering::is_gt),
+        _ => order(left, right, dialect).map(|order| comparison.holds(order)),
     }
 }
 
@@ -43,14 +40,7 @@ pub(super) fn quick(comparison: Comparison, left: &Value, right: &Value) -> Opti
         }
         _ => return None,
     };
-    Some(match comparison {
-        Comparison::Equal => order.is_eq(),
-        Comparison::NotEqual => order.is_ne(),
-        Comparison::Less => order.is_lt(),
-        Comparison::LessEqual => order.is_le(),
-        Comparison::Greater => order.is_gt(),
-        Comparison::GreaterEqual => order.is_ge(),
-    })
+    Some(comparison.holds(order))
 }
 
 /// Whether the value lies in the range; none if it cannot be compared with a bound.
@@ -155,7 +145,7 @@ impl Evaluator<'_> {
     }
 
     #[inline(never)]
-    fn compare_values(
+    pub(super) fn compare_values(
         &mut self,
         comparison: Comparison,
         left: &Value,
@@ -171,7 +161,7 @@ impl Evaluator<'_> {
     }
 
     /// Counts the work of comparing two values.
-    pub(super) fn spend_comparison(&mut self, left: &Value, right: &Value) -> Evaluated<()> {
+    fn spend_comparison(&mut self, left: &Value, right: &Value) -> Evaluated<()> {
         match (left, right) {
             (Value::String(left), Value::String(right)) => {
                 self.steps((left.len().min(right.len()) / TEXT_STEP_BYTES) as u64)
@@ -223,17 +213,8 @@ impl Evaluator<'_> {
         );
     }
 
-    /// False as soon as one part is false; null if one is no boolean; else true.
-    pub(super) fn conjunction(&mut self, parts: &[Node]) -> Evaluated {
-        self.decide(parts, false)
-    }
-
-    /// True as soon as one part is true; null if one is no boolean; else false.
-    pub(super) fn disjunction(&mut self, parts: &[Node]) -> Evaluated {
-        self.decide(parts, true)
-    }
-
-    fn decide(&mut self, parts: &[Node], decisive: bool) -> Evaluated {
+    /// `or` (true is decisive) or `and` (false is). Null if no part is decisive and one is no boolean.
+    pub(super) fn decide(&mut self, parts: &[Node], decisive: bool) -> Evaluated {
         let mut undecided = false;
         for part in parts {
             match self.condition(part)? {

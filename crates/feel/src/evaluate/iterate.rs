@@ -173,14 +173,12 @@ impl Evaluator<'_> {
         self.steps(value.scan_steps())?;
         let (start, end) = match (&iterator.end, value) {
             (None, Value::List(list)) => return Ok(Some(Domain::List(list))),
-            (None, Value::Range(range)) => match self.elements_of(&range) {
-                Some(domain) => return Ok(Some(domain)),
-                None => {
-                    self.warn_type("list", &Value::Range(range), iterator.domain.span);
-                    return Ok(None);
-                }
-            },
-            (None, other) if self.dialect().is_dmn() && !other.is_null() => {
+            (None, Value::Range(range)) if let Some(domain) = self.elements_of(&range) => {
+                return Ok(Some(domain));
+            }
+            (None, other)
+                if self.dialect().is_dmn() && !matches!(other, Value::Null | Value::Range(_)) =>
+            {
                 return Ok(Some(Domain::List(vec![other].into())));
             }
             (None, other) => {
@@ -200,34 +198,32 @@ impl Evaluator<'_> {
         {
             return Ok(Some(Domain::Decimals { from: *from, to: *to }));
         }
-        match (integer(&start), integer(&end)) {
-            (Some(from), Some(to)) => Ok(Some(Domain::Integers { from, to })),
-            (None, _) => {
-                self.warn_type("number", &start, iterator.domain.span);
-                Ok(None)
-            }
-            (_, None) => {
-                self.warn_type("number", &end, iterator.domain.span);
-                Ok(None)
-            }
-        }
+        let invalid = match (integer(&start), integer(&end)) {
+            (Some(from), Some(to)) => return Ok(Some(Domain::Integers { from, to })),
+            (None, _) => &start,
+            (_, None) => &end,
+        };
+        self.warn_type("number", invalid, iterator.domain.span);
+        Ok(None)
     }
 
     /// The whole numbers or days of a range; none of another range, and without a bound.
     fn elements_of(&self, range: &Range) -> Option<Domain> {
-        if let (Value::Date(start), Value::Date(end)) = (&range.start, &range.end)
-            && self.dialect().is_dmn()
-        {
-            let within = within(range, start.epoch_days(), end.epoch_days())?;
-            return Some(match within {
-                Integers::Some { from, to } => Domain::Days { from, to },
-                Integers::None => Domain::List(Vec::new().into()),
-            });
-        }
-        let within = within(range, integer(&range.start)?, integer(&range.end)?)?;
-        Some(match within {
-            Integers::Some { from, to } => Domain::Integers { from, to },
-            Integers::None => Domain::List(Vec::new().into()),
+        let days = match (&range.start, &range.end) {
+            (Value::Date(start), Value::Date(end)) if self.dialect().is_dmn() => {
+                Some((start.epoch_days(), end.epoch_days()))
+            }
+            _ => None,
+        };
+        let (start, end) = days.or_else(|| integer(&range.start).zip(integer(&range.end)))?;
+        let step = if start <= end { 1 } else { -1 };
+        let from = if range.start_included { start } else { start.checked_add(step)? };
+        let to = if range.end_included { end } else { end.checked_sub(step)? };
+        let is_empty = if step == 1 { from > to } else { from < to };
+        Some(match days {
+            _ if is_empty => Domain::List(Vec::new().into()),
+            Some(_) => Domain::Days { from, to },
+            None => Domain::Integers { from, to },
         })
     }
 
@@ -395,20 +391,6 @@ impl<'n> EntryTest<'n> {
 
 fn list_depth_of(list: &List) -> u16 {
     Value::List(list.clone()).extent().depth
-}
-
-enum Integers {
-    None,
-    Some { from: i64, to: i64 },
-}
-
-/// What is left between the bounds of a range, whether or not they belong to it.
-fn within(range: &Range, start: i64, end: i64) -> Option<Integers> {
-    let step = if start <= end { 1 } else { -1 };
-    let from = if range.start_included { start } else { start.checked_add(step)? };
-    let to = if range.end_included { end } else { end.checked_sub(step)? };
-    let is_empty = if step == 1 { from > to } else { from < to };
-    Some(if is_empty { Integers::None } else { Integers::Some { from, to } })
 }
 
 fn integer(value: &Value) -> Option<i64> {

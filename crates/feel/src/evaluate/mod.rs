@@ -159,8 +159,8 @@ impl Evaluator<'_> {
     fn eval_compound(&mut self, node: &Node) -> Evaluated {
         match &node.kind {
             Kind::Compare(comparison, operands) => self.compare(*comparison, operands, node.span),
-            Kind::And(parts) => self.conjunction(parts),
-            Kind::Or(parts) => self.disjunction(parts),
+            Kind::And(parts) => self.decide(parts, false),
+            Kind::Or(parts) => self.decide(parts, true),
             Kind::Scoped(scoped) => self.scoped(scoped),
             Kind::Arithmetic(arithmetic) => self.arithmetic(arithmetic, node.span),
             Kind::Negate(operand) => self.negate(operand, node.span),

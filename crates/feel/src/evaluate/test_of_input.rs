@@ -1,6 +1,6 @@
 //! Unary tests and `in`.
 
-use super::compare::{compare_values, in_range};
+use super::compare::in_range;
 use super::{Evaluated, Evaluator, contains};
 use crate::node::{Comparison, In, Kind, Span, TestCompare, TestValue, Tests};
 use crate::value::{equal, same};
@@ -36,12 +36,7 @@ impl Evaluator<'_> {
     ) -> Evaluated {
         let input = self.eval(&test.input)?;
         let bound = self.eval(&test.bound)?;
-        self.spend_comparison(&input, &bound)?;
-        let result = compare_values(comparison, &input, &bound, self.dialect());
-        if result.is_none() {
-            self.warn_not_comparable(&input, &bound, span);
-        }
-        Ok(result.into())
+        self.compare_values(comparison, &input, &bound, span)
     }
 
     pub(super) fn test_value(&mut self, test: &TestValue, span: Span) -> Evaluated {

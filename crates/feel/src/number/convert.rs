@@ -176,17 +176,8 @@ fn parse_magnitude(text: &str, negative: bool) -> Option<Number> {
 }
 
 fn parse_exponent(text: &str) -> Option<i32> {
-    let (negative, digits) = match text.as_bytes().first()? {
-        b'-' => (true, text.get(1..)?),
-        b'+' => (false, text.get(1..)?),
-        _ => (false, text),
-    };
-    if digits.is_empty() || digits.len() > 6 || !digits.bytes().all(|digit| digit.is_ascii_digit())
-    {
-        return None;
-    }
-    let value: i32 = digits.parse().ok()?;
-    Some(if negative { -value } else { value })
+    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    text.parse().ok().filter(|_| digits.len() <= 6)
 }
 
 impl fmt::Display for Number {

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::node::Comparison;
 use crate::{Dialect, ParseError};
 
 /// What a token is. The text of it is in the source at its span.
@@ -22,12 +23,7 @@ pub(super) enum Kind {
     Star,
     StarStar,
     Slash,
-    Equal,
-    NotEqual,
-    Less,
-    LessEqual,
-    Greater,
-    GreaterEqual,
+    Compare(Comparison),
     ParenOpen,
     ParenClose,
     BracketOpen,
@@ -146,9 +142,9 @@ impl<'a> Lexer<'a> {
             ('"', _) => return self.text(),
             ('`', _) => return self.quoted_name(),
             ('*', b'*') => (Kind::StarStar, 2),
-            ('!', b'=') => (Kind::NotEqual, 2),
-            ('<', b'=') => (Kind::LessEqual, 2),
-            ('>', b'=') => (Kind::GreaterEqual, 2),
+            ('!', b'=') => (Kind::Compare(Comparison::NotEqual), 2),
+            ('<', b'=') => (Kind::Compare(Comparison::LessEqual), 2),
+            ('>', b'=') => (Kind::Compare(Comparison::GreaterEqual), 2),
             ('.', b'.') => (Kind::DotDot, 2),
             ('-', b'>') => (Kind::Arrow, 2),
             ('?', _) => (Kind::Question, 1),
@@ -157,9 +153,9 @@ impl<'a> Lexer<'a> {
             ('-', _) => (Kind::Minus, 1),
             ('*', _) => (Kind::Star, 1),
             ('/', _) => (Kind::Slash, 1),
-            ('=', _) => (Kind::Equal, 1),
-            ('<', _) => (Kind::Less, 1),
-            ('>', _) => (Kind::Greater, 1),
+            ('=', _) => (Kind::Compare(Comparison::Equal), 1),
+            ('<', _) => (Kind::Compare(Comparison::Less), 1),
+            ('>', _) => (Kind::Compare(Comparison::Greater), 1),
             ('(', _) => (Kind::ParenOpen, 1),
             (')', _) => (Kind::ParenClose, 1),
             ('[', _) => (Kind::BracketOpen, 1),

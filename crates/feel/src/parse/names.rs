@@ -13,12 +13,12 @@ use crate::{Dialect, Type};
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     names: BTreeSet<Arc<str>>,
-    phrases: Phrases,
-    keys: Phrases,
+    pub(super) phrases: Phrases,
+    pub(super) keys: Phrases,
     /// Whether entries are variables everywhere.
-    keys_are_names: bool,
-    types: BTreeMap<Arc<str>, Type>,
-    type_phrases: Phrases,
+    pub(super) keys_are_names: bool,
+    pub(super) types: BTreeMap<Arc<str>, Type>,
+    pub(super) type_phrases: Phrases,
 }
 
 impl Names {
@@ -69,27 +69,6 @@ impl Names {
     /// Whether the name was added as that of a variable or function.
     pub fn contains(&self, name: &str) -> bool {
         self.names.contains(name)
-    }
-
-    pub(super) fn phrases(&self) -> &Phrases {
-        &self.phrases
-    }
-
-    pub(super) fn keys_are_names(&self) -> bool {
-        self.keys_are_names
-    }
-
-    pub(super) fn keys(&self) -> &Phrases {
-        &self.keys
-    }
-
-    /// The type declared under this name.
-    pub(super) fn type_of(&self, name: &str) -> Option<&Type> {
-        self.types.get(name)
-    }
-
-    pub(super) fn type_phrases(&self) -> &Phrases {
-        &self.type_phrases
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::lexer::Kind as TokenKind;
 use super::{Parsed, Parser};
 use crate::builtin;
-use crate::node::{BuiltinCall, Filter, Invoke, Kind, Node, Path, RangeLiteral, Span};
+use crate::node::{BuiltinCall, Comparison, Filter, Invoke, Kind, Node, Path, RangeLiteral, Span};
 
 /// Words that cannot be a name of a variable, unless in backticks.
 const RESERVED: [&str; 8] = ["and", "or", "in", "then", "else", "return", "satisfies", "function"];
@@ -205,8 +205,7 @@ impl Parser<'_> {
                 | TokenKind::BraceClose
                 | TokenKind::Comma
                 | TokenKind::Dot
-                | TokenKind::Equal
-                | TokenKind::NotEqual
+                | TokenKind::Compare(Comparison::Equal | Comparison::NotEqual)
                 | TokenKind::Plus
         )
     }
@@ -220,12 +219,14 @@ impl Parser<'_> {
             && self.name_ahead(2) == Some("in")
     }
 
+    /// How many words from here could be the name of a built-in function.
+    fn builtin_words_max(&self) -> usize {
+        1 + (1..BUILTIN_WORDS_MAX).take_while(|it| self.peek_ahead(*it) == TokenKind::Name).count()
+    }
+
     /// How many words from here are the name of a built-in function in front of its arguments.
     fn builtin_words(&self) -> Option<usize> {
-        let mut words = 1;
-        while words < BUILTIN_WORDS_MAX && self.peek_ahead(words) == TokenKind::Name {
-            words += 1;
-        }
+        let words = self.builtin_words_max();
         if self.peek_ahead(words) != TokenKind::ParenOpen {
             return None;
         }
@@ -235,10 +236,7 @@ impl Parser<'_> {
     /// How many words from here are the name of a built-in function that is not called but meant as
     /// a value, if there are several.
     fn builtin_value_words(&self) -> Option<usize> {
-        let mut words = 1;
-        while words < BUILTIN_WORDS_MAX && self.peek_ahead(words) == TokenKind::Name {
-            words += 1;
-        }
+        let words = self.builtin_words_max();
         (2..=words).rev().find(|words| builtin::exists(&self.words(*words), self.syntax.dialect))
     }
 

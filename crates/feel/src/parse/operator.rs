@@ -13,23 +13,18 @@ impl Parser<'_> {
     /// An expression of any kind.
     pub(super) fn expression(&mut self) -> Parsed {
         self.enter()?;
-        let parsed = match self.is_dmn() && self.comparison_operator().is_some() {
-            true => self.unary_range(),
-            false => self.disjunction(),
+        let parsed = match self.comparison_operator() {
+            Some(operator) if self.is_dmn() => self.unary_range(operator),
+            _ => self.disjunction(),
         };
         self.depth -= 1;
         parsed
     }
 
     /// `< 5` where a value is expected: a range.
-    fn unary_range(&mut self) -> Parsed {
-        let operator = self.comparison_operator();
+    fn unary_range(&mut self, operator: Comparison) -> Parsed {
         let start = self.advance().start;
-        let bound = self.arithmetic(ADDITIVE)?;
-        let kind = match operator {
-            Some(operator) => Kind::UnaryRange(operator, Box::new(bound)),
-            None => bound.kind,
-        };
+        let kind = Kind::UnaryRange(operator, Box::new(self.arithmetic(ADDITIVE)?));
         Ok(Node { kind, span: self.span_from(start) })
     }
 
@@ -99,15 +94,8 @@ impl Parser<'_> {
     }
 
     pub(super) fn comparison_operator(&self) -> Option<Comparison> {
-        Some(match self.peek() {
-            TokenKind::Equal => Comparison::Equal,
-            TokenKind::NotEqual => Comparison::NotEqual,
-            TokenKind::Less => Comparison::Less,
-            TokenKind::LessEqual => Comparison::LessEqual,
-            TokenKind::Greater => Comparison::Greater,
-            TokenKind::GreaterEqual => Comparison::GreaterEqual,
-            _ => return None,
-        })
+        let TokenKind::Compare(comparison) = self.peek() else { return None };
+        Some(comparison)
     }
 
     fn between(&mut self, value: Node) -> Parsed {

@@ -24,22 +24,22 @@ impl Parser<'_> {
     /// The longest name of a variable that stands here and is no single word, and the token behind
     /// it; in a filter entries of the elements are variables.
     pub(super) fn longest_name(&self) -> Option<(Arc<str>, usize)> {
-        self.longest_known(self.filters > 0 || self.syntax.names.keys_are_names())
+        self.longest_known(self.filters > 0 || self.syntax.names.keys_are_names)
     }
 
     fn longest_known(&self, with_keys: bool) -> Option<(Arc<str>, usize)> {
         let names = self.syntax.names;
         self.longest(
             |phrase| {
-                self.scope.has_phrase_prefix(phrase)
-                    || names.phrases().has_prefix(phrase)
+                self.scope.phrases.has_prefix(phrase)
+                    || names.phrases.has_prefix(phrase)
                     || (with_keys
-                        && (self.keys.has_prefix(phrase) || names.keys().has_prefix(phrase)))
+                        && (self.keys.has_prefix(phrase) || names.keys.has_prefix(phrase)))
             },
             |phrase| {
-                let known = self.scope.phrase(phrase).or_else(|| names.phrases().get(phrase));
+                let known = self.scope.phrases.get(phrase).or_else(|| names.phrases.get(phrase));
                 match with_keys {
-                    true => known.or_else(|| self.keys.get(phrase).or(names.keys().get(phrase))),
+                    true => known.or_else(|| self.keys.get(phrase).or(names.keys.get(phrase))),
                     false => known,
                 }
             },

@@ -44,7 +44,7 @@ pub(super) struct Scope {
     frames: Vec<Frame>,
     variables: Vec<Arc<str>>,
     /// Bound names that are no single words.
-    phrases: BoundPhrases,
+    pub(super) phrases: BoundPhrases,
 }
 
 impl Scope {
@@ -136,16 +136,6 @@ impl Scope {
             Node { kind: Kind::Scoped(scoped), .. } => scoped.outside,
             node => node,
         }
-    }
-
-    /// The bound name that consists of exactly these words.
-    pub(super) fn phrase(&self, phrase: &str) -> Option<&Arc<str>> {
-        self.phrases.get(phrase)
-    }
-
-    /// Whether a bound name begins with these words.
-    pub(super) fn has_phrase_prefix(&self, phrase: &str) -> bool {
-        self.phrases.has_prefix(phrase)
     }
 
     /// Whether the name is bound in the expression, so that it hides a built-in function.

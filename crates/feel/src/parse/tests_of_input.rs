@@ -101,8 +101,8 @@ impl Parser<'_> {
 
     /// Behind `(`: the rest of a range such as `(1..2)`, or tests and `)`.
     fn range_or_tests(&mut self, start: u32) -> Parsed {
-        let begins_test = self.comparison_operator().is_some()
-            || (self.peek() == TokenKind::ParenOpen && self.comparison_behind_parenthesis());
+        let begins_test =
+            self.comparison_operator().is_some() || self.comparison_behind_parenthesis();
         let mut tests = Vec::with_capacity(1);
         if !begins_test {
             let value = self.expression()?;
@@ -126,7 +126,7 @@ impl Parser<'_> {
         if let Some(test) = self.operator_test()? {
             return Ok(test);
         }
-        if self.peek() == TokenKind::ParenOpen && self.comparison_behind_parenthesis() {
+        if self.comparison_behind_parenthesis() {
             self.advance();
             let test = self.enclosed_tests(false, 0)?;
             self.expect(TokenKind::ParenClose, "')'")?;
@@ -138,15 +138,7 @@ impl Parser<'_> {
 
     /// Whether this is `(< 5)`.
     fn comparison_behind_parenthesis(&self) -> bool {
-        matches!(
-            self.peek_ahead(1),
-            TokenKind::Less
-                | TokenKind::LessEqual
-                | TokenKind::Greater
-                | TokenKind::GreaterEqual
-                | TokenKind::Equal
-                | TokenKind::NotEqual
-        )
+        self.peek() == TokenKind::ParenOpen && matches!(self.peek_ahead(1), TokenKind::Compare(_))
     }
 
     /// `< 5` and the like.
@@ -154,7 +146,7 @@ impl Parser<'_> {
         let Some(comparison) = self.comparison_operator() else { return Ok(None) };
         let start = self.advance().start;
         let bound = self.arithmetic(0)?;
-        let input = self.input(self.span_from(start));
+        let input = self.scope.resolve_input(self.span_from(start));
         let kind = Kind::TestCompare(comparison, Box::new(TestCompare { input, bound }));
         Ok(Some(Node { kind, span: self.span_from(start) }))
     }
@@ -166,14 +158,14 @@ impl Parser<'_> {
             return self.value_test(value);
         }
         let span = value.span;
-        let test = TestCompare { input: self.input(span), bound: value };
+        let test = TestCompare { input: self.scope.resolve_input(span), bound: value };
         Node { kind: Kind::TestCompare(Comparison::Equal, Box::new(test)), span }
     }
 
     fn value_test(&mut self, value: Node) -> Node {
         let span = value.span;
         let reads_input = self.reads_input(span);
-        let input = self.input(span);
+        let input = self.scope.resolve_input(span);
         Node { kind: Kind::TestValue(Box::new(TestValue { input, value, reads_input })), span }
     }
 
@@ -182,10 +174,5 @@ impl Parser<'_> {
         let behind = self.tokens.get(..self.at).unwrap_or(&self.tokens);
         let of_test = behind.iter().rev().take_while(|token| token.start >= span.start);
         of_test.into_iter().any(|token| token.kind == TokenKind::Question)
-    }
-
-    /// The input of the tests: `?` of the table, or the value in front of `in`.
-    fn input(&mut self, span: Span) -> Node {
-        self.scope.resolve_input(span)
     }
 }

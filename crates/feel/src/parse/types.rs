@@ -5,7 +5,12 @@ use std::sync::Arc;
 use super::lexer::Kind as TokenKind;
 use super::{Parsed, Parser};
 use crate::Type;
+use crate::node::Comparison;
 use crate::types::Kind;
+
+/// The angle brackets around the arguments of a type.
+const OPEN: TokenKind = TokenKind::Compare(Comparison::Less);
+const CLOSE: TokenKind = TokenKind::Compare(Comparison::Greater);
 
 impl Parser<'_> {
     /// A type: `number`, `days and time duration`, `list<string>`, `context<a: number>`,
@@ -51,29 +56,29 @@ impl Parser<'_> {
             return None;
         }
         let names = self.syntax.names;
-        if let Some((name, end)) = self.longest_of(names.type_phrases()) {
+        if let Some((name, end)) = self.longest_of(&names.type_phrases) {
             self.at = end;
-            return names.type_of(&name).cloned();
+            return names.types.get(&name).cloned();
         }
-        let declared = names.type_of(self.name_ahead(0)?)?.clone();
+        let declared = names.types.get(self.name_ahead(0)?)?.clone();
         self.advance();
         Some(declared)
     }
 
     /// `<type>`, if it is there.
     fn type_argument(&mut self) -> Parsed<Option<Type>> {
-        if !self.eat(TokenKind::Less) {
+        if !self.eat(OPEN) {
             return Ok(None);
         }
         let argument = self.type_name()?;
-        self.expect(TokenKind::Greater, "'>'")?;
+        self.expect(CLOSE, "'>'")?;
         Ok(Some(argument))
     }
 
     /// `<key: type, ...>`, if it is there.
     fn entry_types(&mut self) -> Parsed<Vec<(Arc<str>, Type)>> {
         let mut entries = Vec::new();
-        if !self.eat(TokenKind::Less) {
+        if !self.eat(OPEN) {
             return Ok(entries);
         }
         loop {
@@ -84,23 +89,23 @@ impl Parser<'_> {
                 break;
             }
         }
-        self.expect(TokenKind::Greater, "'>' or ','")?;
+        self.expect(CLOSE, "'>' or ','")?;
         Ok(entries)
     }
 
     /// `<type, ...> -> type`, if it is there.
     fn function_type(&mut self) -> Parsed<Type> {
-        if !self.eat(TokenKind::Less) {
+        if !self.eat(OPEN) {
             return Ok(Type(Kind::Function(None)));
         }
         let mut parameters = Vec::new();
-        if self.peek() != TokenKind::Greater {
+        if self.peek() != CLOSE {
             parameters.push(self.type_name()?);
             while self.eat(TokenKind::Comma) {
                 parameters.push(self.type_name()?);
             }
         }
-        self.expect(TokenKind::Greater, "'>' or ','")?;
+        self.expect(CLOSE, "'>' or ','")?;
         self.expect(TokenKind::Arrow, "'->'")?;
         Ok(Type::function(parameters, self.type_name()?))
     }

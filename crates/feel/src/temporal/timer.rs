@@ -22,11 +22,11 @@ pub fn parse_date_time(text: &str) -> Option<i64> {
 /// Reads a date-time like [`parse_date_time`], taking `zone` where the text has neither offset nor
 /// zone.
 pub fn parse_date_time_in(text: &str, zone: &TimeZone) -> Option<i64> {
-    let value = date_time(text, Dialect::Camunda)?;
-    match value.epoch_ms() {
-        Some(epoch_ms) => Some(epoch_ms),
-        None => value.in_zone(zone)?.epoch_ms(),
-    }
+    epoch_ms_in(&date_time(text, Dialect::Camunda)?, zone)
+}
+
+fn epoch_ms_in(value: &DateTime, zone: &TimeZone) -> Option<i64> {
+    value.epoch_ms().or_else(|| value.in_zone(zone)?.epoch_ms())
 }
 
 /// The instant `duration` after `now_ms`: years, months and days by the calendar of `zone`, hours
@@ -71,10 +71,7 @@ impl Value {
     /// text; `zone` is taken where the value has neither offset nor zone.
     pub fn to_epoch_ms(&self, zone: &TimeZone) -> Option<i64> {
         match self {
-            Value::DateTime(value) => match value.epoch_ms() {
-                Some(epoch_ms) => Some(epoch_ms),
-                None => value.in_zone(zone)?.epoch_ms(),
-            },
+            Value::DateTime(value) => epoch_ms_in(value, zone),
             Value::String(text) => parse_date_time_in(text, zone),
             _ => None,
         }

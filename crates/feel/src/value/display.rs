@@ -16,25 +16,14 @@ impl Value {
     /// The text of the value as `string(value)` gives it in a dialect. A string is its characters;
     /// inside of lists and contexts strings are quoted.
     pub fn shown_in(&self, dialect: Dialect) -> impl fmt::Display {
-        ShownIn { value: self, dialect }
-    }
-}
-
-struct ShownIn<'a> {
-    value: &'a Value,
-    dialect: Dialect,
-}
-
-impl fmt::Display for ShownIn<'_> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.value {
+        fmt::from_fn(move |formatter| match self {
             Value::String(text) => formatter.write_str(text),
-            other => write_nested(other, self.dialect, formatter),
-        }
+            other => write_nested(other, dialect, formatter),
+        })
     }
 }
 
-fn write_nested(value: &Value, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_nested(value: &Value, dialect: Dialect, out: &mut impl Write) -> fmt::Result {
     match value {
         Value::Null => out.write_str("null"),
         Value::Boolean(value) => write!(out, "{value}"),
@@ -70,7 +59,7 @@ fn write_nested(value: &Value, dialect: Dialect, out: &mut fmt::Formatter<'_>) -
 }
 
 /// A string in quotes; what ends it or begins an escape is escaped in DMN's dialect.
-fn write_text(text: &str, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_text(text: &str, dialect: Dialect, out: &mut impl Write) -> fmt::Result {
     if !dialect.is_dmn() {
         return write!(out, "\"{text}\"");
     }
@@ -89,7 +78,7 @@ fn write_text(text: &str, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt
 }
 
 /// A key and its colon; in DMN's dialect a key that is no name is a string.
-fn write_key(key: &str, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_key(key: &str, dialect: Dialect, out: &mut impl Write) -> fmt::Result {
     if !dialect.is_dmn() {
         return write!(out, "{key}:");
     }
@@ -104,7 +93,7 @@ fn write_key(key: &str, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt::
     out.write_str(": ")
 }
 
-fn write_range(range: &Range, dialect: Dialect, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_range(range: &Range, dialect: Dialect, out: &mut impl Write) -> fmt::Result {
     if let Some(operator) = range.operator {
         write!(out, "({} ", operator.symbol())?;
         write_nested(range.bound(), dialect, out)?;
@@ -128,17 +117,9 @@ impl fmt::Display for Shortened<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut cut = Cut { text: String::new(), left: self.1 };
         // An error only says that the cut was reached.
-        let complete = write!(cut, "{}", Nested(self.0)).is_ok();
+        let complete = write_nested(self.0, Dialect::Camunda, &mut cut).is_ok();
         formatter.write_str(&cut.text)?;
         if complete { Ok(()) } else { formatter.write_str("...") }
-    }
-}
-
-struct Nested<'a>(&'a Value);
-
-impl fmt::Display for Nested<'_> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_nested(self.0, Dialect::Camunda, formatter)
     }
 }
 

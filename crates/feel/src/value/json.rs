@@ -60,12 +60,7 @@ fn write_text(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Reads JSON text; none if it is not JSON or nests too deeply.
-pub(crate) fn parse_json(text: &str) -> Option<Value> {
-    read_json(text).ok()
-}
-
-/// The same with the byte offset at which the text stops being JSON.
+/// Reads JSON text. The error is the byte offset at which it stops being JSON, or nests too deeply.
 pub(crate) fn read_json(text: &str) -> Result<Value, usize> {
     let mut reader = Reader { rest: text };
     let value = reader.value(0).inspect(|_| reader.skip_space());

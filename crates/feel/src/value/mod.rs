@@ -23,7 +23,7 @@ pub use context::Context;
 pub(crate) use display::Shortened;
 pub(crate) use extent::Extent;
 pub(crate) use index_key::IndexKey;
-pub(crate) use json::{parse_json, write_json};
+pub(crate) use json::write_json;
 pub use list::{List, ListIter};
 pub use range::Range;
 
@@ -210,7 +210,7 @@ impl Value {
 
     /// Reads JSON text; none if it is not JSON or nests too deeply.
     pub fn from_json(text: &str) -> Option<Value> {
-        parse_json(text)
+        json::read_json(text).ok()
     }
 
     /// Reads JSON as [`Value::from_json`] does.
@@ -229,65 +229,24 @@ impl PartialEq for Value {
     }
 }
 
-impl From<bool> for Value {
-    fn from(value: bool) -> Value {
-        Value::Boolean(value)
-    }
+/// Implements `From` for types that convert to the contents of a variant.
+macro_rules! impl_from {
+    ($variant:ident: $($source:ty),+) => {
+        $(impl From<$source> for Value {
+            fn from(value: $source) -> Value {
+                Value::$variant(value.into())
+            }
+        })+
+    };
 }
 
-impl From<Number> for Value {
-    fn from(value: Number) -> Value {
-        Value::Number(value)
-    }
-}
-
-impl From<i64> for Value {
-    fn from(value: i64) -> Value {
-        Value::Number(value.into())
-    }
-}
-
-impl From<usize> for Value {
-    fn from(value: usize) -> Value {
-        Value::Number(value.into())
-    }
-}
-
-impl From<&str> for Value {
-    fn from(value: &str) -> Value {
-        Value::String(value.into())
-    }
-}
-
-impl From<String> for Value {
-    fn from(value: String) -> Value {
-        Value::String(value.into())
-    }
-}
-
-impl From<Vec<Value>> for Value {
-    fn from(values: Vec<Value>) -> Value {
-        Value::List(values.into())
-    }
-}
-
-impl From<Context> for Value {
-    fn from(context: Context) -> Value {
-        Value::Context(context)
-    }
-}
-
-impl From<Time> for Value {
-    fn from(value: Time) -> Value {
-        Value::Time(Arc::new(value))
-    }
-}
-
-impl From<DateTime> for Value {
-    fn from(value: DateTime) -> Value {
-        Value::DateTime(Arc::new(value))
-    }
-}
+impl_from!(Boolean: bool);
+impl_from!(Number: Number, i64, usize);
+impl_from!(String: &str, String);
+impl_from!(List: Vec<Value>);
+impl_from!(Context: Context);
+impl_from!(Time: Time);
+impl_from!(DateTime: DateTime);
 
 impl<T: Into<Value>> From<Option<T>> for Value {
     fn from(value: Option<T>) -> Value {

@@ -11,8 +11,8 @@ use super::elements::Elements;
 use super::{Context, List, Value};
 use crate::limits::VALUE_DEPTH_MAX;
 use crate::msgpack::{
-    Head, check, end_of_text, head, key, skip, text, unsupported, write_array, write_boolean,
-    write_float, write_integer, write_map, write_null, write_text, write_unsigned,
+    Head, check, end_of_text, head, key, skip, skip_values, text, unsupported, write_array,
+    write_boolean, write_float, write_integer, write_map, write_null, write_text, write_unsigned,
 };
 use crate::{MsgpackError, Number};
 
@@ -84,13 +84,7 @@ pub(super) fn elements(bytes: &Bytes, count: usize, depth: u16) -> Vec<Value> {
 }
 
 pub(super) fn element(bytes: &Bytes, index: usize, depth: u16) -> Value {
-    let mut at = 0;
-    for _ in 0..index {
-        match skip(bytes, at) {
-            Ok(next) => at = next,
-            Err(_) => return Value::Null,
-        }
-    }
+    let Ok(at) = skip_values(bytes, 0, index) else { return Value::Null };
     read(bytes, at, depth.saturating_sub(1)).map_or(Value::Null, |(value, _)| value)
 }
 

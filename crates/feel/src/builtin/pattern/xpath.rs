@@ -15,7 +15,7 @@ pub(super) const CATEGORIES: [&str; 37] = [
 ];
 
 /// The flags of a regular expression.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 struct Flags {
     /// `.` is any character.
     dot_all: bool,
@@ -30,17 +30,13 @@ struct Flags {
 impl Flags {
     /// The flags `s`, `m`, `i`, `x`; none if there is another.
     fn of(text: &str) -> Option<Flags> {
-        let mut flags = Flags::default();
-        for flag in text.chars() {
-            match flag {
-                's' => flags.dot_all = true,
-                'm' => flags.lines = true,
-                'i' => flags.caseless = true,
-                'x' => flags.spaced = true,
-                _ => return None,
-            }
-        }
-        Some(flags)
+        let [dot_all, lines, caseless, spaced] = ['s', 'm', 'i', 'x'].map(|it| text.contains(it));
+        text.chars().all(|it| "smix".contains(it)).then_some(Flags {
+            dot_all,
+            lines,
+            caseless,
+            spaced,
+        })
     }
 }
 
@@ -233,10 +229,10 @@ impl Reader<'_> {
 
     /// An escape sequence, as a class.
     fn escape(&mut self) -> Option<String> {
+        if let Some(character) = self.single_escape() {
+            return Some(literal(character));
+        }
         Some(match self.next()? {
-            'n' => r"\n".into(),
-            'r' => r"\r".into(),
-            't' => r"\t".into(),
             's' => r"[ \t\n\r]".into(),
             'S' => r"[^ \t\n\r]".into(),
             'd' => r"\p{Nd}".into(),
@@ -249,7 +245,6 @@ impl Reader<'_> {
             'C' => format!("[^{NAME_START}{NAME_REST}]"),
             'p' => self.category(false)?,
             'P' => self.category(true)?,
-            character if r"\|.?*+(){}[]-^$".contains(character) => literal(character),
             _ => return None,
         })
     }
