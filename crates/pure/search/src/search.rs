@@ -110,6 +110,18 @@ impl Test {
     pub fn is_ordering(self) -> bool {
         matches!(self, Self::Above | Self::AtLeast | Self::Below | Self::AtMost)
     }
+
+    /// Whether it holds for a value that compares so with its operand; false for tests that do not compare.
+    pub(crate) fn accepts(self, ordering: Ordering) -> bool {
+        match self {
+            Self::In => ordering.is_eq(),
+            Self::Above => ordering.is_gt(),
+            Self::AtLeast => ordering.is_ge(),
+            Self::Below => ordering.is_lt(),
+            Self::AtMost => ordering.is_le(),
+            _ => false,
+        }
+    }
 }
 
 /// A field that rows are ordered by.
@@ -188,10 +200,6 @@ impl Condition {
                 _ => operand == cell,
             })
         };
-        let compared = |wanted: fn(Ordering) -> bool| {
-            let operand = self.operands.first().map_or(Cell::Missing, Value::cell);
-            cell != Cell::Missing && wanted(cell.cmp(&operand))
-        };
         match test {
             // See `is_match`.
             Test::Json => false,
@@ -199,10 +207,10 @@ impl Condition {
             Test::NotIn => !is_one(),
             Test::Exists => cell != Cell::Missing,
             Test::Missing => cell == Cell::Missing,
-            Test::Above => compared(Ordering::is_gt),
-            Test::AtLeast => compared(Ordering::is_ge),
-            Test::Below => compared(Ordering::is_lt),
-            Test::AtMost => compared(Ordering::is_le),
+            Test::Above | Test::AtLeast | Test::Below | Test::AtMost => {
+                let operand = self.operands.first().map_or(Cell::Missing, Value::cell);
+                cell != Cell::Missing && test.accepts(cell.cmp(&operand))
+            }
             Test::Like => match cell {
                 // Keys are strings to clients.
                 Cell::Number(key) => self.holds_as(test, Cell::Text(&key.to_string())),

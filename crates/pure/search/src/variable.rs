@@ -1,7 +1,5 @@
 //! Conditions on variables, with the same meaning in the state of a partition and in its view.
 
-use std::cmp::Ordering;
-
 use crate::json;
 use crate::search::{Condition, Test};
 use crate::value::{Cell, Value};
@@ -45,11 +43,9 @@ impl Condition {
                 .filter(|operand| operand.starts_with('"') == value.starts_with('"'))
                 .filter_map(|operand| json::compare(value, operand));
             match self.test().positive() {
-                Test::In => orderings.any(Ordering::is_eq),
-                Test::Above => orderings.any(Ordering::is_gt),
-                Test::AtLeast => orderings.any(Ordering::is_ge),
-                Test::Below => orderings.any(Ordering::is_lt),
-                Test::AtMost => orderings.any(Ordering::is_le),
+                test if test == Test::In || test.is_ordering() => {
+                    orderings.any(|it| test.accepts(it))
+                }
                 Test::Exists => true,
                 test => json::string(value).is_some_and(|it| self.holds_as(test, Cell::Text(&it))),
             }
@@ -65,22 +61,15 @@ impl Condition {
             return self.holds_as(test, Cell::Text(value));
         }
         let path = self.variable.strip_prefix(name).and_then(|rest| rest.strip_prefix('.'));
-        json::any_at(value, path, |value| {
-            let ordered =
-                |wanted: fn(Ordering) -> bool| match self.operands.first().map(Value::cell) {
-                    Some(Cell::Text(bound)) => json::compare(value, bound).is_some_and(wanted),
-                    _ => false,
-                };
-            match test {
-                Test::In => {
-                    self.operands.binary_search_by_key(&Cell::Text(value), Value::cell).is_ok()
+        json::any_at(value, path, |value| match test {
+            Test::In => self.operands.binary_search_by_key(&Cell::Text(value), Value::cell).is_ok(),
+            _ if test.is_ordering() => match self.operands.first().map(Value::cell) {
+                Some(Cell::Text(bound)) => {
+                    json::compare(value, bound).is_some_and(|it| test.accepts(it))
                 }
-                Test::Above => ordered(Ordering::is_gt),
-                Test::AtLeast => ordered(Ordering::is_ge),
-                Test::Below => ordered(Ordering::is_lt),
-                Test::AtMost => ordered(Ordering::is_le),
-                test => self.holds_as(test, Cell::Text(value)),
-            }
+                _ => false,
+            },
+            _ => self.holds_as(test, Cell::Text(value)),
         })
     }
 }

@@ -34,7 +34,7 @@ pub enum Version {
 }
 
 /// A text that was read.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Parsed {
     /// What it says; null when it says nothing.
     pub value: Value,

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::{Parsed, Version, scalar_1_1, scalar_1_2, spaces};
 use crate::limits::{ALIASED_NODES_MAX, DEPTH_MAX};
-use crate::position::{Position, Positions};
+use crate::position::Position;
 
 type Failure = (Position, String);
 
@@ -22,21 +22,17 @@ pub fn read(text: &str, version: Version) -> Result<Parsed, Failure> {
         Version::V1_2 => with_spaces(text),
     };
     spaces::misplaced(&text).map_or(Ok(()), Err)?;
-    let mut reader = Reader::new(version);
+    let mut reader = Reader::default();
     for event in Parser::new_from_str(&text) {
         let (event, span) =
             event.map_err(|error| (position(error.marker()), error.info().to_owned()))?;
-        reader.take(event, span)?;
+        reader.take(event, span, version)?;
     }
     let root = reader.root.unwrap_or(Node { value: Kind::Scalar(Value::Null), at: START });
-    let mut places = Places::default();
+    let mut places =
+        Places { parsed: Parsed::default(), path: String::new(), budget: ALIASED_NODES_MAX };
     let value = places.flatten(&root, 0)?;
-    Ok(Parsed {
-        value,
-        positions: places.positions,
-        names: places.names,
-        duplicates: places.duplicates,
-    })
+    Ok(Parsed { value, ..places.parsed })
 }
 
 /// The text with spaces for tabs between a colon and its value: the parser refuses some of them, YAML 1.2 does not.
@@ -82,8 +78,8 @@ struct Open {
     name: Option<Node>,
 }
 
+#[derive(Default)]
 struct Reader {
-    version: Version,
     open: Vec<Open>,
     anchors: BTreeMap<usize, Node>,
     root: Option<Node>,
@@ -92,18 +88,7 @@ struct Reader {
 }
 
 impl Reader {
-    fn new(version: Version) -> Self {
-        Self {
-            version,
-            open: Vec::new(),
-            anchors: BTreeMap::new(),
-            root: None,
-            documents: 0,
-            nodes: 0,
-        }
-    }
-
-    fn take(&mut self, event: Event<'_>, span: Span) -> Result<(), Failure> {
+    fn take(&mut self, event: Event<'_>, span: Span, version: Version) -> Result<(), Failure> {
         let at = position(&span.start);
         match event {
             Event::DocumentStart(_) => {
@@ -113,11 +98,11 @@ impl Reader {
                 }
             }
             Event::Scalar(text, style, anchor, tag) => {
-                let value = if self.version == Version::V1_2 && self.awaits_name() {
+                let value = if version == Version::V1_2 && self.awaits_name() {
                     // A name is what is written: 0x10 is not 16.
                     Ok(Value::String(text.into_owned()))
                 } else {
-                    scalar_value(&text, style, tag.as_deref(), self.version)
+                    scalar_value(&text, style, tag.as_deref(), version)
                 };
                 let value = value.map_err(|message| (at, message))?;
                 self.add(Node { value: Kind::Scalar(value), at }, anchor)?;
@@ -218,24 +203,10 @@ fn scalar_value(
 
 /// Where everything is, written down while the value is made.
 struct Places {
-    positions: Positions,
-    names: Positions,
-    duplicates: Vec<(String, Position)>,
+    parsed: Parsed,
     path: String,
     /// How many more values there may be.
     budget: usize,
-}
-
-impl Default for Places {
-    fn default() -> Self {
-        Self {
-            positions: Positions::new(),
-            names: Positions::new(),
-            duplicates: Vec::new(),
-            path: String::new(),
-            budget: ALIASED_NODES_MAX,
-        }
-    }
 }
 
 impl Places {
@@ -245,7 +216,7 @@ impl Places {
         }
         let left = self.budget.checked_sub(1);
         self.budget = left.ok_or_else(|| (node.at, "too many values".to_owned()))?;
-        self.positions.insert(self.path.clone(), node.at);
+        self.parsed.positions.insert(self.path.clone(), node.at);
         let length = self.path.len();
         Ok(match &node.value {
             Kind::Scalar(value) => value.clone(),
@@ -264,7 +235,7 @@ impl Places {
                 for (key, _) in entries {
                     let name = name_of(key);
                     if name != "<<" && !seen.insert(name.clone()) {
-                        self.duplicates.push((name, key.at));
+                        self.parsed.duplicates.push((name, key.at));
                     }
                 }
                 let mut map = Map::new();
@@ -273,7 +244,7 @@ impl Places {
                     let name = name_of(&name);
                     self.path.push('/');
                     self.path.push_str(&name);
-                    self.names.insert(self.path.clone(), at);
+                    self.parsed.names.insert(self.path.clone(), at);
                     let value = self.flatten(&value, depth + 1)?;
                     self.path.truncate(length);
                     map.insert(name, value);

@@ -33,7 +33,8 @@ pub(super) fn tagged(tag: &str, text: &str) -> Option<Value> {
     }
 }
 
-fn unsigned(text: &str) -> (bool, &str) {
+/// Whether a number is negative, and its text without the sign.
+pub(super) fn unsigned(text: &str) -> (bool, &str) {
     match text.strip_prefix('-') {
         Some(rest) => (true, rest),
         None => (false, text.strip_prefix('+').unwrap_or(text)),

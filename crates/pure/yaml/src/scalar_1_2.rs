@@ -2,6 +2,8 @@
 
 use serde_json::{Number, Value};
 
+use crate::scalar_1_1::unsigned;
+
 /// The value of a scalar without quotes and tag.
 pub(super) fn plain(text: &str) -> Value {
     match text {
@@ -28,7 +30,7 @@ pub(super) fn tagged(tag: &str, text: &str) -> Option<Value> {
 
 fn number(text: &str) -> Option<Value> {
     // Somebody's 007 is a name.
-    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let (_, digits) = unsigned(text);
     let has_leading_zero = digits.len() > 1 && digits.starts_with('0');
     if has_leading_zero && digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
@@ -41,10 +43,7 @@ fn number(text: &str) -> Option<Value> {
 }
 
 fn integer(text: &str) -> Option<i128> {
-    let (negative, digits) = match text.strip_prefix('-') {
-        Some(digits) => (true, digits),
-        None => (false, text.strip_prefix('+').unwrap_or(text)),
-    };
+    let (negative, digits) = unsigned(text);
     let (radix, digits) = match digits.split_at_checked(2) {
         Some(("0x", digits)) => (16, digits),
         Some(("0o", digits)) => (8, digits),
@@ -60,8 +59,7 @@ fn integer(text: &str) -> Option<i128> {
 
 /// What has no number in JSON is nothing.
 fn float(text: &str) -> Option<Value> {
-    let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
-    let is_infinite = matches!(unsigned, ".inf" | ".Inf" | ".INF");
+    let is_infinite = matches!(unsigned(text).1, ".inf" | ".Inf" | ".INF");
     if is_infinite || matches!(text, ".nan" | ".NaN" | ".NAN") {
         return Some(Value::Null);
     }
