@@ -2,7 +2,6 @@
 //! converted where the standard says so (DMN 1.5, 10.3.2.9.4), else they are null.
 
 use std::collections::BTreeMap;
-
 use std::sync::{Arc, OnceLock, Weak};
 
 use skep_feel::{EvaluationError, Expression, NamedType, NoVariables, Session, Type, Value};
