@@ -69,15 +69,24 @@ fn process(chance: &mut Chance, id: &str, version: usize) -> String {
         messages: BTreeSet::new(),
     };
     let mut scope = Scope::default();
-    let mut starts = vec![writer.none_start(&mut scope)];
+    let mut starts = vec![writer.start(&mut scope, "start", "")];
     if id == "main" && writer.chance.percent(30) {
-        starts.push(writer.message_start(&mut scope));
+        let name = writer.chance.pick(START_MESSAGES);
+        let definition = writer.message(name, "");
+        starts.push(writer.start(&mut scope, "message_start", &definition));
     }
     if id == "main" && writer.chance.percent(20) {
-        starts.push(writer.timer_start(&mut scope));
+        let (tag, text) = writer.chance.pick(&[
+            ("timeCycle", "R3/PT1H"),
+            ("timeCycle", "R1/PT10S"),
+            ("timeDate", "2026-01-01T01:00:00Z"),
+            ("timeDate", "=\"2026-01-02T00:00:00Z\""),
+        ]);
+        starts.push(writer.start(&mut scope, "timer_start", &timer(tag, text)));
     }
     if id == "main" && writer.chance.percent(10) {
-        starts.push(writer.conditional_start(&mut scope));
+        let definition = writer.condition();
+        starts.push(writer.start(&mut scope, "conditional_start", &definition));
     }
     let from = writer.merge(&mut scope, starts);
     let end = writer.chain(&mut scope, from, 0, true);
@@ -138,29 +147,9 @@ impl Writer<'_> {
         id
     }
 
-    fn none_start(&mut self, scope: &mut Scope) -> Pending {
-        let id = self.id("start");
-        scope.node("startEvent", &format!(r#"id="{id}""#), "");
-        Pending::behind(&id)
-    }
-
-    fn message_start(&mut self, scope: &mut Scope) -> Pending {
-        let id = self.id("message_start");
-        let name = self.chance.pick(START_MESSAGES);
-        let definition = self.message(name, "");
-        scope.node("startEvent", &format!(r#"id="{id}""#), &definition);
-        Pending::behind(&id)
-    }
-
-    fn timer_start(&mut self, scope: &mut Scope) -> Pending {
-        let id = self.id("timer_start");
-        let (tag, text) = self.chance.pick(&[
-            ("timeCycle", "R3/PT1H"),
-            ("timeCycle", "R1/PT10S"),
-            ("timeDate", "2026-01-01T01:00:00Z"),
-            ("timeDate", "=\"2026-01-02T00:00:00Z\""),
-        ]);
-        scope.node("startEvent", &format!(r#"id="{id}""#), &timer(tag, text));
+    fn start(&mut self, scope: &mut Scope, kind: &str, definition: &str) -> Pending {
+        let id = self.id(kind);
+        scope.node("startEvent", &format!(r#"id="{id}""#), definition);
         Pending::behind(&id)
     }
 
@@ -559,9 +548,7 @@ impl Writer<'_> {
         depth: usize,
         may_end: bool,
     ) -> Option<Pending> {
-        let head = self.id("head");
-        scope.node("exclusiveGateway", &format!(r#"id="{head}""#), "");
-        scope.connect(&from, &head);
+        let head = self.add(scope, &from, ("exclusiveGateway", "head"), "", "");
         let counter = format!("n_{head}");
         let script = format!(
             r#"<z:script expression="=(if {counter} = null then 0 else {counter}) + 1" resultVariable="{counter}"/>"#
@@ -622,7 +609,7 @@ impl Writer<'_> {
     ) -> Pending {
         let id = self.id("sub");
         let mut inside = Scope::default();
-        let start = self.none_start(&mut inside);
+        let start = self.start(&mut inside, "start", "");
         if let Some(end) = self.chain(&mut inside, start, depth + 1, true) {
             self.end(&mut inside, &end);
         }

@@ -212,13 +212,6 @@ impl Writer<'_> {
         scope.node(tag, &attributes, &extensions(inner));
     }
 
-    pub(super) fn conditional_start(&mut self, scope: &mut Scope) -> Pending {
-        let id = self.id("conditional_start");
-        let definition = self.condition();
-        scope.node("startEvent", &format!(r#"id="{id}""#), &definition);
-        Pending::behind(&id)
-    }
-
     pub(super) fn condition(&mut self) -> String {
         let condition =
             self.chance.pick(&["=x != null", "=x &gt; 1", "=decision = x or x != null"]);
