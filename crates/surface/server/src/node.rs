@@ -13,7 +13,7 @@ use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, ins
 use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, Sockets, TrustedHosts, scheme,
 };
-use skep_gateway::{AccessPolicy, Address, DocumentSettings, Gateway};
+use skep_gateway::{Address, DocumentSettings, Gateway};
 use skep_node::DataLocation;
 use skep_node::chaos::with_faults;
 use skep_node::{BrokerConfig, RunningNode};
@@ -29,7 +29,7 @@ use crate::restore::{Predecessor, Restart, finish_switch};
 use crate::tls::Certificates;
 use crate::traces::Traces;
 use crate::{documents, mcp, process_metrics, protection, resources};
-use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, TraceConfig, WhenFull};
+use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
 /// Interval of metrics upkeep; scrapes are less frequent than this.
@@ -120,7 +120,7 @@ impl Server {
             records: Some(records),
             identity: Identity::of_broker(config),
         };
-        let mut server = opened.serve(node, logs, extras, predecessor).await?;
+        let mut server = opened.serve(&config.common, node, logs, extras, predecessor).await?;
         server.tasks.push(control);
         server.restart = restart;
         // In recovery mode the initialization waits for its end.
@@ -158,7 +158,7 @@ impl Server {
             records: None,
             identity: Identity::of_gateway(&settings.common),
         };
-        opened.serve(node, logs, extras, None).await
+        opened.serve(&settings.common, node, logs, extras, None).await
     }
 
     /// Resolves once identity data is initialized: to the file with the administrator's generated password, if this
@@ -231,14 +231,7 @@ struct Opened {
     listeners: Listeners,
     certificates: Certificates,
     addresses: BoundAddresses,
-    recovery_token: Option<Secret>,
-    rate_limits: Option<skep_gateway::TenantRateLimits>,
     metrics: MetricsHandle,
-    traces: Option<TraceConfig>,
-    connectors: Option<skep_connectors::Settings>,
-    secrets: skep_secrets::Secrets,
-    has_mcp: bool,
-    policy: AccessPolicy,
 }
 
 impl Opened {
@@ -280,83 +273,58 @@ impl Opened {
         let listeners = listeners.authenticating(config.access.authentication.clone());
         let listeners = listeners.trusting(trusted).under(config.base_path.clone());
         let listeners = if predecessor.is_some() { listeners } else { listeners.answer_probes() };
-        let (recovery_token, rate_limits) =
-            (config.recovery_token.clone(), config.tenant_rate_limits.clone());
-        let policy = config.access.policy;
-        let opened = Self {
-            listeners,
-            certificates,
-            addresses,
-            recovery_token,
-            rate_limits,
-            metrics,
-            traces: config.traces.clone(),
-            connectors: config.connectors.clone(),
-            secrets: config.secrets.clone(),
-            has_mcp: config.has_mcp,
-            policy,
-        };
-        Ok((opened, sockets))
+        Ok((Self { listeners, certificates, addresses, metrics }, sockets))
     }
 
     async fn serve(
         self,
+        config: &CommonConfig,
         node: RunningNode,
         logs: LogControl,
         extras: Extras,
         predecessor: Option<Predecessor>,
     ) -> Result<Server, Failure> {
-        let Self {
-            listeners,
-            certificates,
-            addresses,
-            recovery_token,
-            rate_limits,
-            metrics,
-            traces,
-            connectors,
-            secrets,
-            has_mcp,
-            policy,
-        } = self;
-        let traces = traces.map(|config| Traces::start(&config, &node.topology())).transpose()?;
+        let Self { listeners, certificates, addresses, metrics } = self;
+        let policy = config.access.policy;
+        let traces = config.traces.as_ref().map(|it| Traces::start(it, &node.topology()));
+        let traces = traces.transpose()?;
         let listeners = listeners.with_tracer(traces.as_ref().map(|it| it.tracer.clone()));
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
         let gateway =
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
-        gateway.set_secrets(secrets);
+        gateway.set_secrets(config.secrets.clone());
         let (mut tasks, initialized) = extras.identity.start(&gateway, &node)?;
         tasks.push(skep_env::task::spawn(protection::watch(policy, node.clone())));
-        let management = Management::new(gateway.clone(), metrics.clone(), logs);
-        let management = match extras.chaos {
-            Some(chaos) => management.with_chaos(chaos),
-            None => management,
-        };
-        let management = match extras.records {
-            Some(records) => management.with_records(Arc::new(records)),
-            None => management,
-        };
-        let management = match recovery_token {
-            Some(Secret(token)) => management.with_recovery_token(token),
-            None => management,
-        };
-        if let Some(limits) = rate_limits {
+        let mut management = Management::new(gateway.clone(), metrics.clone(), logs);
+        if let Some(chaos) = extras.chaos {
+            management = management.with_chaos(chaos);
+        }
+        if let Some(records) = extras.records {
+            management = management.with_records(Arc::new(records));
+        }
+        if let Some(Secret(token)) = config.recovery_token.clone() {
+            management = management.with_recovery_token(token);
+        }
+        if let Some(limits) = config.tenant_rate_limits.clone() {
             gateway.limit_tenant_rates(limits);
         }
         tasks.extend(extras.documents.map(|it| skep_env::task::spawn(gateway.serve_documents(it))));
         let rest_url =
             format!("{}://{}", scheme(addresses.has_tls.rest), reachable(addresses.rest));
-        let connectors =
-            connectors.map(|it| Embedded::start(it, &gateway, rest_url)).transpose()?;
+        let connectors = config
+            .connectors
+            .clone()
+            .map(|it| Embedded::start(it, &gateway, rest_url))
+            .transpose()?;
         let listeners = match &connectors {
             Some(embedded) => listeners.with_webhooks(embedded.connectors.webhooks()),
             None => listeners,
         };
         let console = console::built_in();
         let has_console = console.is_there();
-        let mcp = has_mcp.then(|| mcp::endpoints(&gateway, console.clone())).transpose()?;
+        let mcp = config.has_mcp.then(|| mcp::endpoints(&gateway, console.clone())).transpose()?;
         if let Some(predecessor) = &predecessor {
             // Until then this gateway could check no credentials.
             let mut initialized = initialized.clone();
@@ -486,17 +454,9 @@ fn evidence_writer(_: &Path, _: u32) -> Result<Arc<dyn Reader>, Failure> {
 
 /// The address advertised to clients. With a wildcard bind address, the host is that of the cluster address.
 fn client_address(config: &ServerConfig, grpc: SocketAddr) -> String {
-    let advertised =
-        config.cluster.as_ref().filter(|_| grpc.ip().is_unspecified()).and_then(|cluster| {
-            let own = || cluster.peers.get(&config.node_id).cloned();
-            let (host, _) = cluster
-                .advertise
-                .clone()
-                .or_else(own)?
-                .rsplit_once(':')
-                .map(|(host, port)| (host.to_owned(), port.to_owned()))?;
-            Some(format!("{host}:{}", grpc.port()))
-        });
+    let cluster = config.cluster.as_ref().filter(|_| grpc.ip().is_unspecified());
+    let own = cluster.and_then(|it| it.advertise.as_ref().or(it.peers.get(&config.node_id)));
+    let advertised = own.and_then(|it| Some(format!("{}:{}", it.rsplit_once(':')?.0, grpc.port())));
     advertised.unwrap_or_else(|| reachable(grpc).to_string())
 }
 
