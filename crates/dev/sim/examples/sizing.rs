@@ -21,12 +21,12 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The cluster as a client's gateway sees it.
 fn topology(cluster: &SimCluster) -> Topology {
-    cluster.backend(NodeId::gateway(0)).topology()
+    cluster.port(NodeId::gateway(0)).topology()
 }
 
 /// Milliseconds from the crash of the broker that leads most until the gateway knows a new leader for each partition.
 async fn failover(cluster: &SimCluster, how: Crash) -> u128 {
-    cluster.backend(NodeId::gateway(0)).manage(ManageRequest::Rebalance).await.expect("rebalanced");
+    cluster.port(NodeId::gateway(0)).manage(ManageRequest::Rebalance).await.expect("rebalanced");
     tokio::time::sleep(SETTLE / 3).await;
     let brokers = topology(cluster).brokers.into_iter();
     let busiest = brokers.max_by_key(|broker| {

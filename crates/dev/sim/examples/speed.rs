@@ -4,18 +4,16 @@
 
 #![allow(clippy::disallowed_methods, reason = "it measures real time")]
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use skep_broker_api::Response;
-use skep_gateway::Backend;
 use skep_protocol::{
     Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord,
     NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
     ResourceRecord,
 };
-use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
+use skep_sim::{ClusterConfig, Crash, NodeId, Options, Port, SimCluster, World, simulate};
 
 const RESTARTS: u32 = 20;
 
@@ -61,8 +59,8 @@ fn steps(cluster: &SimCluster) -> u64 {
     cluster.nodes().iter().map(|id| cluster.steps(*id)).sum()
 }
 
-async fn submit(backend: &Arc<dyn Backend>, partition: PartitionId, payload: Payload) -> bool {
-    let answer = backend.submit(partition, Command::new(NO_KEY, payload), TIMEOUT).await;
+async fn submit(port: &Port, partition: PartitionId, payload: Payload) -> bool {
+    let answer = port.submit(partition, Command::new(NO_KEY, payload), TIMEOUT).await;
     matches!(answer, Ok(Response::Accepted { .. }))
 }
 
@@ -75,24 +73,24 @@ fn creation() -> Payload {
     Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Create, value)
 }
 
-async fn deploy(backend: &Arc<dyn Backend>, partitions: u32) {
+async fn deploy(port: &Port, partitions: u32) {
     let content = Bytes::from_static(MODEL.as_bytes());
     let resource = ResourceRecord { name: "one.bpmn".to_owned(), content };
     let value = DeploymentRecord { resources: vec![resource], ..DeploymentRecord::default() };
     let payload = Payload::Deployment(DeploymentIntent::Create, value);
-    while !submit(backend, 1, payload.clone()).await {
+    while !submit(port, 1, payload.clone()).await {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     for partition in 1..=partitions {
-        while !submit(backend, partition, creation()).await {
+        while !submit(port, partition, creation()).await {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
 }
 
 /// Creates one instance and completes its job.
-async fn one(backend: &Arc<dyn Backend>, partition: PartitionId) -> Option<()> {
-    submit(backend, partition, creation()).await.then_some(())?;
+async fn one(port: &Port, partition: PartitionId) -> Option<()> {
+    submit(port, partition, creation()).await.then_some(())?;
     let request = JobBatchRecord {
         job_type: "work".to_owned(),
         worker: "speed".to_owned(),
@@ -101,11 +99,11 @@ async fn one(backend: &Arc<dyn Backend>, partition: PartitionId) -> Option<()> {
         ..JobBatchRecord::default()
     };
     let delivery =
-        backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await.ok()?.ok()?;
+        port.activate_jobs(Caller::default(), partition, request, TIMEOUT).await.ok()?.ok()?;
     let job = delivery.jobs().first()?.key;
     delivery.confirm();
     let command = Command::new(job, Payload::Job(JobIntent::Complete, JobRecord::default()));
-    backend.submit(partition, command, TIMEOUT).await.ok().map(drop)
+    port.submit(partition, command, TIMEOUT).await.ok().map(drop)
 }
 
 async fn measure(world: World, config: ClusterConfig, seconds: u32) {
@@ -114,9 +112,9 @@ async fn measure(world: World, config: ClusterConfig, seconds: u32) {
     cluster.start_all().await.expect("it starts");
     part.end(&cluster, "start");
     let node = cluster.gateways().first().copied().unwrap_or(NodeId(0));
-    let backend = cluster.backend(node);
+    let port = cluster.port(node);
     let part = Part::begin(&cluster);
-    deploy(&backend, cluster.config().partitions).await;
+    deploy(&port, cluster.config().partitions).await;
     part.end(&cluster, "deployment on all partitions");
     let part = Part::begin(&cluster);
     tokio::time::sleep(Duration::from_secs(seconds.into())).await;
@@ -125,7 +123,7 @@ async fn measure(world: World, config: ClusterConfig, seconds: u32) {
     let mut done = 0;
     for number in 0..seconds * LOAD_PER_S {
         let next = tokio::time::sleep(Duration::from_secs(1) / LOAD_PER_S);
-        done += u32::from(one(&backend, number % cluster.config().partitions + 1).await.is_some());
+        done += u32::from(one(&port, number % cluster.config().partitions + 1).await.is_some());
         next.await;
     }
     part.end(&cluster, &format!("load, {done} instances"));

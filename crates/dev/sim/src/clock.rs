@@ -1,7 +1,5 @@
 //! The wall clock of a simulated node: simulated time, shifted, running fast or slow, and jumping.
 
-use std::fmt;
-
 use parking_lot::Mutex;
 use skep_env::Clock;
 use tokio::time::Instant;
@@ -10,6 +8,7 @@ use tokio::time::Instant;
 pub const EPOCH_MS: i64 = 1_704_067_200_000;
 
 /// The clock of one node. It goes on while the node is down.
+#[derive(Debug)]
 pub struct SimClock {
     start: Instant,
     state: Mutex<State>,
@@ -70,12 +69,6 @@ impl Clock for SimClock {
     fn monotonic_us(&self) -> u64 {
         let elapsed = Instant::now().saturating_duration_since(self.start);
         u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX)
-    }
-}
-
-impl fmt::Debug for SimClock {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SimClock").field("state", &*self.state.lock()).finish_non_exhaustive()
     }
 }
 

@@ -2,14 +2,13 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use skep_broker_api::{ClusterSettings, GatewayConfig, Timeouts, Zone};
 use skep_feed::Reader;
-use skep_gateway::{Backend, Gateway};
+use skep_gateway::Gateway;
 use skep_node::DataLocation;
 use skep_node::{BrokerConfig, RunningNode};
 use skep_view::View;
@@ -21,9 +20,8 @@ use crate::life::{Crash, WhileAlive};
 use crate::net::SimNetwork;
 use crate::node::{Configure, Node, NodeConfig};
 pub use crate::node_id::{GATEWAYS, NodeId, SHARE_NODE};
-use crate::port::{Lost, RemoteBackend};
+use crate::port::{Lost, Port};
 use crate::share::BACKUPS;
-use crate::store::SimStores;
 use crate::world::World;
 
 /// The shape of a cluster, and how its nodes are configured.
@@ -282,12 +280,6 @@ impl SimCluster {
         self.node(id).is_paused()
     }
 
-    /// How often a node was started.
-    #[must_use]
-    pub fn lives(&self, id: NodeId) -> u32 {
-        self.node(id).lives()
-    }
-
     /// Starts a node without waiting; the receiver hears when it is ready, or why it cannot start.
     #[must_use]
     pub fn begin_start(&self, id: NodeId) -> oneshot::Receiver<Result<(), String>> {
@@ -396,12 +388,6 @@ impl SimCluster {
         self.node(id).disk.clone()
     }
 
-    /// The state stores of a node.
-    #[must_use]
-    pub fn stores(&self, id: NodeId) -> SimStores {
-        self.node(id).stores.clone()
-    }
-
     /// The view of a broker that is up.
     #[must_use]
     pub fn view(&self, id: NodeId) -> Option<View> {
@@ -430,9 +416,8 @@ impl SimCluster {
 
     /// A node as a client reaches it, whether it is up or not.
     #[must_use]
-    pub fn backend(&self, id: NodeId) -> Arc<dyn Backend> {
-        let port = self.node(id).port.clone();
-        Arc::new(RemoteBackend { port, partitions: self.0.config.partitions })
+    pub fn port(&self, id: NodeId) -> Arc<Port> {
+        self.node(id).port.clone()
     }
 
     /// Calls the gateway in a node, as a client does: `call` runs in the node.
@@ -449,8 +434,7 @@ impl SimCluster {
         T: Send + 'static,
         F: Future<Output = T> + 'static,
     {
-        let port = self.node(id).port.clone();
-        port.call(timeout, move |open| call(open.gateway)).await
+        self.port(id).call(timeout, move |open| call(open.gateway)).await
     }
 
     /// All faults end: the network is whole, disks are fast and have room, clocks are right, paused
@@ -459,6 +443,12 @@ impl SimCluster {
     /// # Errors
     /// When a node cannot start.
     pub async fn heal_all(&self) -> Result<(), String> {
+        self.heal_machines();
+        self.start_all().await
+    }
+
+    /// Ends the faults of the network, the disks and the clocks, and resumes paused nodes.
+    pub(crate) fn heal_machines(&self) {
         self.network().heal_all();
         self.0.share.heal();
         for id in self.nodes() {
@@ -468,7 +458,6 @@ impl SimCluster {
                 self.resume(id);
             }
         }
-        self.start_all().await
     }
 
     /// Waits until something holds, looking every 10 ms; false when it does not within `timeout`.
@@ -523,11 +512,5 @@ fn name(id: NodeId) -> String {
         format!("gateway-{}", id.0 - GATEWAYS)
     } else {
         format!("broker-{}", id.0)
-    }
-}
-
-impl fmt::Debug for SimCluster {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SimCluster").field("config", &self.0.config).finish_non_exhaustive()
     }
 }

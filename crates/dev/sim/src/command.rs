@@ -68,13 +68,9 @@ pub(crate) fn main() -> ExitCode {
     if let Some(filter) = &arguments.log {
         crate::log::print(filter);
     }
-    if arguments.compare {
-        return compare(&arguments);
-    }
-    if arguments.mutations {
-        return mutations(&arguments);
-    }
     let result = match &arguments.scenario {
+        _ if arguments.compare => Ok(compare(&arguments)),
+        _ if arguments.mutations => mutations(&arguments),
         Some(path) => one(&arguments, path),
         None => Ok(many(&arguments)),
     };
@@ -105,7 +101,7 @@ fn scenario_of(arguments: &Arguments, seed: u64) -> Scenario {
     if arguments.backups { scenario.with_backups() } else { scenario }
 }
 
-fn compare(arguments: &Arguments) -> ExitCode {
+fn compare(arguments: &Arguments) -> bool {
     let mut same = true;
     for seed in arguments.seed..arguments.seed + arguments.seeds {
         let Some(parting) = skep_sim::run::parting(&scenario_of(arguments, seed)) else { continue };
@@ -115,21 +111,19 @@ fn compare(arguments: &Arguments) -> ExitCode {
             println!("{} {at}: {one:?} | {other:?}", if one == other { " " } else { "!" });
         }
     }
-    if same { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    same
 }
 
 /// Makes each mistake, and tells which checker found it.
-fn mutations(arguments: &Arguments) -> ExitCode {
+fn mutations(arguments: &Arguments) -> Result<bool, String> {
     if !cfg!(feature = "mutation") {
-        eprintln!("skep-sim: build it with `--features mutation`: this build has no mutations");
-        return ExitCode::FAILURE;
+        return Err("build it with `--features mutation`: this build has no mutations".to_owned());
     }
     let only = arguments.only.as_deref().unwrap_or_default();
     let selected: Vec<_> = mutation::ALL.iter().filter(|it| it.name.contains(only)).collect();
     if selected.is_empty() {
         let names: Vec<_> = mutation::ALL.iter().map(|it| it.name).collect();
-        eprintln!("skep-sim: no mutation's name contains {only:?}; they are {}", names.join(", "));
-        return ExitCode::FAILURE;
+        return Err(format!("no mutation's name contains {only:?}; they are {}", names.join(", ")));
     }
     let mut all_found = true;
     for mutation in selected {
@@ -156,7 +150,7 @@ fn mutations(arguments: &Arguments) -> ExitCode {
             None => println!("{:<48} NOT FOUND within {} seeds", mutation.name, mutation.seeds),
         }
     }
-    if all_found { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    Ok(all_found)
 }
 
 /// Makes the first failing seed as small as it gets, and writes it where it can be run again.

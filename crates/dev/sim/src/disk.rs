@@ -3,7 +3,6 @@
 //! Every operation is a step at which the node may crash. The image outlives the node; a life of the
 //! node sees it through a `NodeDisk`, which is dead when the life is.
 
-use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -146,12 +145,6 @@ impl SimDisk {
     fn sync_latency(&self) -> Option<Duration> {
         let (from, to) = self.0.state.lock().sync_us;
         (to > 0).then(|| Duration::from_micros(from + self.0.random.below(to - from + 1)))
-    }
-}
-
-impl fmt::Debug for SimDisk {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SimDisk").field("node", &self.0.node).finish_non_exhaustive()
     }
 }
 

@@ -16,27 +16,9 @@ pub fn minimise(
     let mut search = Search { best: scenario.clone(), runs: 0, runs_max, fails };
     loop {
         let before = search.best.clone();
-        search.fewer(
-            |scenario| scenario.faults.len(),
-            |scenario, keep| {
-                let mut keep = keep.iter();
-                scenario.faults.retain(|_| *keep.next().unwrap_or(&false));
-            },
-        );
-        search.fewer(
-            |scenario| scenario.actions.len(),
-            |scenario, keep| {
-                let mut keep = keep.iter();
-                scenario.actions.retain(|_| *keep.next().unwrap_or(&false));
-            },
-        );
-        search.fewer(
-            |scenario| scenario.tuning.knobs.len(),
-            |scenario, keep| {
-                let mut keep = keep.iter();
-                scenario.tuning.knobs.retain(|_, _| *keep.next().unwrap_or(&false));
-            },
-        );
+        search.fewer(|it| it.faults.len(), |it, keep| it.faults.retain(|_| keep()));
+        search.fewer(|it| it.actions.len(), |it, keep| it.actions.retain(|_| keep()));
+        search.fewer(|it| it.tuning.knobs.len(), |it, keep| it.tuning.knobs.retain(|_, _| keep()));
         search.plainer();
         search.smaller();
         search.shorter();
@@ -75,16 +57,15 @@ impl<F: FnMut(&Scenario) -> bool> Search<F> {
     fn fewer(
         &mut self,
         count: impl Fn(&Scenario) -> usize,
-        retain: impl Fn(&mut Scenario, &[bool]),
+        retain: impl Fn(&mut Scenario, &mut dyn FnMut() -> bool),
     ) {
         let mut size = count(&self.best);
         while size > 0 && !self.is_over() {
             let mut from = 0;
             while from < count(&self.best) && !self.is_over() {
-                let all = count(&self.best);
-                let keep: Vec<bool> = (0..all).map(|at| at < from || at >= from + size).collect();
+                let mut keep = (0..).map(|at| at < from || at >= from + size);
                 let mut candidate = self.best.clone();
-                retain(&mut candidate, &keep);
+                retain(&mut candidate, &mut || keep.next() == Some(true));
                 if !self.offer(candidate) {
                     from += size;
                 }

@@ -13,162 +13,97 @@ use crate::truth;
 pub struct Mutation {
     /// Its name, by which the place that makes it asks.
     pub name: &'static str,
-    /// What it breaks, for people.
-    pub about: &'static str,
     /// Seeds within which it has to be found.
     pub seeds: u64,
+    runs: Runs,
+    /// The one invariant that it tests. A violation of another one does not count as finding it.
+    checker: Option<&'static str>,
 }
+
+/// The runs that can reveal a mutation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Runs {
+    Any,
+    /// Those that take backups.
+    Backups,
+    /// Those that duplicate messages.
+    Noisy,
+}
+
+const USUAL: Mutation = Mutation { name: "", seeds: 500, runs: Runs::Any, checker: None };
 
 /// The mistakes.
 pub const ALL: &[Mutation] = &[
-    Mutation {
-        name: FORGOTTEN_FSYNC,
-        about: "disks say that they synced and did not: a power loss takes what was acknowledged",
-        seeds: 30,
-    },
-    Mutation {
-        name: "distribution is applied again",
-        about: "a partition does not know the distributions that it had: camunda#9877",
-        seeds: 60,
-    },
-    Mutation {
-        name: "sends are not repeated",
-        about: "what another partition did not acknowledge is sent once",
-        seeds: 120,
-    },
-    Mutation {
-        name: "correlation is applied again",
-        about: "an instance does not know the messages that it took",
-        seeds: 300,
-    },
-    Mutation {
-        name: "timer is lost with its leader",
-        about: "replay forgets when timers are due",
-        seeds: 60,
-    },
-    Mutation {
-        name: "completed job is handed out again",
-        about: "a completed job stays where workers find it",
-        seeds: 10,
-    },
+    // Disks say that they synced and did not: a power loss takes what was acknowledged.
+    Mutation { name: FORGOTTEN_FSYNC, seeds: 30, ..USUAL },
+    // A partition does not know the distributions that it had: camunda#9877.
+    Mutation { name: "distribution is applied again", seeds: 60, ..USUAL },
+    // What another partition did not acknowledge is sent once.
+    Mutation { name: "sends are not repeated", seeds: 120, ..USUAL },
+    // An instance does not know the messages that it took.
+    Mutation { name: "correlation is applied again", seeds: 300, runs: Runs::Noisy, ..USUAL },
+    // Replay forgets when timers are due.
+    Mutation { name: "timer is lost with its leader", seeds: 60, ..USUAL },
+    // A completed job stays where workers find it.
+    Mutation { name: "completed job is handed out again", seeds: 10, ..USUAL },
+    // Partition 1 grants the capacity of a job limit to several partitions.
     Mutation {
         name: "permits in flight are not counted",
-        about: "partition 1 grants the capacity of a job limit to several partitions",
         seeds: 200,
+        checker: Some(names::JOB_LIMITS),
+        ..USUAL
     },
-    Mutation {
-        name: "creation is made again",
-        about: "the engine does not know the references of creations",
-        seeds: 100,
-    },
-    Mutation {
-        name: "message is published again",
-        about: "the engine does not know the ids of messages",
-        seeds: 200,
-    },
-    Mutation {
-        name: "keys are not counted in replay",
-        about: "a new leader gives out keys that its predecessor gave out",
-        seeds: 30,
-    },
-    Mutation {
-        name: "answers come before their commit",
-        about: "clients hear of what the log may still lose",
-        seeds: 60,
-    },
-    Mutation {
-        name: "lost leadership is not followed by a rebuild",
-        about: "a deposed leader keeps what it had processed ahead",
-        seeds: 500,
-    },
-    Mutation {
-        name: "entries of a deposed leader are not truncated",
-        about: "a follower keeps entries that the new leader does not have",
-        seeds: 100,
-    },
-    Mutation {
-        name: "refused votes are counted",
-        about: "two nodes may lead in one term",
-        seeds: 60,
-    },
-    Mutation {
-        name: "votes are forgotten",
-        about: "a node that restarts may vote twice in a term",
-        seeds: 200,
-    },
+    // The engine does not know the references of creations.
+    Mutation { name: "creation is made again", seeds: 100, ..USUAL },
+    // The engine does not know the ids of messages.
+    Mutation { name: "message is published again", seeds: 200, ..USUAL },
+    // A new leader gives out keys that its predecessor gave out.
+    Mutation { name: "keys are not counted in replay", seeds: 30, ..USUAL },
+    // Clients hear of what the log may still lose.
+    Mutation { name: "answers come before their commit", seeds: 60, ..USUAL },
+    // A deposed leader keeps what it had processed ahead.
+    Mutation { name: "lost leadership is not followed by a rebuild", ..USUAL },
+    // A follower keeps entries that the new leader does not have.
+    Mutation { name: "entries of a deposed leader are not truncated", seeds: 100, ..USUAL },
+    // Two nodes may lead in one term.
+    Mutation { name: "refused votes are counted", seeds: 60, ..USUAL },
+    // A node that restarts may vote twice in a term.
+    Mutation { name: "votes are forgotten", seeds: 200, ..USUAL },
+    // A partition is cut behind what another one sent it behind its own cut.
     Mutation {
         name: "sends do not carry the checkpoint",
-        about: "a partition is cut behind what another one sent it behind its own cut",
         seeds: 100,
+        runs: Runs::Backups,
+        ..USUAL
     },
-    Mutation {
-        name: "files of backups are not synced",
-        about: "a backup is complete before it is durable",
-        seeds: 200,
-    },
-    Mutation {
-        name: "uncommitted rounds count as committed",
-        about: "a membership entry makes a leader take its rounds in flight as committed",
-        seeds: 500,
-    },
+    // A backup is complete before it is durable.
+    Mutation { name: "files of backups are not synced", seeds: 200, runs: Runs::Backups, ..USUAL },
+    // A membership entry makes a leader take its rounds in flight as committed.
+    Mutation { name: "uncommitted rounds count as committed", ..USUAL },
+    // Scaling removes the only view that has the ended instances.
     Mutation {
         name: "replica leaves before history is copied",
-        about: "scaling removes the only view that has the ended instances",
-        seeds: 500,
+        checker: Some(truth::VIEWS),
+        ..USUAL
     },
-    Mutation {
-        name: "view does not fetch missing history",
-        about: "a replica that got a snapshot lacks the instances that ended before it",
-        seeds: 500,
-    },
-    Mutation {
-        name: "restore reuses record identities",
-        about: "a sink discards new records as duplicates of those that the restore lost",
-        seeds: 500,
-    },
-    Mutation {
-        name: "restore reuses keys",
-        about: "a late completion of a lost job completes another one",
-        seeds: 500,
-    },
-    Mutation {
-        name: "nodes of an earlier incarnation are accepted",
-        about: "a broker from before a restore or a forced reconfiguration takes part again",
-        seeds: 500,
-    },
+    // A replica that got a snapshot lacks the instances that ended before it.
+    Mutation { name: "view does not fetch missing history", checker: Some(truth::VIEWS), ..USUAL },
+    // A sink discards new records as duplicates of those that the restore lost.
+    Mutation { name: "restore reuses record identities", checker: Some(truth::EXPORTS), ..USUAL },
+    // A late completion of a lost job completes another one.
+    Mutation { name: "restore reuses keys", checker: Some(truth::KEYS), ..USUAL },
+    // A broker from before a restore or a forced reconfiguration takes part again.
+    Mutation { name: "nodes of an earlier incarnation are accepted", ..USUAL },
+    // Brokers that lost their disks serve an empty cluster while the one with the data is down.
     Mutation {
         name: "empty replicas found their partition again",
-        about: "brokers that lost their disks serve an empty cluster while the one with the data is down",
-        seeds: 500,
+        checker: Some(truth::REPORTED),
+        ..USUAL
     },
-    Mutation {
-        name: "rolled-back folders are trusted",
-        about: "a broker that returns from a snapshot elects a leader that lacks acknowledged commands",
-        seeds: 500,
-    },
-    Mutation {
-        name: "reads trust a deposed leader",
-        about: "a frozen leader that wakes answers a search without the commands of its successor",
-        seeds: 500,
-    },
-];
-
-/// Those that only backups show.
-const OF_BACKUPS: [&str; 2] =
-    ["sends do not carry the checkpoint", "files of backups are not synced"];
-
-/// The one that only repeated messages show.
-const OF_MESSAGES: &str = "correlation is applied again";
-
-/// Mutations that test one invariant. A violation of another one does not count as finding them.
-const FOUND_BY: [(&str, &str); 7] = [
-    ("reads trust a deposed leader", truth::READS),
-    ("permits in flight are not counted", names::JOB_LIMITS),
-    ("restore reuses keys", truth::KEYS),
-    ("empty replicas found their partition again", truth::REPORTED),
-    ("replica leaves before history is copied", truth::VIEWS),
-    ("view does not fetch missing history", truth::VIEWS),
-    ("restore reuses record identities", truth::EXPORTS),
+    // A broker that returns from a snapshot elects a leader that lacks acknowledged commands.
+    Mutation { name: "rolled-back folders are trusted", ..USUAL },
+    // A frozen leader that wakes answers a search without the commands of its successor.
+    Mutation { name: "reads trust a deposed leader", checker: Some(truth::READS), ..USUAL },
 ];
 
 /// The mistake that the simulated disk makes.
@@ -218,20 +153,18 @@ pub struct Found {
 /// [`Mutation::seeds`].
 #[must_use]
 pub fn hunt(mutation: Mutation, first_seed: u64) -> Option<Found> {
-    let expected = FOUND_BY.iter().find(|(name, _)| *name == mutation.name);
+    let (runs, expected) = (mutation.runs, mutation.checker);
     (0..mutation.seeds).find_map(|number| {
         let seed = first_seed + number;
         // What messages and deployments show is found soonest where nothing else goes wrong.
-        let is_noisy = mutation.name == OF_MESSAGES || (number % 3 == 2 && expected.is_none());
+        let is_noisy = runs == Runs::Noisy || (number % 3 == 2 && expected.is_none());
         let scenario = if is_noisy { Scenario::noisy(seed) } else { Scenario::random(seed) };
-        let scenario =
-            if OF_BACKUPS.contains(&mutation.name) { scenario.with_backups() } else { scenario };
+        let scenario = if runs == Runs::Backups { scenario.with_backups() } else { scenario };
         let report = {
             let _made = Made::new(mutation);
             run(&scenario)
         };
-        let counts =
-            |violation: &Violation| expected.is_none_or(|(_, it)| *it == violation.checker);
+        let counts = |violation: &Violation| expected.is_none_or(|it| it == violation.checker);
         let is_found = report.violations.iter().any(counts);
         is_found.then_some(Found { seed, tried: number + 1, report })
     })

@@ -96,10 +96,6 @@ impl Node {
         self.slot.borrow().life.clone()
     }
 
-    pub(crate) fn lives(&self) -> u32 {
-        self.lives.get()
-    }
-
     pub(crate) fn is_paused(&self) -> bool {
         self.paused.get()
     }
@@ -228,12 +224,6 @@ impl Node {
     }
 }
 
-impl std::fmt::Debug for Node {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Node").field("id", &self.id).finish_non_exhaustive()
-    }
-}
-
 /// The main function of a node: starts it, and takes calls until it ends.
 async fn serve(
     config: NodeConfig,
@@ -242,7 +232,7 @@ async fn serve(
     port: Arc<Port>,
     tell: oneshot::Sender<Result<(), String>>,
 ) {
-    let clock = env.clock.clone();
+    let clock = env.clock.clock();
     let node = match start(config, env).await {
         Ok(node) => node,
         Err(reason) => {
@@ -257,7 +247,7 @@ async fn serve(
     let (calls, mut waiting) = mpsc::channel::<Call>(CALLS_MAX);
     let backend: Arc<dyn Backend> = Arc::new(node.clone());
     let address = Address { host: format!("node-{}", port.node), port: 26_500 };
-    let gateway = Gateway::new(backend, measure(&clock), address);
+    let gateway = Gateway::new(backend, clock, address);
     port.set(Some(Open { life: life.clone(), calls, node: node.clone(), gateway }));
     let _ = tell.send(Ok(()));
     let serving = async {
@@ -270,13 +260,6 @@ async fn serve(
         () = serving => {}
         // The server exits when its cluster refuses it.
         _ = node.failure() => life.end(Some(Crash::Kill)),
-    }
-}
-
-fn measure(clock: &NodeClock) -> Arc<dyn skep_env::Clock> {
-    match clock {
-        NodeClock::Free(clock) => clock.clone(),
-        NodeClock::Controlled(clock) => clock.clone(),
     }
 }
 

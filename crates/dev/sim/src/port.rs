@@ -1,19 +1,12 @@
 //! How callers outside of a node reach what runs in it: as a client reaches a server, through a
 //! network, and not at all when the node is down.
 
-use std::fmt;
 use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker_api::{
-    Activation, Backend, BoxFuture, BrokerError, ClockControl, Delivery, JobStream,
-    JobSubscription, OpenStream,
-};
+use skep_broker_api::{Activation, Backend, BrokerError};
 use skep_broker_api::{ManageRequest, ManageResult, Refusal, RefusalKind, Response, Topology};
 use skep_env::task::LocalFuture;
 use skep_gateway::Gateway;
@@ -31,8 +24,8 @@ pub(crate) type Call = Box<dyn FnOnce() -> LocalFuture + Send>;
 /// Calls that a node has not begun, at most: one per client.
 pub(crate) const CALLS_MAX: usize = 4_096;
 
-/// Where a node is called.
-pub(crate) struct Port {
+/// A node as its clients see it. It exists also while the node is down.
+pub struct Port {
     pub(crate) node: u32,
     network: SimNetwork,
     trace: Arc<Trace>,
@@ -72,13 +65,8 @@ impl Lost {
     }
 }
 
-/// What is known of a cluster whose node was never up.
-fn unknown() -> Topology {
-    Topology::unknown(None)
-}
-
 /// The host that clients are on.
-pub const CLIENTS: u32 = 1_000;
+const CLIENTS: u32 = 1_000;
 
 /// How long a caller waits for an operator's request.
 const MANAGE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -88,16 +76,55 @@ const PATIENCE: Duration = Duration::from_millis(500);
 
 impl Port {
     pub(crate) fn new(node: u32, network: SimNetwork, trace: Arc<Trace>) -> Self {
-        Self { node, network, trace, open: Mutex::new(None), known: Mutex::new(unknown()) }
+        let known = Mutex::new(Topology::unknown(None));
+        Self { node, network, trace, open: Mutex::new(None), known }
     }
 
     /// The cluster as the node sees it, or saw it last.
-    fn topology(&self) -> Topology {
+    pub fn topology(&self) -> Topology {
         let mut known = self.known.lock();
         if let Some(open) = self.get() {
             *known = open.node.topology();
         }
         known.clone()
+    }
+
+    /// [`Backend::submit`] over the network.
+    pub async fn submit(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Response, BrokerError> {
+        let called = self.call(timeout, move |open| async move {
+            Backend::submit(&open.node, partition, command, timeout).await
+        });
+        called.await.map_err(Lost::refused)?
+    }
+
+    /// [`Backend::activate_jobs`] over the network.
+    pub async fn activate_jobs(
+        &self,
+        caller: Caller,
+        partition: PartitionId,
+        request: JobBatchRecord,
+        timeout: Duration,
+    ) -> Result<Activation, BrokerError> {
+        let called = self.call(timeout, move |open| async move {
+            Backend::activate_jobs(&open.node, caller, partition, request, timeout).await
+        });
+        called.await.map_err(Lost::refused)?
+    }
+
+    /// [`Backend::manage`] over the network.
+    pub async fn manage(&self, request: ManageRequest) -> ManageResult {
+        let called = self.call(MANAGE_TIMEOUT, move |open| async move {
+            Backend::manage(&open.node, request).await
+        });
+        called.await.unwrap_or_else(|lost| {
+            let reason = lost.refused().to_string();
+            Err(Refusal { kind: RefusalKind::Unavailable, reason })
+        })
     }
 
     pub(crate) fn set(&self, open: Option<Open>) {
@@ -174,109 +201,5 @@ impl Port {
 
     fn note(&self, what: u64) {
         self.trace.add(Kind::Call, [u64::from(self.node), what, 0, 0]);
-    }
-}
-
-impl fmt::Debug for Port {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Port").field("node", &self.node).finish_non_exhaustive()
-    }
-}
-
-/// A node as its clients see it: a [`Backend`] that is there although the node may be down.
-#[derive(Clone, Debug)]
-pub(crate) struct RemoteBackend {
-    pub(crate) port: Arc<Port>,
-    /// What [`Backend::partitions`] says while the node is down.
-    pub(crate) partitions: u32,
-}
-
-#[async_trait]
-impl Backend for RemoteBackend {
-    fn partitions(&self) -> u32 {
-        self.port.get().map_or(self.partitions, |open| open.node.partitions())
-    }
-
-    fn topology(&self) -> Topology {
-        self.port.topology()
-    }
-
-    async fn submit(
-        &self,
-        partition: PartitionId,
-        command: Command,
-        timeout: Duration,
-    ) -> Result<Response, BrokerError> {
-        let called = self.port.call(timeout, move |open| async move {
-            Backend::submit(&open.node, partition, command, timeout).await
-        });
-        called.await.unwrap_or_else(|lost| Err(lost.refused()))
-    }
-
-    async fn activate_jobs(
-        &self,
-        caller: Caller,
-        partition: PartitionId,
-        request: JobBatchRecord,
-        timeout: Duration,
-    ) -> Result<Activation, BrokerError> {
-        let called = self.port.call(timeout, move |open| async move {
-            Backend::activate_jobs(&open.node, caller, partition, request, timeout).await
-        });
-        called.await.unwrap_or_else(|lost| Err(lost.refused()))
-    }
-
-    fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription> {
-        match self.port.get() {
-            Some(open) => Backend::jobs_available(&open.node, job_type),
-            None => Box::new(Box::pin(async { None }) as BoxFuture<'static, _>),
-        }
-    }
-
-    fn open_job_stream(
-        &self,
-        caller: Caller,
-        request: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, BrokerError> {
-        let open = self.port.get().ok_or_else(|| Lost::NeverArrived.refused())?;
-        let stream = Backend::open_job_stream(&open.node, caller, request)?;
-        Ok(Box::new(RemoteStream { stream, life: open.life }))
-    }
-
-    fn job_streams(&self) -> Vec<OpenStream> {
-        self.port.get().map(|open| Backend::job_streams(&open.node)).unwrap_or_default()
-    }
-
-    fn now_ms(&self) -> i64 {
-        self.port.get().map_or(0, |open| Backend::now_ms(&open.node))
-    }
-
-    async fn manage(&self, request: ManageRequest) -> ManageResult {
-        let called = self.port.call(MANAGE_TIMEOUT, move |open| async move {
-            Backend::manage(&open.node, request).await
-        });
-        called.await.unwrap_or_else(|lost| {
-            let reason = lost.refused().to_string();
-            Err(Refusal { kind: RefusalKind::Unavailable, reason })
-        })
-    }
-
-    fn clock(&self) -> Option<Arc<dyn ClockControl>> {
-        None
-    }
-}
-
-/// A stream that ends with the node.
-struct RemoteStream {
-    stream: Box<dyn JobStream>,
-    life: Arc<Life>,
-}
-
-impl JobStream for RemoteStream {
-    fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<Box<dyn Delivery>>> {
-        if !self.life.is_alive() {
-            return Poll::Ready(None);
-        }
-        Pin::new(&mut self.stream).poll_next(context)
     }
 }

@@ -5,7 +5,6 @@
 //! The time goes on, and the names of the machines are the same; their disks are new. In half of the runs the gateways and
 //! one broker of the first cluster keep running, and workers complete jobs that the backup does not have.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -18,24 +17,21 @@ use skep_check::evidence::{End, Evidence, Recorded};
 use skep_env::read_file;
 use skep_feed::Place;
 use skep_protocol::{JobBatchIntent, JobIntent, Payload};
-use skep_random::Chance;
 use skep_storage::state::StateView;
 use skep_view::{VIEW_FOLDER, database_name};
 use tokio::time::Instant;
 
-use crate::clock::EPOCH_MS;
 use crate::cluster::{CLUSTER_ID, ClusterConfig, NodeId, SimCluster};
 use crate::disaster::{self, Membership};
 use crate::evidence::Recorder;
-use crate::fault::{Backups, Outages};
 use crate::history::{Call, Reply};
 use crate::life::Crash;
 use crate::node::Node;
-use crate::run::{Observed, Run, START_MAX, Tasks, attach_readers, config_of, is_led};
+use crate::run::{Observed, Run, START_MAX, Tasks, config_of, is_led};
 use crate::seeds::Seeds;
 use crate::share::BACKUPS;
 use crate::truth;
-use crate::workload::{Client, Manner, finish_job};
+use crate::workload::{Manner, finish_job};
 use crate::world::World;
 
 /// Lives that the nodes of the first cluster do not reach.
@@ -60,7 +56,7 @@ pub(crate) async fn restore(run: &Run<'_>, evidence: &mut Evidence) -> Option<Ob
     }
     evidence.backups = run.backups.known();
     let members = Membership::of(&run.cluster).await.map(|it| it.brokers).unwrap_or_default();
-    let outlives = Chance::new(run.seeds.part("leftovers").value()).percent(LEFTOVERS_PERCENT);
+    let outlives = run.seeds.part("leftovers").chance().percent(LEFTOVERS_PERCENT);
     // It has to lack a majority, and to meet the restored broker 0.
     let straggler =
         members.last().copied().filter(|it| outlives && *it > 0 && members.contains(&0));
@@ -171,18 +167,9 @@ async fn live_again(
     let cluster = SimCluster::with_share(world, config, first.cluster.share());
     let straggler = keep_leftovers(&first.cluster, &cluster, straggler);
     let sink = first.sink.as_of(time_of_loss(world, seeds, backup));
-    attach_readers(&cluster, &recorder, first.scenario.shape.export.then(|| sink.clone()));
-    let run = Run {
-        client: Client::after(&cluster, &recorder, REFERENCES),
-        outages: Outages::default(),
-        backups: Backups::new(seeds.value()),
-        sink,
-        seeds,
-        manner: Rc::new(Cell::new(Manner::Careful)),
-        cluster,
-        recorder,
-        scenario: first.scenario,
-    };
+    let run = Run::new(cluster, first.scenario, seeds, recorder, sink);
+    run.client.skip_references(REFERENCES);
+    run.manner.set(Manner::Careful);
     let mut tasks = Tasks::default();
     let mut end = End::default();
     match begin(&run, backup.id, straggler).await {
@@ -197,34 +184,23 @@ async fn live_again(
         }
         Err(reason) => end.left.push(reason),
     }
-    end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
-    let states = if end.left.is_empty() { run.states().await } else { Vec::new() };
-    let mut readers = run.check_readers(&end, &states).await;
+    let is_finished = end.left.is_empty();
+    let mut observed = run.observe(end, is_finished).await;
     for (&partition, &(cut, _)) in &cuts {
-        let recorded = run.recorder.0.lock();
-        let logs = (before.recorded.records(partition), recorded.records(partition));
-        readers.extend(truth::keys::check(partition, cut, logs));
+        let after = observed.evidence.recorded.records(partition);
+        let logs = (before.recorded.records(partition), after);
+        observed.readers.extend(truth::keys::check(partition, cut, logs));
     }
-    let mut calls =
-        calls_up_to(&before.calls, &before.recorded, |it| cuts.get(&it).map_or(0, |cut| cut.0));
-    calls.extend(run.client.take_calls());
-    let evidence = Evidence {
-        partitions: before.partitions,
-        partitions_at_end: run.cluster.partitions(),
-        calls,
-        recorded: std::mem::take(&mut *run.recorder.0.lock()),
-        states,
-        backups: Vec::new(),
-        end,
-    };
-    Observed { evidence, readers }
+    let cut = |partition| cuts.get(&partition).map_or(0, |cut| cut.0);
+    observed.evidence.calls.splice(0..0, calls_up_to(&before.calls, &before.recorded, cut));
+    observed
 }
 
 /// When the first cluster exported for the last time: at its end, or as soon as the backup was
 /// complete, so that the restored cluster has to export the backlog.
 fn time_of_loss(world: &World, seeds: Seeds, backup: &Backup) -> Instant {
-    let is_early = Chance::new(seeds.part("loss").value()).percent(50);
+    let is_early = seeds.part("loss").chance().percent(50);
     let completed = backup.said.iter().find(|said| is_early && said.state == BackupSaid::Completed);
     completed.map_or_else(Instant::now, |said| world.start() + Duration::from_millis(said.at_ms))
 }
@@ -245,7 +221,7 @@ fn adopt_views(node: &Node, restored: &Restored) -> Result<(), String> {
 
 /// Brokers, gateways and copies of the new cluster: mostly those of the first one.
 fn shape(seeds: Seeds, manifest: &Manifest, first: ClusterConfig) -> ClusterConfig {
-    let mut chance = Chance::new(seeds.value());
+    let mut chance = seeds.chance();
     if chance.percent(60) {
         return first;
     }
@@ -284,7 +260,7 @@ async fn complete_lost_jobs(run: &Run<'_>, before: &Evidence, cuts: &BTreeMap<u3
         matches!(record.payload, Payload::Job(JobIntent::Created, _))
             && cuts.get(partition).is_some_and(|cut| record.position > cut.0)
     });
-    let mut chance = Chance::new(run.seeds.part("late workers").value());
+    let mut chance = run.seeds.part("late workers").chance();
     for (_, record) in lost.take(LATE_COMPLETIONS_MAX) {
         finish_job(&run.client, &mut chance, record.key, "").await;
     }

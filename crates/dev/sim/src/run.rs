@@ -8,13 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_check::backup::BackupCounts;
-use skep_random::Chance;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::check::{self, Violation};
-use crate::clock::EPOCH_MS;
-use crate::cluster::{ClusterConfig, NodeId, SHARE_NODE, SimCluster};
+use crate::cluster::{ClusterConfig, NodeId, SimCluster};
 use crate::coverage::Coverage;
 use crate::disaster;
 use crate::evidence::{End, Evidence, FinalState, Recorder};
@@ -43,7 +41,7 @@ const HEAL_MAX: Duration = Duration::from_secs(120);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// What came of a run.
-#[derive(Clone, Debug, serde::Serialize)]
+#[derive(Clone, Debug, Default, serde::Serialize)]
 pub struct Report {
     /// Broken promises; none is what everybody hopes for.
     pub violations: Vec<Violation>,
@@ -93,17 +91,11 @@ pub fn run(scenario: &Scenario) -> Report {
         *faults.entry(planned.fault.name()).or_default() += 1;
     }
     let mut report = Report {
-        violations: Vec::new(),
         trace_hash: done.trace_hash,
         events: done.events,
         simulated_ms: u64::try_from(done.simulated.as_millis()).unwrap_or(u64::MAX),
-        healed_after_ms: None,
-        calls: ReplyCounts::default(),
-        records: 0,
         faults,
-        backups: BackupCounts::default(),
-        restored_after_ms: None,
-        coverage: Coverage::default(),
+        ..Report::default()
     };
     match done.value {
         Ok(Outcome { mut first, restored, coverage, alarms }) => {
@@ -260,22 +252,8 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     world.hooks().set_knobs(scenario.tuning.knobs.clone());
     let alarms = watch_divergence(world);
     let cluster = SimCluster::new(world, config_of(scenario));
-    let recorder = Recorder::default();
-    let sink = Sink::default();
-    attach_readers(&cluster, &recorder, shape.export.then(|| sink.clone()));
-    let client = Client::new(&cluster, &recorder);
     let seeds = world.seeds().part("run");
-    let mut run = Run {
-        client,
-        outages: Outages::default(),
-        backups: Backups::new(seeds.part("backups").value()),
-        sink,
-        seeds,
-        manner: Rc::new(Cell::new(Manner::Careless)),
-        cluster,
-        recorder,
-        scenario,
-    };
+    let run = Run::new(cluster, scenario, seeds, Recorder::default(), Sink::default());
     let mut tasks = Tasks::default();
     tasks.spawn(Operator::new(&run.cluster, &run.outages).run());
     if run.cluster.config().backups {
@@ -306,34 +284,13 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
         end.left.push(format!("the cluster did not start within {START_MAX:?}"));
         end.left.extend(run.outages.refusals());
     }
-    end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
     alarms.borrow_mut().extend(run.outages.failed_replays());
-    let states = if started { run.states().await } else { Vec::new() };
-    let readers = run.check_readers(&end, &states).await;
-    let mut evidence = Evidence {
-        partitions: shape.partitions,
-        partitions_at_end: run.cluster.partitions(),
-        calls: run.client.take_calls(),
-        recorded: std::mem::take(&mut *run.recorder.0.lock()),
-        states,
-        backups: Vec::new(),
-        end,
-    };
+    let mut first = run.observe(end, started).await;
     let pairs: Vec<_> = world.hooks().overlaps().reached().collect();
-    let restored = restored::restore(&run, &mut evidence).await;
+    let restored = restored::restore(&run, &mut first.evidence).await;
     let coverage = Coverage::of_run(pairs.into_iter(), world.hooks().knobs_read());
-    Outcome { first: Observed { evidence, readers }, restored, coverage, alarms: alarms.take() }
-}
-
-/// Gives the brokers of a cluster their log readers.
-pub(crate) fn attach_readers(cluster: &SimCluster, recorder: &Recorder, sink: Option<Sink>) {
-    let recorder = recorder.clone();
-    cluster.set_readers(Box::new(move |node: NodeId, life| {
-        let mut readers = vec![recorder.reader(node.0, life)];
-        readers.extend(sink.clone().map(|sink| Arc::new(sink) as _));
-        readers
-    }));
+    Outcome { first, restored, coverage, alarms: alarms.take() }
 }
 
 pub(crate) fn is_led(cluster: &SimCluster, partitions: u32) -> bool {
@@ -353,9 +310,36 @@ pub(crate) struct Run<'a> {
     pub(crate) scenario: &'a Scenario,
 }
 
-impl Run<'_> {
+impl<'a> Run<'a> {
+    /// Attaches the recorder and the sink to a cluster that has not started.
+    pub(crate) fn new(
+        cluster: SimCluster,
+        scenario: &'a Scenario,
+        seeds: Seeds,
+        recorder: Recorder,
+        sink: Sink,
+    ) -> Self {
+        let (recording, export) = (recorder.clone(), scenario.shape.export.then(|| sink.clone()));
+        cluster.set_readers(Box::new(move |node: NodeId, life| {
+            let mut readers = vec![recording.reader(node.0, life)];
+            readers.extend(export.clone().map(|sink| Arc::new(sink) as _));
+            readers
+        }));
+        Self {
+            client: Client::new(&cluster, &recorder),
+            outages: Outages::default(),
+            backups: Backups::new(seeds.part("backups").value()),
+            manner: Rc::new(Cell::new(Manner::Careless)),
+            cluster,
+            recorder,
+            sink,
+            seeds,
+            scenario,
+        }
+    }
+
     /// Clients act, workers work, and everything goes wrong that is planned.
-    async fn unsafe_phase(&mut self, tasks: &mut Tasks) {
+    async fn unsafe_phase(&self, tasks: &mut Tasks) {
         let injector = Injector {
             cluster: self.cluster.clone(),
             outages: self.outages.clone(),
@@ -370,7 +354,7 @@ impl Run<'_> {
         for (number, timed) in self.scenario.actions.iter().enumerate() {
             let (client, action, at_ms) = (self.client.clone(), timed.action.clone(), timed.at_ms);
             let models = self.scenario.models;
-            let mut chance = Chance::new(self.seeds.part("action").number(number as u64).value());
+            let mut chance = self.seeds.part("action").number(number as u64).chance();
             acting.spawn(async move {
                 tokio::time::sleep(Duration::from_millis(at_ms)).await;
                 perform(&client, models, &mut chance, &action).await;
@@ -393,23 +377,17 @@ impl Run<'_> {
     }
 
     /// Nothing goes wrong any more, and everything that somebody waits for is done.
-    async fn healing_phase(&mut self, tasks: &mut Tasks) -> End {
+    async fn healing_phase(&self, tasks: &mut Tasks) -> End {
         // A fault that ends with the phase may not have put back what it changed.
         self.cluster.network().set_default(Link::default());
-        self.cluster.network().heal_all();
+        self.cluster.heal_machines();
         self.outages.end_all();
         self.sink.heal();
         self.cluster.world().hooks().overlaps().heal();
         self.cluster.world().hooks().heal();
-        self.cluster.disk(SHARE_NODE).heal();
         for node in self.cluster.nodes() {
-            self.cluster.disk(node).heal();
-            self.cluster.clock(node).correct();
             // A crash that is still armed would fall into the checks.
             self.cluster.crash_after_steps(node, u64::MAX, Crash::Kill);
-            if self.cluster.is_paused(node) {
-                self.cluster.resume(node);
-            }
         }
         self.manner.set(Manner::Careful);
         self.finish(tasks).await
@@ -431,13 +409,11 @@ impl Run<'_> {
         let janitor = Janitor {
             client: self.client.clone(),
             models: self.scenario.models,
-            chance: Chance::new(self.seeds.part("janitor").value()),
+            chance: self.seeds.part("janitor").chance(),
         };
         tasks.spawn(janitor.run());
         let mut left = Vec::new();
-        let elapsed = self.cluster.world().elapsed().as_millis();
-        let healing_from_ms = EPOCH_MS + i64::try_from(elapsed).unwrap_or(0);
-        let mut end = End { healing_from_ms, ..End::default() };
+        let mut end = End { healing_from_ms: self.cluster.world().now_ms(), ..End::default() };
         while began.elapsed() < HEAL_MAX {
             tokio::time::sleep(LOOK_EVERY).await;
             left = self.left().await;
@@ -520,8 +496,25 @@ impl Run<'_> {
         behind
     }
 
+    /// Collects the evidence at the end, with the states of the replicas if `has_states`.
+    pub(crate) async fn observe(&self, end: End, has_states: bool) -> Observed {
+        let end = End { now_ms: self.cluster.world().now_ms(), ..end };
+        let states = if has_states { self.states().await } else { Vec::new() };
+        let readers = self.check_readers(&end, &states).await;
+        let evidence = Evidence {
+            partitions: self.scenario.shape.partitions,
+            partitions_at_end: self.cluster.partitions(),
+            calls: self.client.take_calls(),
+            recorded: std::mem::take(&mut *self.recorder.0.lock()),
+            states,
+            backups: Vec::new(),
+            end,
+        };
+        Observed { evidence, readers }
+    }
+
     /// Checks views and exports, in a cluster that has healed.
-    pub(crate) async fn check_readers(&self, end: &End, replicas: &[FinalState]) -> Vec<Violation> {
+    async fn check_readers(&self, end: &End, replicas: &[FinalState]) -> Vec<Violation> {
         let (shape, is_healed) = (self.scenario.shape, end.healed_after_ms.is_some());
         let (cluster, recorder) = (&self.cluster, &self.recorder);
         let mut violations = Vec::new();
@@ -540,7 +533,7 @@ impl Run<'_> {
     }
 
     /// The states of all replicas.
-    pub(crate) async fn states(&self) -> Vec<FinalState> {
+    async fn states(&self) -> Vec<FinalState> {
         let mut states = Vec::new();
         for node in self.cluster.brokers() {
             let Some(broker) = self.cluster.broker(node) else { continue };

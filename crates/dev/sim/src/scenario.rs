@@ -2,7 +2,6 @@
 //! wrong. Failing runs are kept as files of this.
 
 use serde::{Deserialize, Serialize};
-use skep_random::Chance;
 
 use crate::disaster::Disaster;
 use crate::fault::{self, Planned};
@@ -118,7 +117,7 @@ impl Scenario {
     #[must_use]
     pub fn noisy(seed: u64) -> Self {
         let seeds = Seeds::new(seed).part("noise");
-        let mut chance = Chance::new(seeds.value());
+        let mut chance = seeds.chance();
         let duration_ms = 1_000 + chance.below(4_000) as u64;
         let mut ppm = |most: usize| u32::try_from(chance.below(most)).unwrap_or(0);
         let fault = fault::Fault::BadNetwork {
@@ -146,7 +145,7 @@ impl Scenario {
     /// A run of messages and deployments while two of three brokers cannot reach each other.
     fn broken_link(seed: u64) -> Self {
         let seeds = Seeds::new(seed).part("broken link");
-        let mut chance = Chance::new(seeds.value());
+        let mut chance = seeds.chance();
         let (one, other) = chance.pick(&[(0, 1), (0, 2), (1, 2)]);
         let fault = fault::Fault::Cut { one, other, lose: chance.percent(50) };
         let base = Self::noisy(seed);
@@ -163,7 +162,7 @@ impl Scenario {
     #[must_use]
     pub fn with_shape(seed: u64, shape: Shape) -> Self {
         let seeds = Seeds::new(seed).part("scenario");
-        let mut chance = Chance::new(seeds.part("sizes").value());
+        let mut chance = seeds.part("sizes").chance();
         let models = if chance.percent(60) {
             Models::Random(seeds.part("models").value() % 1_000_000)
         } else {
@@ -180,10 +179,7 @@ impl Scenario {
         let commit_ms = tuning.latency.sync_ms + 2 * tuning.latency.link_ms;
         let burst = chance.percent(BURST_PERCENT).then(|| Burst::random(&mut chance, commit_ms));
         let mut actions = workload::generate(seeds.part("actions").value(), models, duration_ms);
-        actions.extend(workload::identity::actions(seeds.part("identity").value(), duration_ms));
-        let limits_seed = seeds.part("job limits").value();
-        actions.extend(workload::job_limits::actions(limits_seed, duration_ms));
-        actions.extend(workload::waits::actions(seeds.part("waits").value(), duration_ms));
+        actions.extend(workload::occasional(seeds, duration_ms));
         actions.sort_by_key(|timed| timed.at_ms);
         if burst.is_some() {
             let action = Action::Deploy { files: vec![File::Instant] };
@@ -247,7 +243,7 @@ const BURST_PERCENT: usize = 85;
 
 /// Mostly three replicas. Few partitions are cheaper, and concentrate the load.
 fn shape(seed: u64) -> Shape {
-    let mut chance = Chance::new(Seeds::new(seed).part("shape").value());
+    let mut chance = Seeds::new(seed).part("shape").chance();
     let (brokers, partitions, replication_factor) = match chance.below(20) {
         0 => (1, 3, 1),
         1..5 => (chance.pick(&[1, 2, 2]), chance.pick(&[1, 2]), 1),

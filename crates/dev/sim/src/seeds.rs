@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use skep_env::SeededRandom;
+use skep_random::Chance;
 
 /// A node of the tree of seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +44,16 @@ impl Seeds {
     pub fn random(self) -> Arc<SeededRandom> {
         Arc::new(SeededRandom::new(self.0))
     }
+
+    /// The random decisions of this part.
+    pub(crate) fn chance(self) -> Chance {
+        Chance::new(self.0)
+    }
+}
+
+/// A random time before `end_ms`; 0 if that is 0.
+pub(crate) fn time_below(chance: &mut Chance, end_ms: u64) -> u64 {
+    chance.below(usize::try_from(end_ms).unwrap_or(1).max(1)) as u64
 }
 
 /// The finalizer of splitmix64: every bit of the input changes half of the output.

@@ -2,7 +2,6 @@
 //! durable, as that of the store on the disk is; the node may crash before it or after it.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -15,7 +14,7 @@ use crate::trace::{Kind, Trace};
 
 /// The stores of all partitions of a node. Clones are the same stores.
 #[derive(Clone, Default)]
-pub struct SimStores(Arc<Mutex<BTreeMap<u32, Arc<MemoryStore>>>>);
+pub(crate) struct SimStores(Arc<Mutex<BTreeMap<u32, Arc<MemoryStore>>>>);
 
 impl SimStores {
     /// The stores as a new life of the node sees them.
@@ -45,14 +44,8 @@ impl SimStores {
     }
 
     /// The store of a partition as it is on the disk.
-    pub fn get(&self, partition: u32) -> Option<Arc<MemoryStore>> {
+    pub(crate) fn get(&self, partition: u32) -> Option<Arc<MemoryStore>> {
         self.0.lock().get(&partition).cloned()
-    }
-}
-
-impl fmt::Debug for SimStores {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SimStores").finish_non_exhaustive()
     }
 }
 

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use skep_broker_api::Timeouts;
-use skep_random::Chance;
 
 use crate::net::Link;
 use crate::seeds::Seeds;
@@ -124,10 +123,10 @@ impl Tuning {
     /// The tuning of a seed. Each knob has its own random stream, so a new one changes no other.
     #[must_use]
     pub fn random(seeds: Seeds) -> Self {
-        let mut chance = Chance::new(seeds.value());
+        let mut chance = seeds.chance();
         let percent = chance.pick(&OVERRIDE_PERCENTS);
         let knob = |(name, values): &(&str, &[u64])| {
-            let mut chance = Chance::new(seeds.part(name).value());
+            let mut chance = seeds.part(name).chance();
             let percent = if PURGE_KNOBS.contains(name) { PURGE_OVERRIDE_PERCENT } else { percent };
             chance.percent(percent).then(|| ((*name).to_owned(), chance.pick(values)))
         };

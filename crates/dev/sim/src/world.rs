@@ -12,6 +12,7 @@ use skep_env::task::spawn_locally;
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 
+use crate::clock::EPOCH_MS;
 use crate::hooks::Hooks;
 use crate::net::SimNetwork;
 use crate::seeds::Seeds;
@@ -88,25 +89,23 @@ impl World {
     pub fn elapsed(&self) -> Duration {
         Instant::now().saturating_duration_since(self.0.start)
     }
-}
 
-impl std::fmt::Debug for World {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("World").field("seeds", &self.0.seeds).finish_non_exhaustive()
+    /// The same in milliseconds.
+    pub(crate) fn elapsed_ms(&self) -> u64 {
+        u64::try_from(self.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// The time of a clock without skew, in epoch milliseconds.
+    pub(crate) fn now_ms(&self) -> i64 {
+        EPOCH_MS.saturating_add_unsigned(self.elapsed_ms())
     }
 }
 
 thread_local! {
     /// Panics on this thread, while it simulates.
     pub(crate) static PANICS: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
-}
-
-thread_local! {
     /// The node whose code runs.
     static ACTING: Cell<Option<u32>> = const { Cell::new(None) };
-}
-
-thread_local! {
     /// When the simulation of this thread began.
     static BEGAN: Cell<Option<Instant>> = const { Cell::new(None) };
 }

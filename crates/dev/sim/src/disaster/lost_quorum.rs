@@ -225,7 +225,7 @@ async fn request(
     let (end, nodes) = (Instant::now() + STEP_MAX, [brokers, &cluster.gateways()].concat());
     loop {
         let change = ManageRequest::Change { wanted: wanted.clone(), dry_run, force };
-        match cluster.backend(chance.pick(&nodes)).manage(change).await {
+        match cluster.port(chance.pick(&nodes)).manage(change).await {
             Ok(response) => return Ok(response),
             Err(refusal) if Instant::now() >= end => return Err(format!("{wanted:?}: {refusal}")),
             Err(_) => sleep(10 * POLL).await,

@@ -13,7 +13,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use skep_broker_api::ManageRequest;
 use skep_protocol::PartitionId;
-use skep_random::Chance;
 
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
@@ -50,7 +49,7 @@ pub enum Disaster {
 
 impl Disaster {
     pub(crate) fn random(seeds: Seeds, shape: &Shape) -> Option<Self> {
-        let mut chance = Chance::new(seeds.value());
+        let mut chance = seeds.chance();
         let kinds = [Self::ReplaceDisks, Self::WipeMajority, Self::LoseRegion];
         (shape.brokers > 1 && chance.percent(DISASTER_PERCENT)).then(|| chance.pick(&kinds))
     }
@@ -69,7 +68,7 @@ impl Membership {
     pub(crate) async fn of(cluster: &SimCluster) -> Option<Self> {
         let number = |value: &serde_json::Value| u32::try_from(value.as_u64()?).ok();
         for node in cluster.brokers().into_iter().filter(|node| cluster.broker(*node).is_some()) {
-            let Ok(view) = cluster.backend(node).manage(ManageRequest::Cluster).await else {
+            let Ok(view) = cluster.port(node).manage(ManageRequest::Cluster).await else {
                 continue;
             };
             let (mut brokers, mut replicas) = (BTreeSet::new(), BTreeMap::<_, BTreeSet<_>>::new());
@@ -106,7 +105,7 @@ pub(crate) fn agree_on_incarnation(cluster: &SimCluster, nodes: &[NodeId]) -> bo
 /// Lets a disaster strike a healed cluster, and recovers from it.
 pub(crate) async fn strike(run: &Run<'_>, disaster: Disaster, tasks: &mut Tasks) -> Aftermath {
     let seeds = run.seeds.part("disaster");
-    let mut chance = Chance::new(seeds.value());
+    let mut chance = seeds.chance();
     let mut violations = Vec::new();
     let Some(members) = Membership::of(&run.cluster).await.filter(|it| it.brokers.len() > 1) else {
         return Aftermath { end: Some(run.finish(tasks).await), violations };

@@ -9,7 +9,6 @@ use skep_broker_api::{BackupCall, BackupState, BackupStatus, ManageRequest, Refu
 use skep_check::backup::{Backup, BackupSaid, Said};
 use skep_random::Chance;
 
-use crate::clock::EPOCH_MS;
 use crate::cluster::{NodeId, SimCluster};
 
 /// How often a backup is asked for, with a new number each time, and the pause between two attempts.
@@ -45,11 +44,11 @@ impl Backups {
         for _ in 0..ATTEMPTS_MAX {
             let Some(node) = self.any(cluster) else { return };
             let id = self.next_id(cluster);
-            let requested_ms = Some(now_ms(cluster));
+            let requested_ms = Some(cluster.world().elapsed_ms());
             let asked = Backup { id, requested_ms, ..Backup::default() };
             self.0.backups.borrow_mut().insert(id, asked);
             let request = ManageRequest::Backups(BackupCall::Take { id });
-            match cluster.backend(node).manage(request).await {
+            match cluster.port(node).manage(request).await {
                 Ok(_) => {
                     if let Some(backup) = self.0.backups.borrow_mut().get_mut(&id) {
                         backup.is_accepted = true;
@@ -65,7 +64,7 @@ impl Backups {
 
     /// Milliseconds since 1970, as the command line takes them; never the same twice.
     fn next_id(&self, cluster: &SimCluster) -> u64 {
-        let now = u64::try_from(EPOCH_MS).unwrap_or(0) + now_ms(cluster);
+        let now = cluster.world().now_ms().cast_unsigned();
         let id = now.max(self.0.last_id.get() + 1);
         self.0.last_id.set(id);
         id
@@ -91,10 +90,10 @@ impl Backups {
     /// Asks a node how backups are; false when it does not know.
     pub(crate) async fn ask(&self, cluster: &SimCluster, node: NodeId) -> bool {
         let request = ManageRequest::Backups(BackupCall::List);
-        let answer = cluster.backend(node).manage(request).await;
+        let answer = cluster.port(node).manage(request).await;
         let statuses = answer.ok().and_then(|json| serde_json::from_value(json).ok());
         let Some(statuses) = statuses else { return false };
-        self.note(node, now_ms(cluster), statuses);
+        self.note(node, cluster.world().elapsed_ms(), statuses);
         true
     }
 
@@ -133,8 +132,4 @@ impl Backups {
         }
         left
     }
-}
-
-fn now_ms(cluster: &SimCluster) -> u64 {
-    u64::try_from(cluster.world().elapsed().as_millis()).unwrap_or(u64::MAX)
 }

@@ -8,7 +8,7 @@ use super::operations::{add_backups, scaling};
 use super::{Fault, Planned};
 use crate::probe::Probe;
 use crate::scenario::Shape;
-use crate::seeds::Seeds;
+use crate::seeds::{Seeds, time_below};
 
 /// Faults of a run, at most.
 const FAULTS_MAX: usize = 12;
@@ -92,7 +92,7 @@ const KINDS: [(usize, Kind); 24] = [
 /// Operations and faults for a run of this length.
 #[must_use]
 pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
-    let mut chance = Chance::new(Seeds::new(seed).part("swarm").value());
+    let mut chance = Seeds::new(seed).part("swarm").chance();
     let has_victim = shape.replication_factor >= 2 && chance.percent(DAMAGE_PERCENT);
     let victim = has_victim.then(|| below(&mut chance, shape.brokers));
     let is_cluster = shape.brokers > 1 || shape.gateways > 0;
@@ -122,10 +122,6 @@ pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
 
 pub(super) fn below(chance: &mut Chance, end: u32) -> u32 {
     u32::try_from(chance.below(end.max(1) as usize)).unwrap_or(0)
-}
-
-pub(super) fn time_below(chance: &mut Chance, end_ms: u64) -> u64 {
-    chance.below(usize::try_from(end_ms).unwrap_or(1).max(1)) as u64
 }
 
 /// The probes that an operation leads to.

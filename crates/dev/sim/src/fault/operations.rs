@@ -2,12 +2,12 @@
 
 use skep_random::Chance;
 
-use super::generate::{FAULT_MS_MAX, below, time_below};
+use super::generate::{FAULT_MS_MAX, below};
 use super::{Fault, Planned};
 use crate::cluster::SHARE_NODE;
 use crate::probe::Probe;
 use crate::scenario::Shape;
-use crate::seeds::Seeds;
+use crate::seeds::{Seeds, time_below};
 
 /// Changes of the cluster in one run, at most.
 const CHANGES_MAX: usize = 2;
@@ -65,7 +65,7 @@ pub(super) fn scaling(
 
 /// Adds backups, some of them aimed at other operations, and sometimes a fault of the backup store.
 pub(crate) fn add_backups(seed: u64, duration_ms: u64, faults: &mut Vec<Planned>) {
-    let mut chance = Chance::new(Seeds::new(seed).part("backups").value());
+    let mut chance = Seeds::new(seed).part("backups").chance();
     let mut targets = vec![(0, Probe::SnapshotSending), (0, Probe::Elected)];
     for planned in &*faults {
         if planned.fault.scales() {

@@ -31,8 +31,6 @@ struct Known {
     damaged: BTreeSet<NodeId>,
     /// Why nodes could not start, the last time.
     refusals: BTreeMap<NodeId, String>,
-    /// How often a node got a new disk.
-    replaced: u64,
     /// Replicas whose state did not fit their log. Their restart hides that from the checkers.
     failed_replays: Vec<Violation>,
 }
@@ -129,7 +127,6 @@ impl Operator {
         self.outages.keep_down(node, Instant::now() + RETRY_AFTER);
         let mut known = self.outages.0.borrow_mut();
         if known.damaged.contains(&node) {
-            known.replaced += 1;
             drop(known);
             self.cluster.wipe(node);
         } else {

@@ -40,7 +40,7 @@ pub(super) async fn manage(cluster: &SimCluster, request: ManageRequest) {
     for _ in 0..ATTEMPTS_MAX {
         for node in cluster.brokers() {
             if cluster.broker(node).is_some()
-                && cluster.backend(node).manage(request.clone()).await.is_ok()
+                && cluster.port(node).manage(request.clone()).await.is_ok()
             {
                 return;
             }
@@ -56,7 +56,7 @@ pub(super) async fn manage(cluster: &SimCluster, request: ManageRequest) {
 pub(crate) async fn settled_replication_factor(cluster: &SimCluster) -> Result<u32, String> {
     let initial = cluster.config().replication_factor;
     for node in cluster.brokers().into_iter().filter(|node| cluster.broker(*node).is_some()) {
-        match cluster.backend(node).manage(ManageRequest::Cluster).await {
+        match cluster.port(node).manage(ManageRequest::Cluster).await {
             Ok(view) => {
                 if let Some(change) = view.get("pendingChange") {
                     let (next, reason) = (&change["pending"][0], &change["waitingFor"]);

@@ -10,15 +10,13 @@ use bytes::Bytes;
 use skep_env::net::{FRAME_BYTES_MAX, FrameReceiver, FrameSender};
 
 use super::SimNetwork;
-use super::wire::Direction;
+use super::wire::Side;
 use crate::life::Life;
 
 /// One end of a connection; when the last half of it is dropped, or the first, it is closed.
 pub(super) struct End {
     network: SimNetwork,
-    connection: u64,
-    /// The direction in which this end sends.
-    outward: Direction,
+    side: Side,
     life: Arc<Life>,
 }
 
@@ -26,11 +24,10 @@ impl End {
     /// The halves of one end.
     pub(super) fn halves(
         network: &SimNetwork,
-        connection: u64,
-        outward: Direction,
+        side: Side,
         life: &Arc<Life>,
     ) -> (Box<dyn FrameSender>, Box<dyn FrameReceiver>) {
-        let end = || Self { network: network.clone(), connection, outward, life: life.clone() };
+        let end = || Self { network: network.clone(), side, life: life.clone() };
         (Box::new(Sender(end())), Box::new(Receiver(end())))
     }
 }
@@ -39,7 +36,7 @@ impl Drop for End {
     fn drop(&mut self) {
         // What has ended closes nothing: the network knows how its life ended.
         if self.life.is_alive() {
-            self.network.close(self.connection, self.outward);
+            self.network.close(self.side);
         }
     }
 }
@@ -60,12 +57,12 @@ impl FrameSender for Sender {
             if frame.len() > FRAME_BYTES_MAX {
                 return Err(io::ErrorKind::InvalidInput.into());
             }
-            poll_fn(|context| end.network.poll_room(end.connection, end.outward, context.waker()))
+            poll_fn(|context| end.network.poll(end.side, |pipe| pipe.poll_room(context.waker())))
                 .await?;
             if !end.life.step() {
                 return Err(ended());
             }
-            end.network.send(end.connection, end.outward, frame);
+            end.network.send(end.side, frame);
         }
         Ok(())
     }
@@ -79,8 +76,7 @@ impl FrameReceiver for Receiver {
             if !end.life.is_alive() {
                 return Poll::Ready(Err(ended()));
             }
-            let inward = end.outward.reverse();
-            end.network.poll_receive(end.connection, inward, frames, context.waker())
+            end.network.poll(end.side.peer(), |pipe| pipe.poll_receive(frames, context.waker()))
         })
         .await
     }

@@ -13,7 +13,7 @@ use skep_env::Network;
 use skep_env::net::{Connection, Listener};
 
 use super::connection::End;
-use super::wire::{Dial, Direction};
+use super::wire::{Dial, Direction, Side};
 use super::{CONNECT_TIMEOUT, SimNetwork};
 use crate::life::Life;
 use crate::trace::Kind;
@@ -127,8 +127,8 @@ impl Network for Endpoint {
             }
         };
         listening.add(connection, format!("{}:0", self.name));
-        let (sender, receiver) =
-            End::halves(&self.network, connection, Direction::There, &self.life);
+        let side = Side { connection, direction: Direction::There };
+        let (sender, receiver) = End::halves(&self.network, side, &self.life);
         let made = Connection { peer: address.to_owned(), sender, receiver };
         self.travel(target, false).await?;
         self.network.0.trace.add(Kind::Connect, [numbers[0], numbers[1], connection, 0]);
@@ -161,8 +161,8 @@ impl Listener for SimListener {
             }
         })
         .await;
-        let (sender, receiver) =
-            End::halves(&self.network, connection, Direction::Back, &self.life);
+        let side = Side { connection, direction: Direction::Back };
+        let (sender, receiver) = End::halves(&self.network, side, &self.life);
         Ok(Connection { peer, sender, receiver })
     }
 }
@@ -173,7 +173,7 @@ impl Drop for SimListener {
             self.network.0.wire.lock().listeners.remove(&self.address);
             let untaken = std::mem::take(&mut self.listening.queue.lock().connections);
             for (connection, _) in untaken {
-                self.network.close(connection, Direction::Back);
+                self.network.close(Side { connection, direction: Direction::Back });
             }
         }
     }

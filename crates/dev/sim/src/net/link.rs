@@ -94,6 +94,4 @@ pub(super) struct LinkState {
     /// `None`: the default of the network.
     pub(super) quality: Option<Link>,
     pub(super) cut: Option<(Cut, Instant)>,
-    /// New connections are refused.
-    pub(super) refuse: bool,
 }

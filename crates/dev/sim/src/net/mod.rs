@@ -15,7 +15,6 @@ mod wire;
 
 pub use link::{Cut, Link};
 
-use std::fmt;
 use std::io;
 use std::sync::Arc;
 use std::task::{Poll, Waker};
@@ -31,8 +30,8 @@ use crate::life::Life;
 use crate::seeds::Seeds;
 use crate::trace::{Kind, Trace};
 use endpoint::Endpoint;
-use pipe::Broken;
-use wire::{Dial, Direction, Wire};
+use pipe::{Broken, Pipe};
+use wire::{Dial, Side, Wire};
 
 /// The network of a simulation. Clones are the same network.
 #[derive(Clone)]
@@ -67,7 +66,7 @@ const WINDOW_BYTES: usize = 4 * 1024 * 1024;
 
 impl SimNetwork {
     pub(crate) fn new(seeds: Seeds, trace: Arc<Trace>) -> Self {
-        let wire = Mutex::new(Wire::new(seeds));
+        let wire = Mutex::new(Wire::new(seeds, trace.clone()));
         Self(Arc::new(Shared { trace, wire, earlier: Notify::new(), traffic: Mutex::default() }))
     }
 
@@ -77,7 +76,7 @@ impl SimNetwork {
             let now = Instant::now();
             let next = {
                 let mut wire = self.0.wire.lock();
-                let wakers = wire.carry_out(now, &self.0.trace);
+                let wakers = wire.carry_out(now);
                 let next = wire.next();
                 drop(wire);
                 for waker in wakers {
@@ -125,14 +124,14 @@ impl SimNetwork {
     /// Ends the cut from one host to another: what it held back is on its way.
     pub fn heal(&self, from: u32, to: u32) {
         self.fault([2, u64::from(from), u64::from(to), 0]);
-        self.0.wire.lock().heal(from, to, &self.0.trace);
+        self.0.wire.lock().heal(from, to);
         self.0.earlier.notify_one();
     }
 
     /// Ends all cuts, and gives all links the quality of the default.
     pub fn heal_all(&self) {
         self.fault([3, 0, 0, 0]);
-        self.0.wire.lock().heal_all(&self.0.trace);
+        self.0.wire.lock().heal_all();
         self.0.earlier.notify_one();
     }
 
@@ -151,19 +150,8 @@ impl SimNetwork {
     /// Breaks all connections between two hosts, both ways.
     pub fn reset(&self, one: u32, other: u32) {
         self.fault([6, u64::from(one), u64::from(other), 0]);
-        let wakers = self.0.wire.lock().reset(one, other, &self.0.trace);
+        let wakers = self.0.wire.lock().reset(one, other);
         wakers.into_iter().for_each(Waker::wake);
-    }
-
-    /// Refuses new connections from one host to another, or takes them again.
-    pub fn refuse(&self, from: u32, to: u32, refuse: bool) {
-        self.fault([7, u64::from(from), u64::from(to), u64::from(refuse)]);
-        self.0.wire.lock().link(from, to).refuse = refuse;
-    }
-
-    /// The number of living connections between two hosts.
-    pub fn connections(&self, one: u32, other: u32) -> usize {
-        self.0.wire.lock().between(one, other).len()
     }
 
     /// The traffic so far.
@@ -187,65 +175,42 @@ impl SimNetwork {
         self.0.wire.lock().dial(from, to, address)
     }
 
-    fn send(&self, connection: u64, direction: Direction, frame: Bytes) {
-        let checksum = u64::from(crc32c::crc32c(&frame));
-        let numbers = [connection, direction as u64, frame.len() as u64, checksum];
-        self.0.trace.add(Kind::Send, numbers);
+    fn send(&self, side: Side, frame: Bytes) {
+        self.0.trace.add(Kind::Send, side.frame_event(&frame));
         let mut traffic = self.0.traffic.lock();
         *traffic =
             Traffic { frames: traffic.frames + 1, bytes: traffic.bytes + frame.len() as u64 };
         drop(traffic);
-        self.change(|wire, trace| wire.send(connection, direction, frame, trace));
+        self.change(|wire| wire.send(side, frame));
     }
 
-    fn close(&self, connection: u64, end: Direction) {
-        let wakers = self.change(|wire, _| wire.close(connection, end, Broken::Closed));
+    fn close(&self, side: Side) {
+        let wakers = self.change(|wire| wire.close(side, Broken::Closed));
         wakers.into_iter().for_each(Waker::wake);
     }
 
     /// Changes the agenda, and wakes who carries it out when it begins earlier now.
-    fn change<T>(&self, change: impl FnOnce(&mut Wire, &Trace) -> T) -> T {
+    fn change<T>(&self, change: impl FnOnce(&mut Wire) -> T) -> T {
         let mut wire = self.0.wire.lock();
         let before = wire.next();
-        let changed = change(&mut wire, &self.0.trace);
+        let changed = change(&mut wire);
         if wire.next().is_some_and(|next| before.is_none_or(|before| next < before)) {
             self.0.earlier.notify_one();
         }
         changed
     }
 
-    fn poll_room(
+    /// Polls the pipe in which an end sends.
+    fn poll(
         &self,
-        connection: u64,
-        direction: Direction,
-        waker: &Waker,
+        side: Side,
+        poll: impl FnOnce(&mut Pipe) -> Poll<io::Result<()>>,
     ) -> Poll<io::Result<()>> {
-        match self.0.wire.lock().connections.get_mut(&connection) {
-            Some(wired) => wired.pipes[direction.index()].poll_room(waker),
-            None => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
-    }
-
-    fn poll_receive(
-        &self,
-        connection: u64,
-        direction: Direction,
-        frames: &mut Vec<Bytes>,
-        waker: &Waker,
-    ) -> Poll<io::Result<()>> {
-        match self.0.wire.lock().connections.get_mut(&connection) {
-            Some(wired) => wired.pipes[direction.index()].poll_receive(frames, waker),
-            None => Poll::Ready(Err(io::ErrorKind::NotConnected.into())),
-        }
+        let not_connected = || Poll::Ready(Err(io::ErrorKind::NotConnected.into()));
+        self.0.wire.lock().pipe(side).map_or_else(not_connected, poll)
     }
 
     fn fault(&self, numbers: [u64; 4]) {
         self.0.trace.add(Kind::Fault, numbers);
-    }
-}
-
-impl fmt::Debug for SimNetwork {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SimNetwork").finish_non_exhaustive()
     }
 }

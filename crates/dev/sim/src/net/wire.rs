@@ -24,41 +24,46 @@ pub(super) enum Direction {
     Back,
 }
 
-impl Direction {
-    pub(super) fn reverse(self) -> Self {
-        match self {
-            Self::There => Self::Back,
-            Self::Back => Self::There,
-        }
+/// One end of a connection, identified by the direction in which it sends.
+#[derive(Clone, Copy)]
+pub(super) struct Side {
+    pub(super) connection: u64,
+    pub(super) direction: Direction,
+}
+
+impl Side {
+    fn both(connection: u64) -> [Self; 2] {
+        [Direction::There, Direction::Back].map(|direction| Self { connection, direction })
     }
 
-    pub(super) fn index(self) -> usize {
-        self as usize
+    /// The other end.
+    pub(super) fn peer(self) -> Self {
+        Self::both(self.connection)[1 - self.index()]
+    }
+
+    /// Its index in the arrays of a connection.
+    fn index(self) -> usize {
+        self.direction as usize
+    }
+
+    /// The numbers of an event in the trace.
+    fn event(self, third: u64, fourth: u64) -> [u64; 4] {
+        [self.connection, self.direction as u64, third, fourth]
+    }
+
+    /// The same for a frame: its length and its checksum.
+    pub(super) fn frame_event(self, frame: &Bytes) -> [u64; 4] {
+        self.event(frame.len() as u64, crc32c::crc32c(frame).into())
     }
 }
 
 /// A connection. What belongs to the end that dialed is at 0, to the other end at 1; the pipe in
 /// which the end that dialed sends is at 0 too.
-pub(super) struct Wired {
-    pub(super) hosts: [u32; 2],
+struct Wired {
+    hosts: [u32; 2],
     lives: [u32; 2],
-    pub(super) closed: [bool; 2],
-    pub(super) pipes: [Pipe; 2],
-}
-
-impl Wired {
-    pub(super) fn route(&self, direction: Direction) -> (u32, u32) {
-        match direction {
-            Direction::There => (self.hosts[0], self.hosts[1]),
-            Direction::Back => (self.hosts[1], self.hosts[0]),
-        }
-    }
-
-    /// This end hears and says nothing any more.
-    pub(super) fn break_end(&mut self, end: Direction, why: Broken, wakers: &mut Vec<Waker>) {
-        self.pipes[end.index()].break_sending(why, wakers);
-        self.pipes[end.reverse().index()].break_receiving(why, wakers);
-    }
+    closed: [bool; 2],
+    pipes: [Pipe; 2],
 }
 
 /// What will happen on a connection.
@@ -83,6 +88,7 @@ pub(super) enum Dial {
 /// Everything about the network, behind its lock.
 pub(super) struct Wire {
     random: SeededRandom,
+    trace: Arc<Trace>,
     pub(super) default: Link,
     links: BTreeMap<(u32, u32), LinkState>,
     pub(super) hosts: BTreeMap<String, u32>,
@@ -90,16 +96,17 @@ pub(super) struct Wire {
     /// Machines without power: they do not even refuse.
     dark: BTreeSet<u32>,
     pub(super) listeners: BTreeMap<String, Arc<Listening>>,
-    pub(super) connections: BTreeMap<u64, Wired>,
+    connections: BTreeMap<u64, Wired>,
     next_connection: u64,
-    agenda: BTreeMap<(Instant, u64), (u64, Direction, Plan)>,
+    agenda: BTreeMap<(Instant, u64), (Side, Plan)>,
     next_plan: u64,
 }
 
 impl Wire {
-    pub(super) fn new(seeds: Seeds) -> Self {
+    pub(super) fn new(seeds: Seeds, trace: Arc<Trace>) -> Self {
         Self {
             random: SeededRandom::new(seeds.value()),
+            trace,
             default: Link::default(),
             links: BTreeMap::new(),
             hosts: BTreeMap::new(),
@@ -138,23 +145,35 @@ impl Wire {
         self.agenda.keys().next().map(|(at, _)| *at)
     }
 
-    fn plan(&mut self, at: Instant, connection: u64, direction: Direction, plan: Plan) {
-        self.agenda.insert((at, self.next_plan), (connection, direction, plan));
+    fn plan(&mut self, at: Instant, side: Side, plan: Plan) {
+        self.agenda.insert((at, self.next_plan), (side, plan));
         self.next_plan += 1;
+    }
+
+    /// The pipe in which an end sends; `None` once both ends are closed.
+    pub(super) fn pipe(&mut self, side: Side) -> Option<&mut Pipe> {
+        Some(&mut self.connections.get_mut(&side.connection)?.pipes[side.index()])
+    }
+
+    /// The host of an end, and that of its peer.
+    fn route(&self, side: Side) -> Option<(u32, u32)> {
+        let hosts = self.connections.get(&side.connection)?.hosts;
+        Some((hosts[side.index()], hosts[side.peer().index()]))
+    }
+
+    /// Both ends of every connection.
+    fn sides(&self) -> impl Iterator<Item = Side> {
+        self.connections.keys().flat_map(|connection| Side::both(*connection))
     }
 
     pub(super) fn dial(&mut self, from: u32, to: u32, address: &str) -> Dial {
         if self.dark.contains(&to) || self.cut(from, to).is_some() || self.cut(to, from).is_some() {
             return Dial::Silence;
         }
-        let refuse = self.links.get(&(from, to)).is_some_and(|link| link.refuse);
         let (Some(listening), Some(life)) = (self.listeners.get(address), self.lives.get(&from))
         else {
             return Dial::Refused;
         };
-        if refuse {
-            return Dial::Refused;
-        }
         let connection = self.next_connection;
         self.next_connection += 1;
         let wired = Wired {
@@ -168,228 +187,158 @@ impl Wire {
     }
 
     /// Sends a frame, which the link may hold, lose, delay or repeat.
-    pub(super) fn send(
-        &mut self,
-        connection: u64,
-        direction: Direction,
-        frame: Bytes,
-        trace: &Trace,
-    ) {
-        let Some(wired) = self.connections.get_mut(&connection) else { return };
-        let (from, to) = wired.route(direction);
-        wired.pipes[direction.index()].under_way += frame.len();
-        let now = Instant::now();
-        let cut = self.cut(from, to);
+    pub(super) fn send(&mut self, side: Side, frame: Bytes) {
+        let Some((from, to)) = self.route(side) else { return };
+        let (now, cut) = (Instant::now(), self.cut(from, to));
         if cut.is_some() || self.cut(to, from).is_some() || self.dark.contains(&to) {
-            self.plan(now + UNACKNOWLEDGED_MAX, connection, direction, Plan::Expire(now));
+            self.plan(now + UNACKNOWLEDGED_MAX, side, Plan::Expire(now));
         }
+        let Some(pipe) = self.pipe(side) else { return };
+        pipe.under_way += frame.len();
         match cut {
-            Some((Cut::Hold, _)) => {
-                if let Some(wired) = self.connections.get_mut(&connection) {
-                    wired.pipes[direction.index()].held.push_back(frame);
-                }
-            }
-            Some((Cut::Lose, _)) => {
-                trace.add(Kind::Lose, [connection, direction as u64, 0, 0]);
-            }
-            None => self.convey(now, connection, direction, frame, trace),
+            Some((Cut::Hold, _)) => pipe.held.push_back(frame),
+            Some((Cut::Lose, _)) => self.trace.add(Kind::Lose, side.event(0, 0)),
+            None => self.convey(now, side, frame),
         }
     }
 
     /// Puts a frame on its way.
-    fn convey(
-        &mut self,
-        now: Instant,
-        connection: u64,
-        direction: Direction,
-        frame: Bytes,
-        trace: &Trace,
-    ) {
-        let Some(wired) = self.connections.get(&connection) else { return };
-        let (from, to) = wired.route(direction);
+    fn convey(&mut self, now: Instant, side: Side, frame: Bytes) {
+        let Some((from, to)) = self.route(side) else { return };
         let quality = self.quality(from, to);
         let fate = quality.fate(&self.random);
         let bytes_per_s = quality.bytes_per_s;
         if fate.lost {
-            trace.add(Kind::Lose, [connection, direction as u64, 1, 0]);
-            return;
+            return self.trace.add(Kind::Lose, side.event(1, 0));
         }
-        let Some(wired) = self.connections.get_mut(&connection) else { return };
-        let pipe = &mut wired.pipes[direction.index()];
-        let sent = pipe.occupy(now, frame.len(), bytes_per_s);
-        let mut at = sent + fate.latency;
-        if fate.overtaken {
-            at += fate.latency * 3;
-        } else {
-            at = pipe.in_order(at);
-        }
+        let Some(pipe) = self.pipe(side) else { return };
+        let at = pipe.occupy(now, frame.len(), bytes_per_s) + fate.latency;
+        let at = if fate.overtaken { at + fate.latency * 3 } else { pipe.in_order(at) };
         if fate.repeated {
             pipe.under_way += frame.len();
-            let again = at + fate.latency;
-            self.plan(again, connection, direction, Plan::Arrive(frame.clone()));
+            self.plan(at + fate.latency, side, Plan::Arrive(frame.clone()));
         }
-        self.plan(at, connection, direction, Plan::Arrive(frame));
+        self.plan(at, side, Plan::Arrive(frame));
     }
 
-    /// An end was dropped: the other one hears of it.
-    pub(super) fn close(&mut self, connection: u64, end: Direction, why: Broken) -> Vec<Waker> {
+    /// Closes an end, and notifies its peer.
+    pub(super) fn close(&mut self, side: Side, why: Broken) -> Vec<Waker> {
         let mut wakers = Vec::new();
-        let Some(wired) = self.connections.get_mut(&connection) else { return wakers };
-        if std::mem::replace(&mut wired.closed[end.index()], true) {
+        if self.is_closed(side) {
             return wakers;
         }
-        wired.break_end(end, Broken::Local, &mut wakers);
-        if wired.closed == [true; 2] {
-            self.connections.remove(&connection);
-            return wakers;
-        }
-        let (from, to) = wired.route(end);
-        if self.cut(from, to).is_some() {
-            if let Some(wired) = self.connections.get_mut(&connection) {
-                wired.pipes[end.index()].held_close = Some(why);
-            }
-        } else {
-            self.say_closed(connection, end, why);
+        self.break_at(side, Broken::Local, &mut wakers);
+        self.mark_closed(side);
+        let is_cut = self.route(side).is_some_and(|(from, to)| self.cut(from, to).is_some());
+        match self.pipe(side) {
+            Some(pipe) if is_cut => pipe.held_close = Some(why),
+            _ => self.say_closed(side, why),
         }
         wakers
     }
 
-    fn say_closed(&mut self, connection: u64, end: Direction, why: Broken) {
-        let Some(wired) = self.connections.get(&connection) else { return };
-        let (from, to) = wired.route(end);
+    fn is_closed(&self, side: Side) -> bool {
+        self.connections.get(&side.connection).is_none_or(|wired| wired.closed[side.index()])
+    }
+
+    /// A connection is forgotten when its second end is closed.
+    fn mark_closed(&mut self, side: Side) {
+        if self.is_closed(side.peer()) {
+            self.connections.remove(&side.connection);
+        } else if let Some(wired) = self.connections.get_mut(&side.connection) {
+            wired.closed[side.index()] = true;
+        }
+    }
+
+    fn say_closed(&mut self, side: Side, why: Broken) {
+        let Some((from, to)) = self.route(side) else { return };
         let latency = self.quality(from, to).latency(&self.random);
-        let Some(wired) = self.connections.get_mut(&connection) else { return };
-        let at = wired.pipes[end.index()].in_order(Instant::now() + latency);
-        self.plan(at, connection, end, Plan::Close(why));
+        let Some(pipe) = self.pipe(side) else { return };
+        let at = pipe.in_order(Instant::now() + latency);
+        self.plan(at, side, Plan::Close(why));
     }
 
     /// Carries out what is due; returns who has to be woken.
-    pub(super) fn carry_out(&mut self, now: Instant, trace: &Trace) -> Vec<Waker> {
+    pub(super) fn carry_out(&mut self, now: Instant) -> Vec<Waker> {
         let mut wakers = Vec::new();
-        while let Some(entry) = self.agenda.first_entry() {
-            if entry.key().0 > now {
-                break;
-            }
-            let (connection, direction, plan) = entry.remove();
-            if !self.connections.contains_key(&connection) {
-                continue;
-            }
+        while let Some(entry) = self.agenda.first_entry().filter(|entry| entry.key().0 <= now) {
+            let (side, plan) = entry.remove();
             match plan {
-                Plan::Arrive(frame) => {
-                    self.arrive(now, connection, direction, frame, trace, &mut wakers);
-                }
-                Plan::Close(why) => {
-                    self.break_at(connection, direction.reverse(), why, &mut wakers)
-                }
-                Plan::Bounce => self.break_at(connection, direction, Broken::Reset, &mut wakers),
-                Plan::Expire(since) => {
-                    self.expire(connection, direction, since, trace, &mut wakers)
-                }
+                Plan::Arrive(frame) => self.arrive(now, side, frame, &mut wakers),
+                Plan::Close(why) => self.break_at(side.peer(), why, &mut wakers),
+                Plan::Bounce => self.break_at(side, Broken::Reset, &mut wakers),
+                Plan::Expire(since) => self.expire(side, since, &mut wakers),
             }
         }
         wakers
     }
 
-    fn break_at(&mut self, connection: u64, end: Direction, why: Broken, wakers: &mut Vec<Waker>) {
-        if let Some(wired) = self.connections.get_mut(&connection) {
-            wired.break_end(end, why, wakers);
+    /// This end can neither send nor receive any more.
+    fn break_at(&mut self, side: Side, why: Broken, wakers: &mut Vec<Waker>) {
+        if let Some(wired) = self.connections.get_mut(&side.connection) {
+            wired.pipes[side.index()].break_sending(why, wakers);
+            wired.pipes[side.peer().index()].break_receiving(why, wakers);
         }
     }
 
-    fn arrive(
-        &mut self,
-        now: Instant,
-        connection: u64,
-        direction: Direction,
-        frame: Bytes,
-        trace: &Trace,
-        wakers: &mut Vec<Waker>,
-    ) {
-        let Some(wired) = self.connections.get_mut(&connection) else { return };
-        let (from, to) = wired.route(direction);
-        let checksum = u64::from(crc32c::crc32c(&frame));
-        trace.add(Kind::Arrive, [connection, direction as u64, frame.len() as u64, checksum]);
-        if !wired.closed[direction.reverse().index()] {
-            wired.pipes[direction.index()].arrive(frame, wakers);
+    fn arrive(&mut self, now: Instant, side: Side, frame: Bytes, wakers: &mut Vec<Waker>) {
+        let Some((from, to)) = self.route(side) else { return };
+        self.trace.add(Kind::Arrive, side.frame_event(&frame));
+        if !self.is_closed(side.peer())
+            && let Some(pipe) = self.pipe(side)
+        {
+            pipe.arrive(frame, wakers);
         } else if !self.dark.contains(&to)
             && let Some(latency) = self.latency(to, from)
         {
-            self.plan(now + latency, connection, direction, Plan::Bounce);
+            self.plan(now + latency, side, Plan::Bounce);
         }
     }
 
-    fn expire(
-        &mut self,
-        connection: u64,
-        direction: Direction,
-        since: Instant,
-        trace: &Trace,
-        wakers: &mut Vec<Waker>,
-    ) {
-        let Some(wired) = self.connections.get(&connection) else { return };
-        let (from, to) = wired.route(direction);
+    fn expire(&mut self, side: Side, since: Instant, wakers: &mut Vec<Waker>) {
+        let Some((from, to)) = self.route(side) else { return };
         let stuck = |cut: Option<(Cut, Instant)>| cut.is_some_and(|(_, begun)| begun <= since);
         if stuck(self.cut(from, to)) || stuck(self.cut(to, from)) || self.dark.contains(&to) {
-            trace.add(Kind::Break, [connection, direction as u64, 0, 0]);
-            self.break_at(connection, direction, Broken::TimedOut, wakers);
+            self.trace.add(Kind::Break, side.event(0, 0));
+            self.break_at(side, Broken::TimedOut, wakers);
         }
     }
 
-    pub(super) fn heal(&mut self, from: u32, to: u32, trace: &Trace) {
+    pub(super) fn heal(&mut self, from: u32, to: u32) {
         if let Some(link) = self.links.get_mut(&(from, to)) {
             link.cut = None;
         }
         let now = Instant::now();
-        let waiting: Vec<(u64, Direction)> = self
-            .connections
-            .iter()
-            .flat_map(|(number, wired)| {
-                let both = [Direction::There, Direction::Back];
-                both.into_iter()
-                    .filter(|direction| wired.route(*direction) == (from, to))
-                    .map(|direction| (*number, direction))
-            })
-            .collect();
-        for (connection, direction) in waiting {
-            let Some(wired) = self.connections.get_mut(&connection) else { continue };
-            let pipe = &mut wired.pipes[direction.index()];
-            let held = std::mem::take(&mut pipe.held);
-            let close = pipe.held_close.take();
+        let senders = self.sides().filter(|side| self.route(*side) == Some((from, to)));
+        for side in senders.collect::<Vec<_>>() {
+            let Some(pipe) = self.pipe(side) else { continue };
+            let (held, close) = (std::mem::take(&mut pipe.held), pipe.held_close.take());
             for frame in held {
-                self.convey(now, connection, direction, frame, trace);
+                self.convey(now, side, frame);
             }
             if let Some(why) = close {
-                self.say_closed(connection, direction, why);
+                self.say_closed(side, why);
             }
         }
     }
 
-    pub(super) fn heal_all(&mut self, trace: &Trace) {
+    pub(super) fn heal_all(&mut self) {
         let links: Vec<_> = self.links.keys().copied().collect();
         for (from, to) in links {
-            self.heal(from, to, trace);
+            self.heal(from, to);
         }
         self.links.clear();
     }
 
-    /// The living connections between two hosts.
-    pub(super) fn between(&self, one: u32, other: u32) -> Vec<u64> {
-        let mut pair = [one, other];
-        pair.sort_unstable();
-        let matches = |wired: &Wired| {
-            let mut hosts = wired.hosts;
-            hosts.sort_unstable();
-            hosts == pair
-        };
-        self.connections.iter().filter(|(_, it)| matches(it)).map(|(number, _)| *number).collect()
-    }
-
-    pub(super) fn reset(&mut self, one: u32, other: u32, trace: &Trace) -> Vec<Waker> {
+    /// Breaks all connections between two hosts.
+    pub(super) fn reset(&mut self, one: u32, other: u32) -> Vec<Waker> {
         let mut wakers = Vec::new();
-        for connection in self.between(one, other) {
-            trace.add(Kind::Break, [connection, 0, 1, 0]);
-            for end in [Direction::There, Direction::Back] {
-                self.break_at(connection, end, Broken::Reset, &mut wakers);
+        let is_between = |wired: &Wired| [[one, other], [other, one]].contains(&wired.hosts);
+        let between = self.connections.iter().filter(|(_, wired)| is_between(wired));
+        for connection in between.map(|(number, _)| *number).collect::<Vec<_>>() {
+            self.trace.add(Kind::Break, [connection, 0, 1, 0]);
+            for side in Side::both(connection) {
+                self.break_at(side, Broken::Reset, &mut wakers);
             }
         }
         wakers
@@ -410,22 +359,15 @@ impl Wire {
         if silent {
             self.dark.insert(life.node);
         }
-        let mut ends = Vec::new();
-        for (number, wired) in &self.connections {
-            for end in [Direction::There, Direction::Back] {
-                if is_it(wired.hosts[end.index()], wired.lives[end.index()]) {
-                    ends.push((*number, end));
-                }
-            }
-        }
-        for (connection, end) in ends {
-            if !silent {
-                wakers.extend(self.close(connection, end, Broken::Reset));
-            } else if let Some(wired) = self.connections.get_mut(&connection) {
-                wired.closed[end.index()] = true;
-                if wired.closed == [true; 2] {
-                    self.connections.remove(&connection);
-                }
+        let own = self.sides().filter(|side| {
+            let wired = &self.connections[&side.connection];
+            is_it(wired.hosts[side.index()], wired.lives[side.index()])
+        });
+        for side in own.collect::<Vec<_>>() {
+            if silent {
+                self.mark_closed(side);
+            } else {
+                wakers.extend(self.close(side, Broken::Reset));
             }
         }
         wakers

@@ -122,24 +122,19 @@ impl List {
 
     fn note_job(&mut self, key: Key, intent: JobIntent, value: &JobRecord) {
         let row = self.row("jobs", key);
-        match intent {
-            JobIntent::Created => {
-                row.fields.extend([
-                    ("jobKey", number(key)),
-                    ("type", value.job_type.as_str().into()),
-                    ("elementId", value.element_id.as_str().into()),
-                    ("elementInstanceKey", number(value.element_instance_key)),
-                    ("processInstanceKey", number(value.process_instance_key)),
-                ]);
-                row.fields.insert("retries", i64::from(value.retries).into());
-            }
-            JobIntent::Failed | JobIntent::RetriesUpdated => {
-                row.fields.insert("retries", i64::from(value.retries).into());
-            }
-            JobIntent::Updated if value.changes_retries => {
-                row.fields.insert("retries", i64::from(value.retries).into());
-            }
-            _ => {}
+        if intent == JobIntent::Created {
+            row.fields.extend([
+                ("jobKey", number(key)),
+                ("type", value.job_type.as_str().into()),
+                ("elementId", value.element_id.as_str().into()),
+                ("elementInstanceKey", number(value.element_instance_key)),
+                ("processInstanceKey", number(value.process_instance_key)),
+            ]);
+        }
+        if matches!(intent, JobIntent::Created | JobIntent::Failed | JobIntent::RetriesUpdated)
+            || intent == JobIntent::Updated && value.changes_retries
+        {
+            row.fields.insert("retries", i64::from(value.retries).into());
         }
     }
 

@@ -46,7 +46,7 @@ async fn search(client: &Client, node: NodeId, partition: u32) -> Option<Violati
     let query =
         SearchQuery { entity: "process-instances".to_owned(), search, values: Values::Cut.into() };
     let request = ViewRequest { position: 0, question: Some(ViewQuery::Search(query)) };
-    let port = client.cluster.node(node).port.clone();
+    let port = client.cluster.port(node);
     let response = port.call(TIMEOUT, move |open| async move {
         open.node.search(partition, request, TIMEOUT).await
     });

@@ -32,7 +32,7 @@ pub(super) async fn check(
     let mut violations = Vec::new();
     for node in cluster.brokers() {
         let Some(broker) = cluster.broker(node) else { continue };
-        let chance = Chance::new(seeds.number(node.0.into()).number(partition.into()).value());
+        let chance = seeds.number(node.0.into()).number(partition.into()).chance();
         let mut replica = Replica { node, broker, partition, position, list, chance };
         if let Err(what) = replica.search().await {
             violations.push(Violation { checker: "searches", what });

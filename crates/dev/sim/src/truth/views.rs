@@ -14,7 +14,6 @@ use skep_view::{
 
 use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
-use crate::clock::EPOCH_MS;
 use crate::cluster::{NodeId, SimCluster};
 
 /// How long a view of a healed cluster may take to fetch missing history, in simulated time: longer
@@ -31,13 +30,9 @@ fn millis(duration: Duration) -> i64 {
     i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }
 
-fn now_ms(cluster: &SimCluster) -> i64 {
-    EPOCH_MS + millis(cluster.world().elapsed())
-}
-
 /// Waits until all instances that have ended by now must have expired, and returns the time at which it began.
 pub(super) async fn await_expiry(cluster: &SimCluster) -> i64 {
-    let began_ms = now_ms(cluster);
+    let began_ms = cluster.world().now_ms();
     tokio::time::sleep(cluster.config().retention + EXPIRY_DELAY_MAX).await;
     began_ms
 }
@@ -132,7 +127,7 @@ async fn compare(
                 return Err(problem.reason);
             }
             let found: BTreeSet<Key> = answer.keys.into_iter().collect();
-            let retained_ms = now_ms(cluster) - millis(cluster.config().retention);
+            let retained_ms = cluster.world().now_ms() - millis(cluster.config().retention);
             let retained = expected.iter().filter(|(_, ended_ms)| **ended_ms > retained_ms);
             let missing = retained.map(|(key, _)| key).find(|key| !found.contains(key));
             if let Some(key) =

@@ -44,12 +44,11 @@ impl Burst {
 
     /// Sends one burst to a partition, or to a random one.
     pub(crate) async fn send(self, client: Client, seeds: Seeds, partition: Option<PartitionId>) {
-        let partition =
-            partition.unwrap_or_else(|| anywhere(&client, &mut Chance::new(seeds.value())));
+        let partition = partition.unwrap_or_else(|| anywhere(&client, &mut seeds.chance()));
         let mut calls = Tasks::default();
         for number in 0..self.commands {
             let client = client.clone();
-            let mut chance = Chance::new(seeds.number(number.into()).value());
+            let mut chance = seeds.number(number.into()).chance();
             calls.spawn(async move {
                 client.submit(&mut chance, creation(partition, INSTANT, -1, "", "", false)).await;
             });

@@ -47,17 +47,17 @@ impl Ask {
 
 impl Client {
     pub(crate) fn new(cluster: &SimCluster, recorder: &Recorder) -> Self {
-        Self::after(cluster, recorder, 0)
-    }
-
-    /// Clients of a cluster in whose logs there are references up to this one.
-    pub(crate) fn after(cluster: &SimCluster, recorder: &Recorder, last_reference: u64) -> Self {
         Self {
             cluster: cluster.clone(),
             recorder: recorder.clone(),
             calls: Rc::default(),
-            next_reference: Rc::new(Cell::new(last_reference + 1)),
+            next_reference: Rc::new(Cell::new(1)),
         }
+    }
+
+    /// Continues after a reference that the logs of a restored cluster may contain.
+    pub(crate) fn skip_references(&self, last: u64) {
+        self.next_reference.set(last + 1);
     }
 
     /// What all clients were told.
@@ -93,7 +93,7 @@ impl Client {
     }
 
     pub(crate) fn now_ms(&self) -> u64 {
-        u64::try_from(self.cluster.world().elapsed().as_millis()).unwrap_or(u64::MAX)
+        self.cluster.world().elapsed_ms()
     }
 
     /// Any node, broker or gateway.
@@ -115,12 +115,12 @@ impl Client {
         ask: Ask,
         reference: u64,
     ) -> (Reply, Option<Payload>) {
-        let backend = self.cluster.backend(self.node(chance));
+        let port = self.cluster.port(self.node(chance));
         let what = format!("{} {}", ask.payload.value_type().name(), ask.payload.intent_name());
         let command =
             Command { operation_reference: reference, ..Command::new(ask.key, ask.payload) };
         let invoked_ms = self.now_ms();
-        let answer = backend.submit(ask.partition, command, TIMEOUT).await;
+        let answer = port.submit(ask.partition, command, TIMEOUT).await;
         let mut event = None;
         let reply = match answer {
             Ok(Response::Accepted { key, position, payload }) => {

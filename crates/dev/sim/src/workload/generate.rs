@@ -4,11 +4,15 @@ use skep_random::Chance;
 use skep_random::{KEYS, MESSAGES, START_MESSAGES};
 
 use super::files::processes;
-use super::{Action, File, TaskChange, Timed};
+use super::{Action, File, TaskChange, Timed, job_limits};
 use crate::scenario::Models;
+use crate::seeds::{Seeds, time_below};
 
 /// Actions of a run, at most.
 const ACTIONS_MAX: usize = 90;
+
+/// Percentage of runs that have each kind of occasional action.
+const OCCASIONAL_PERCENT: usize = 25;
 
 /// Actions for a run of this length. The first ones deploy what the others need.
 #[must_use]
@@ -26,13 +30,32 @@ pub fn generate(seed: u64, models: Models, duration_ms: u64) -> Vec<Timed> {
         }
     }
     let count = 10 + maker.chance.below(ACTIONS_MAX - 10);
-    let end = usize::try_from(duration_ms).unwrap_or(1).max(1);
     for _ in 0..count {
-        let at_ms = maker.chance.below(end) as u64;
+        let at_ms = time_below(&mut maker.chance, duration_ms);
         actions.push(Timed { at_ms, action: maker.action() });
     }
     actions.sort_by_key(|timed| timed.at_ms);
     actions
+}
+
+/// Changes of identity data, of a job limit, and of timers and buffered messages; most runs have none.
+pub(crate) fn occasional(seeds: Seeds, duration_ms: u64) -> Vec<Timed> {
+    let deploy = Timed { at_ms: 0, action: job_limits::deployment() };
+    let mut timed = Vec::new();
+    for (name, setup, actions) in [
+        ("identity", None, vec![Action::ChangeIdentity; 8]),
+        ("job limits", Some(deploy), job_limits::actions()),
+        ("waits", None, vec![Action::ChangeWaits; 10]),
+    ] {
+        let mut chance = seeds.part(name).chance();
+        if chance.percent(OCCASIONAL_PERCENT) {
+            timed.extend(setup);
+            for action in actions {
+                timed.push(Timed { at_ms: time_below(&mut chance, duration_ms), action });
+            }
+        }
+    }
+    timed
 }
 
 /// Actions of instances that wait for messages, and of those messages; with deployments between.
@@ -46,9 +69,8 @@ pub fn messages(seed: u64, duration_ms: u64) -> Vec<Timed> {
         action: Action::Deploy { files: vec![File::Process { id: id.clone(), version: 0 }] },
     };
     let mut actions: Vec<Timed> = maker.processes.iter().map(deploy).collect();
-    let end = usize::try_from(duration_ms).unwrap_or(1).max(1);
     for number in 0..40 {
-        let at_ms = maker.chance.below(end) as u64;
+        let at_ms = time_below(&mut maker.chance, duration_ms);
         let action = match number % 4 {
             0 | 1 => Action::Create {
                 process: maker.chance.pick(&["reminded", "reminded", "first", "parent"]).to_owned(),

@@ -4,23 +4,9 @@ use skep_protocol::{EntityType, IdentityIntent, IdentityRecord, NO_KEY, Password
 use skep_random::Chance;
 
 use super::client::{Ask, Client};
-use super::{Action, Timed};
 
-/// Percentage of runs that change identity data.
-const RUNS_PERCENT: usize = 25;
-/// Actions of such a run.
-const ACTIONS: usize = 8;
 /// Commands of one action.
 const COMMANDS: usize = 6;
-
-/// The identity actions of a run; none for most seeds.
-pub(crate) fn actions(seed: u64, duration_ms: u64) -> Vec<Timed> {
-    let mut chance = Chance::new(seed);
-    let count = if chance.percent(RUNS_PERCENT) { ACTIONS } else { 0 };
-    let end = usize::try_from(duration_ms).unwrap_or(1).max(1);
-    let timed = |_| Timed { at_ms: chance.below(end) as u64, action: Action::ChangeIdentity };
-    (0..count).map(timed).collect()
-}
 
 pub(super) async fn change(client: &Client, chance: &mut Chance) {
     for _ in 0..COMMANDS {

@@ -20,19 +20,13 @@ pub(super) const PROCESS: &str = r#"<startEvent id="start"/><sequenceFlow id="f0
 <serviceTask id="b1"><extensionElements><z:taskDefinition type="limited"/>
 <z:taskHeaders><z:header key="backend" value="b"/></z:taskHeaders></extensionElements></serviceTask>"#;
 
-/// Percentage of runs with a job limit.
-const RUNS_PERCENT: usize = 25;
-/// Instances of such a run.
+/// Instances of a run with a job limit.
 const INSTANCES: usize = 8;
 /// Changes of its limit.
 const CHANGES: usize = 4;
 
-/// The actions of a run about a limited job type; none for most seeds.
-pub(crate) fn actions(seed: u64, duration_ms: u64) -> Vec<Timed> {
-    let mut chance = Chance::new(seed);
-    if !chance.percent(RUNS_PERCENT) {
-        return Vec::new();
-    }
+/// The actions of such a run, after its [`deployment`].
+pub(super) fn actions() -> Vec<Action> {
     let create = Action::Create {
         process: LIMITED.to_owned(),
         version: -1,
@@ -40,15 +34,10 @@ pub(crate) fn actions(seed: u64, duration_ms: u64) -> Vec<Timed> {
         business_id: String::new(),
         awaits_result: false,
     };
-    let end = usize::try_from(duration_ms).unwrap_or(1).max(1);
-    let mut actions = vec![Timed { at_ms: 0, action: deployment() }];
-    for action in [vec![create; INSTANCES], vec![Action::ChangeJobLimit; CHANGES]].concat() {
-        actions.push(Timed { at_ms: chance.below(end) as u64, action });
-    }
-    actions
+    [vec![create; INSTANCES], vec![Action::ChangeJobLimit; CHANGES]].concat()
 }
 
-fn deployment() -> Action {
+pub(super) fn deployment() -> Action {
     Action::Deploy { files: vec![File::Limited] }
 }
 

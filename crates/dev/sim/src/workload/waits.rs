@@ -4,23 +4,9 @@ use skep_protocol::{MessageIntent, MessageRecord, Payload, Record, TimerIntent, 
 use skep_random::Chance;
 
 use super::client::{Ask, Client};
-use super::{Action, Timed};
 
-/// Percentage of runs with such an operator.
-const RUNS_PERCENT: usize = 25;
-/// Actions of such a run.
-const ACTIONS: usize = 10;
 /// How far a new due date may be in the past, and in the future.
 const DUE_SPREAD_MS: i64 = 2_000;
-
-/// The operator's actions in a run; none for most seeds.
-pub(crate) fn actions(seed: u64, duration_ms: u64) -> Vec<Timed> {
-    let mut chance = Chance::new(seed);
-    let count = if chance.percent(RUNS_PERCENT) { ACTIONS } else { 0 };
-    let end = usize::try_from(duration_ms).unwrap_or(1).max(1);
-    let timed = |_| Timed { at_ms: chance.below(end) as u64, action: Action::ChangeWaits };
-    (0..count).map(timed).collect()
-}
 
 pub(super) async fn change(client: &Client, chance: &mut Chance) {
     if let Some(ask) = on_timer(client, chance) {

@@ -30,7 +30,7 @@ const JOBS_MAX: usize = 6;
 
 /// Works on jobs of a type for as long as it is let.
 pub(crate) async fn work(client: Client, seeds: Seeds, job_type: &str, manner: Rc<Cell<Manner>>) {
-    let mut chance = Chance::new(seeds.value());
+    let mut chance = seeds.chance();
     loop {
         tokio::time::sleep(Duration::from_millis(20 + chance.below(130) as u64)).await;
         for partition in 1..=client.all_partitions() {
@@ -38,7 +38,7 @@ pub(crate) async fn work(client: Client, seeds: Seeds, job_type: &str, manner: R
                 let jobs = activate(&client, &mut chance, partition, job_type, manner.get()).await;
                 for job in jobs {
                     let (client, seeds) = (client.clone(), seeds.number(job));
-                    let task = answer(client, Chance::new(seeds.value()), job, manner.get());
+                    let task = answer(client, seeds.chance(), job, manner.get());
                     tokio::task::spawn_local(task);
                 }
             }
@@ -64,9 +64,9 @@ async fn activate(
         jobs_max: 1 + u32::try_from(chance.below(JOBS_MAX)).unwrap_or(0),
         ..JobBatchRecord::default()
     };
-    let backend = client.cluster.backend(client.node(chance));
+    let port = client.cluster.port(client.node(chance));
     let invoked_ms = client.now_ms();
-    let answer = backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await;
+    let answer = port.activate_jobs(Caller::default(), partition, request, TIMEOUT).await;
     let mut jobs = Vec::new();
     let reply = match answer {
         Ok(Err(response)) => Reply::Unknown(format!("{response:?}")),

@@ -32,7 +32,7 @@ async fn started(world: &World) -> (SimCluster, Client) {
 
 /// A client of the first gateway, once every partition has the process.
 pub(crate) async fn deployed(cluster: &SimCluster) -> Client {
-    let (world, client) = (cluster.world(), Client(cluster.backend(NodeId::gateway(0))));
+    let (world, client) = (cluster.world(), Client(cluster.port(NodeId::gateway(0))));
     let begun = world.elapsed();
     while let Err(error) = client.deploy().await {
         assert!(world.elapsed() - begun < MINUTE, "{error:?}");
@@ -44,7 +44,7 @@ pub(crate) async fn deployed(cluster: &SimCluster) -> Client {
 
 /// The broker that leads a partition, as the first gateway sees it.
 fn leader(cluster: &SimCluster, partition: u32) -> Option<NodeId> {
-    let topology = cluster.backend(NodeId::gateway(0)).topology();
+    let topology = cluster.port(NodeId::gateway(0)).topology();
     let led = topology.brokers.iter().find(|broker| {
         broker.partitions.iter().any(|replica| {
             replica.id == partition && replica.role == skep_broker_api::PartitionRole::Leader

@@ -94,7 +94,7 @@ async fn crashes_at(world: World, step: u64, how: Crash) -> u64 {
         ..ClusterConfig::default()
     };
     let cluster = SimCluster::new(&world, config);
-    let client = Client(cluster.backend(NODE));
+    let client = Client(cluster.port(NODE));
     let mut known = Known::default();
     let started = cluster.begin_start(NODE);
     cluster.crash_after_steps(NODE, step, how);

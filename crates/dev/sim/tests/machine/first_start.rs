@@ -12,7 +12,7 @@ fn three_brokers(world: &World) -> SimCluster {
 }
 
 async fn is_led(cluster: &SimCluster) -> bool {
-    let is_led = |it: &SimCluster| it.backend(NodeId(0)).topology().is_led();
+    let is_led = |it: &SimCluster| it.port(NodeId(0)).topology().is_led();
     cluster.wait_until(Duration::from_secs(20), is_led).await
 }
 

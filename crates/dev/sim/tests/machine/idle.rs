@@ -64,7 +64,7 @@ async fn failover(cluster: &SimCluster, old: NodeId) -> Duration {
 
 async fn change(cluster: &SimCluster, wanted: TopologyChange) {
     let request = ManageRequest::Change { wanted, dry_run: false, force: false };
-    cluster.backend(NodeId::gateway(0)).manage(request).await.expect("it is accepted");
+    cluster.port(NodeId::gateway(0)).manage(request).await.expect("it is accepted");
 }
 
 fn replica_count(cluster: &SimCluster, broker: NodeId) -> Option<usize> {
@@ -114,7 +114,7 @@ fn an_idle_leader_that_is_cut_off_is_replaced_after_its_lease_and_steps_down() {
             }
             // A command wakes the leader, whose heartbeats are then answered locally.
             sleep(heartbeat).await;
-            let client = Client(cluster.backend(leader));
+            let client = Client(cluster.port(leader));
             assert!(tokio::time::timeout(heartbeat, client.create(1)).await.is_err());
             let took = heartbeat * 2 + failover(cluster, leader).await;
             assert!(election < took && took < election * 3, "{took:?}");
@@ -151,7 +151,7 @@ fn one_follower_cannot_depose_an_idle_leader() {
 fn the_first_command_after_an_idle_time_needs_one_round_trip() {
     on_idle(4, 3, async |cluster, _| {
         let delay = Duration::from_millis(20);
-        let client = Client(cluster.backend(leaders(cluster, 1)[0]));
+        let client = Client(cluster.port(leaders(cluster, 1)[0]));
         for from in cluster.brokers() {
             for to in followers(cluster, from) {
                 cluster.network().set_link(from.0, to.0, Link::default().slower(delay));
@@ -211,7 +211,7 @@ fn an_idle_leader_hands_over_without_an_election_timeout() {
         cluster.start(preferred).await.expect("it starts");
         sleep(REST).await;
         let (old, began) = (leaders(cluster, 1)[0], cluster.world().elapsed());
-        let gateway = cluster.backend(NodeId::gateway(0));
+        let gateway = cluster.port(NodeId::gateway(0));
         gateway.manage(ManageRequest::Rebalance).await.expect("it is accepted");
         failover(cluster, old).await;
         let took = cluster.world().elapsed() - began;

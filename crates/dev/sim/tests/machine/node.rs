@@ -16,7 +16,7 @@ fn alone() -> ClusterConfig {
 async fn lives_through(world: World, how: Crash) -> usize {
     let cluster = SimCluster::new(&world, alone());
     cluster.start_all().await.expect("it starts");
-    let client = Client(cluster.backend(NODE));
+    let client = Client(cluster.port(NODE));
     client.deploy().await.expect("deployed");
     let mut created = 0;
     for number in 0..30 {

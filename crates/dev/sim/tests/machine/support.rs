@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker_api::Response;
-use skep_broker_api::{Backend, BrokerError};
+use skep_broker_api::{BrokerError, Response};
 use skep_protocol::{
     Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key,
     NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
     RejectionType, ResourceRecord, key,
 };
+use skep_sim::Port;
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -27,7 +27,7 @@ fn creation() -> Payload {
 
 /// A client of one node.
 #[derive(Clone)]
-pub(crate) struct Client(pub(crate) Arc<dyn Backend>);
+pub(crate) struct Client(pub(crate) Arc<Port>);
 
 impl Client {
     async fn submit(

@@ -31,7 +31,7 @@ pub(crate) async fn until(
 ) -> Value {
     let deadline = cluster.world().elapsed() + Duration::from_secs(60);
     loop {
-        match cluster.backend(node).manage(request.clone()).await {
+        match cluster.port(node).manage(request.clone()).await {
             Ok(response) if is_wanted(&response) => return response,
             other => assert!(cluster.world().elapsed() < deadline, "{other:#?}"),
         }
@@ -55,7 +55,7 @@ fn a_new_cluster_spreads_itself_and_survives_each_zone() {
         let client = deployed(&cluster).await;
         until_spread(&cluster).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
-        for broker in cluster.backend(NodeId::gateway(0)).topology().brokers {
+        for broker in cluster.port(NodeId::gateway(0)).topology().brokers {
             let led = broker.partitions.iter().filter(|it| it.role == PartitionRole::Leader);
             assert!(led.count() <= 1 && (1..=2).contains(&broker.partitions.len()), "{broker:?}");
         }
@@ -77,7 +77,7 @@ fn the_first_spread_outlives_a_late_broker_and_a_restart() {
         for id in early() {
             cluster.start(id).await.expect("it starts");
         }
-        let is_led = |it: &SimCluster| it.backend(NodeId(0)).topology().is_led();
+        let is_led = |it: &SimCluster| it.port(NodeId(0)).topology().is_led();
         assert!(!cluster.wait_until(Duration::from_secs(10), is_led).await, "it did not wait");
         cluster.start(NodeId(5)).await.expect("the late broker starts");
         assert!(cluster.wait_until(Duration::from_secs(60), is_led).await);
